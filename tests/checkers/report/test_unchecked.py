@@ -13,4 +13,6 @@ def test_tolerated_reason_does_not_hide_another() -> None:
     report.partial[RELEASE] = [Unchecked(Reason.NOT_APPLICABLE)]
     assert report.unchecked_errors() == []
     report.skip(RELEASE, Unchecked(Reason.NO_CRD, "A"))
-    assert [(error.line, error.message) for error in report.unchecked_errors()] == [(7, "not checked: no CRD for A")]
+    assert [(error.line, error.message) for error in report.unchecked_errors()] == [
+        (7, "not checked: no CRD for A (use --crds)")
+    ]

@@ -39,7 +39,15 @@ NEIGHBORS = [
     "- a list",
 ]
 READ = ["a.yaml", "b.yml", "apps/web/a.yaml", "examples/a.yaml", "patches/a.yaml", "tests/01-a.yaml"]
-NOT_READ = [".a.yaml", ".hidden/deep/a.yaml", "a.yaml.j2", "testdata/a.yaml", "k/patch.yaml", "k/unlisted.yaml"]
+NOT_READ = [
+    ".a.yaml",
+    ".hidden/deep/a.yaml",
+    "a.yaml.j2",
+    ".k8s/a.YAML.j2",
+    "testdata/a.yaml",
+    "k/patch.yaml",
+    "k/unlisted.yaml",
+]
 
 
 def validate(*, fail_on_unchecked: bool = False) -> Report:

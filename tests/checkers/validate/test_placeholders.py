@@ -281,3 +281,5 @@ def test_policy_reads_what_its_match_conditions_read() -> None:
 
 def test_variable_in_the_earlier_manifest_does_not_hide_an_immutable_field() -> None:
     assert errors(check(deployment(X, app="new"), old=deployment(X, app="old"))) == ["spec.selector"]
+    name = {"metadata": {"name": "a-${N}"}}
+    assert errors(check(deployment(app="new") | name, old=deployment(app="old") | name)) == ["spec.selector"]

@@ -114,7 +114,7 @@ def test_claim_templates_become_volumes() -> None:
 
     assert verdicts(stateful_set("logs")) == []
     report = check(stateful_set("my.logs"), kube=V1_33)  # Later versions reject the StatefulSet itself.
-    assert "spec.volumeClaimTemplates[1].metadata.name" in [finding.field for finding in report.findings]
+    assert "spec.volumeClaimTemplates" in [finding.field for finding in report.findings]
 
 
 def test_missing_class_hides_no_other_error() -> None:

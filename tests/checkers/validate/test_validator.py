@@ -74,7 +74,9 @@ def test_duplicate_field_is_a_warning() -> None:
 def test_unknown_kinds_are_skipped_and_counted() -> None:
     report = validate(inputs(crontab("a"), crontab("b")), Settings())
     assert (report.findings, report.skipped) == ([], {"no CRD for CronTab.example.com": 2})
-    assert [error.message for error in report.unchecked_errors()] == ["not checked: no CRD for CronTab.example.com"] * 2
+    assert [error.message for error in report.unchecked_errors()] == [
+        "not checked: no CRD for CronTab.example.com (use --crds)"
+    ] * 2
 
 
 @pytest.mark.parametrize(

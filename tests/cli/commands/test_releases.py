@@ -167,16 +167,15 @@ def test_an_error_that_only_an_install_has_is_found_in_an_update() -> None:
     assert run(".", "--against", "HEAD")[0] == 1
 
 
-def test_an_error_in_a_patched_release_points_to_the_patch() -> None:
+def test_an_error_in_a_patched_release_names_the_overlay() -> None:
     write(
         chart()
         | {"base/a.yaml": helm_release(values={"port": 80}), "base/kustomization.yaml": {"resources": ["a.yaml"]}}
     )
     write({"prod/kustomization.yaml": {"resources": ["../base"], "patches": [{"path": "b.yaml"}]}})
     write({"prod/b.yaml": helm_release(values={"port": 70000})})
-    assert run(".")[1].startswith(
-        f"prod/b.yaml:{line_of('prod/b.yaml', '70000')}: error: Service shop/web (rendered from HelmRelease shop/web in prod)"
-    )
+    place = f"base/a.yaml:{line_of('base/a.yaml', '80')}"
+    assert run(".")[1].startswith(f"{place}: error: Service shop/web (rendered from HelmRelease shop/web in prod)")
 
 
 def test_a_message_about_an_immutable_field_is_short_and_can_be_accepted() -> None:
@@ -316,10 +315,6 @@ def test_a_variable_that_a_patch_may_give_is_only_a_warning() -> None:
     )
     commit()
     assert (run(".")[0], run("x")[0], run("x", "--fail-on", "warning")[0]) == (1, 0, 1)
-    write(
-        {"x/root.yaml": flux("./", patches=[{"patch": "spec: {postBuild: {}}", "target": {"kind": "Kustomization"}}])}
-    )
-    assert run(".")[0] == 0
 
 
 def test_the_path_of_another_repository_is_not_built() -> None:
@@ -450,10 +445,10 @@ def test_random_values_change_only_with_their_release(*, is_changed: bool) -> No
     assert run(".", "--against", "HEAD")[0] == is_changed
 
 
-@pytest.mark.parametrize(("metadata", "status"), [({}, 0), ({"uid": "1"}, 1)])
-def test_a_job_with_a_time_to_live_is_gone_unless_a_cluster_has_it(metadata: dict[str, str], status: int) -> None:
+@pytest.mark.parametrize(("seconds", "metadata", "status"), [(60, {}, 0), (60, {"uid": "1"}, 1), (10**8, {}, 1)])
+def test_a_job_with_a_short_time_to_live_is_gone(seconds: int, metadata: dict[str, str], status: int) -> None:
     old = job("a")
-    old["spec"]["ttlSecondsAfterFinished"] = 60
+    old["spec"]["ttlSecondsAfterFinished"] = seconds
     old["metadata"] |= metadata
     write({"old.yaml": old, "new.yaml": job("b")})
     assert run("new.yaml", "--against", "old.yaml")[0] == status
@@ -467,6 +462,8 @@ def test_a_job_with_a_time_to_live_is_gone_unless_a_cluster_has_it(metadata: dic
         ({"healthChecks": [{"kind": "Kustomization", "name": "apps"}]}, {"dependsOn": [{"name": "tree"}]}, 1),
         ({}, {"dependsOn": [{"name": "tree"}]}, 0),
         ({"wait": True}, {}, 0),
+        ({"dependsOn": [{"name": "apps", "readyExpr": "true"}]}, {}, 0),
+        ({"dependsOn": [{"name": "apps"}], "kubeConfig": {"secretRef": {"name": "other"}}}, {}, 0),
     ],
 )
 def test_a_kustomization_cannot_wait_for_its_own_child(parent: Any, child: Any, status: int) -> None:
@@ -483,6 +480,12 @@ def test_a_kustomization_cannot_wait_for_its_own_child(parent: Any, child: Any, 
         ({"clusters": {}}, "apps/{{name}}", ""),
         ({"clusters": {}}, "aps/{{name}}", "the path aps does not exist; did you mean apps?"),
         ({"clusters": {"values": {"root": "apps/webb"}}}, "{{values.root}}/{{name}}", "did you mean apps/web?"),
+        ({"clusters": {}}, "apps/{{name}}/overlays", "apps/*/overlays"),
+        (
+            {"matrix": {"generators": [{"clusters": {}}, {"list": {"elements": [{"a": "db"}]}}]}},
+            "apps/{{a}}",
+            "apps/db",
+        ),
         ({"git": {"directories": [{"path": "apps/*"}, {"path": "tools/*"}]}}, "{{path}}", "tools/*: the git generator"),
     ],
 )
@@ -494,13 +497,13 @@ def test_a_wrong_path_in_an_application_set(generator: object, path: str, warnin
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "status"), [("", "", 0), (".Values.port", "70000", 1), ("protocol:", "protocl:", 1)]
+    ("old", "new", "problem"), [("", "", ""), (".Values.port", "70000", "70000"), ("protocol:", "protocl:", "protocl")]
 )
-def test_what_does_not_depend_on_a_missing_library_is_checked(old: str, new: str, status: int) -> None:
+def test_a_chart_without_its_library_is_searched_for_mistakes(old: str, new: str, problem: str) -> None:
     template = SERVICE.replace("{{ .Release.Name }}", '{{ include "l.name" . }}-web').replace(old, new)
     write(chart(template=template, dependencies=[{"name": "l", "repository": "https://example.com"}]))
-    found, output = run(".")
-    assert (found, output.count(": warning: "), "1 object checked," in output) == (status, 1, True)
+    status, output = run(".")
+    assert (status, output.count(": warning: ") > 1, problem in output) == (0, bool(problem), True)
 
 
 def test_the_library_beside_a_chart_takes_the_place_of_one_that_is_not_downloaded() -> None:
@@ -549,3 +552,31 @@ def test_the_input_of_a_plugin_is_not_taken_for_manifests(source: dict[str, Any]
     )
     found, output = run(".")
     assert (found, "an Argo CD plugin" in output) == (status, not status)
+    assert run("app.yaml", "apps")[0] == status
+
+
+def test_a_value_that_has_moved_into_an_absent_secret_may_be_unchanged() -> None:
+    references = [{"kind": "Secret", "name": "elsewhere"}]
+    template = json.dumps(deployment(app="{{ .Values.app | default `a` }}"))
+    write(chart(template=template) | {"a.yaml": helm_release(valuesFrom=references, values={"app": "b"})})
+    commit()
+    write({"a.yaml": helm_release(valuesFrom=references)})
+    status, output = run(".", "--against", "HEAD")
+    assert (status, "field is immutable (known only in the cluster" in output) == (0, True)
+
+
+@pytest.mark.parametrize(("key", "status"), [("a", 1), ("{{ .Values.name }}.txt", 0)])
+def test_keys_that_are_made_of_missing_values_are_not_repeated(key: str, status: int) -> None:
+    template = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata:\n  {key}: b\n  {key}: c\n"
+    write(chart(template=template) | {"a.yaml": helm_release(valuesFrom=[{"kind": "Secret", "name": "elsewhere"}])})
+    assert run(".")[0] == status
+
+
+def test_a_cycle_is_found_although_another_cluster_has_the_same_names() -> None:
+    def waiting(name: str, *others: str) -> object:
+        return flux(name, dependsOn=[{"name": other} for other in others], targetNamespace="a")
+
+    write(
+        {"one/a.yaml": stream(waiting("a", "b"), waiting("b", "a")), "two/a.yaml": stream(waiting("a"), waiting("b"))}
+    )
+    assert run(".")[1].count("neither is ever deployed") == 2

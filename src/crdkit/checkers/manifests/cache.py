@@ -24,7 +24,7 @@ _UNUSED_SECONDS: Final = 14 * _DAY_SECONDS
 
 
 class Rendered(NamedTuple):
-    """What a program has printed: its output, or its error output if it ``has_failed``."""
+    """The result of a program: its output, or its error output if it ``has_failed``."""
 
     output: bytes
     has_failed: bool = False

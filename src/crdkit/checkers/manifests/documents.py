@@ -28,6 +28,8 @@ SEPARATOR = re.compile(rb"^---[ \t]*(?:#.*)?(?:\r?\n|\Z)", re.MULTILINE)
 _BAD_SEPARATOR: Final = re.compile(rb"^---(.+)", re.MULTILINE)
 _CONTENT: Final = re.compile(rb"^[ \t]*+[^#\s]", re.MULTILINE)
 _NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
+_LINE_BREAK: Final = re.compile("\r\n|\r|\n|\x85|\u2028|\u2029".encode())
+"""The line breaks of YAML 1.1."""
 _LINE_NUMBER = re.compile(r"line (\d+)(?:: )?")
 
 
@@ -70,6 +72,10 @@ class Source:
         """The document's PyYAML node tree, which has the line number of each field, or None if the YAML is invalid."""
         return yaml.Document(None, [], self.data.decode(errors="replace")).node
 
+    def line(self, number: int) -> bytes:
+        """Return the text of the line that the YAML parser gives a ``number`` in the file."""
+        return _LINE_BREAK.split(self.data)[number - self.first_line]
+
 
 @record(frozen=False)
 class Document:
@@ -86,7 +92,7 @@ class Document:
     unresolved: frozenset[str] | None = None
     """The variables that substitution left without a value, or None if the object was not substituted."""
     values: Sequence[Document] = ()
-    """The Helm values that the object was rendered with, in increasing precedence, or the patches of a HelmRelease."""
+    """The Helm values that the object was rendered with, in increasing precedence."""
     template: str = ""
     """The path of the object's template in its chart, if it comes from one."""
     owner: Document | None = None

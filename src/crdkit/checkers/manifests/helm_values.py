@@ -1,4 +1,7 @@
-"""Finds the Helm value that has caused an error in a rendered object, so that the error can point to it."""
+"""Finds the Helm value that has caused an error in a rendered object.
+
+The finding then points to that value. It is also an error if other values are unknown, since those did not cause it.
+"""
 
 from __future__ import annotations
 
@@ -26,11 +29,13 @@ class _Rank(NamedTuple):
     precedence: int
 
 
-def find(values: Sequence[Document], field: str, invalid_value: Json) -> tuple[str, int] | None:
+def find(
+    values: Sequence[Document], field: str, invalid_value: Json, *, is_exact: bool = False
+) -> tuple[str, int] | None:
     """Return the file and line of the Helm value or key that has given a field its invalid value.
 
     If that is None, look for a value that is named like the field. Among several, take the one whose path is most
-    like the field's, and then the last.
+    like the field's, and then the last. With ``is_exact``, a value that is only a part of it does not count.
     """
     wanted = None if invalid_value is None else _text(invalid_value)
     field_words = _words(field)
@@ -49,7 +54,7 @@ def find(values: Sequence[Document], field: str, invalid_value: Json) -> tuple[s
             elif wanted == text:
                 fits = is_key or is_named or is_distinct
             else:
-                fits = is_key or (is_distinct and text in wanted and shared_words > 0)
+                fits = is_key or (not is_exact and is_distinct and text in wanted and shared_words > 0)
             if fits:
                 rank = _Rank(is_key or wanted == text, is_named, shared_words, bool(document.source.data), precedence)
                 candidates.append((rank, document, place))

@@ -142,7 +142,7 @@ class Report:
         entries += [(subject, cause) for subject, causes in self.partial.items() for cause in causes]
         entries += [(Subject(file, -1), cause) for file, cause in self.files.items() if cause]
         return [
-            Finding(subject, subject.line, Severity.ERROR, "", f"not checked: {cause}")
+            Finding(subject, subject.line, Severity.ERROR, "", f"not checked: {cause.with_remedy()}")
             for subject, cause in entries
             if not cause.is_expected
         ]

@@ -22,7 +22,7 @@ class Reason(enum.Enum):
     NOT_APPLICABLE = "{}", ""
 
     NOT_DEPLOYED = "probably not deployed", "name its path to check it, or use --exclude"
-    NOT_IN_INPUT = "not in the input", "add it to the paths to check"
+    NOT_IN_INPUT = "not in the input", "correct it, or add it to the paths to check"
     OTHER_REPOSITORY = "in another repository or revision", "check it there"
     NO_CRD = "no CRD for {}", "use --crds"
     INEXACT_CRD = "the CRD may differ", "give the cluster's CRD with an earlier --crds"

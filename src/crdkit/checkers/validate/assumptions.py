@@ -1,7 +1,7 @@
 """Finds the errors that may depend on something which crdkit has made up, or does not know. They become warnings.
 
-An object carries its assumptions from rendering. If one has an alternative, an error is certain if the object has it
-in that form too. Without an alternative, `_is_certain` decides.
+An object carries its assumptions from rendering. An error is certain if the object has it under each assumption's
+alternative too, or if `_is_certain` says so.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from typing import Final
 from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.fields import Steps, scalars
 from crdkit.checkers.manifests.origin import Assumption
 from crdkit.checkers.manifests.renderers import other_tools
 from crdkit.checkers.report.findings import Finding, Severity
@@ -20,8 +21,8 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import results
 from crdkit.checkers.validate.plan import Step
 
-_MAY_CHANGE_ANYTHING: Final = (Reason.OTHER_REPOSITORY, Reason.UNSUPPORTED)
-"""The reasons for which even the templates may differ. With the others, only some values are missing."""
+_ONLY_VALUES_MISSING: Final = (Reason.NEEDS_CLUSTER, Reason.NEEDS_VALUES, Reason.NOT_IN_INPUT)
+"""With other reasons, even the templates may differ."""
 
 
 async def uncertain_errors(
@@ -36,41 +37,56 @@ async def uncertain_errors(
     """
     uncertain: dict[ValidationError, Unchecked] = {}
     for assumption in _assumptions(document) if errors else ():
-        if assumption.alternative is None:
-            certain = [error for error in errors if _is_certain(document, error, assumption.cause, caused_by_change)]
-        else:
+        shared = set()
+        if assumption.alternative is not None:
             shared = {(other.location, other.reason) for other in await errors_of_alternative(assumption)}
-            certain = [error for error in errors if (error.location, error.reason) in shared]
         for error in errors:
-            if error not in certain and not error.says_rules_were_skipped:
+            if (error.location, error.reason) in shared or error.says_rules_were_skipped:
+                continue
+            if not _is_certain(document, error, assumption, caused_by_change):
                 uncertain.setdefault(error, assumption.cause)
     return uncertain
 
 
 def _assumptions(document: Document) -> list[Assumption]:
-    assumptions = [assumption for assumption in document.assumptions if not assumption.leaves_blanks]
+    assumptions = list(document.assumptions)
     if other_tools.is_base_of_bundle(document.value):
         assumptions.append(Assumption(Unchecked(Reason.NOT_DEPLOYED, "the Operator SDK completes it")))
     return assumptions
 
 
 def _is_certain(
-    document: Document, error: ValidationError, cause: Unchecked, caused_by_change: Collection[ValidationError]
+    document: Document, error: ValidationError, assumption: Assumption, caused_by_change: Collection[ValidationError]
 ) -> bool:
-    """Return whether an error stands although its object rests on an assumption for which there is no alternative."""
-    if cause.reason is Reason.NOT_DEPLOYED:
+    """Return whether an error stands whatever the truth about an assumption is."""
+    reason = assumption.cause.reason
+    if reason is Reason.NOT_DEPLOYED or assumption.leaves_blanks:
         return False
-    if results.helm_value(document, error):
+    if error.reason == results.UNKNOWN_FIELD and reason in _ONLY_VALUES_MISSING:  # No value corrects a field's name.
         return True
-    # More values can fill a field in, but they neither correct its name nor change between two revisions.
-    is_beyond_values = error.reason == results.UNKNOWN_FIELD or error in caused_by_change
-    return is_beyond_values and cause.reason not in _MAY_CHANGE_ANYTHING
+    if assumption.alternative is not None:
+        return False
+    if error in caused_by_change and reason in _ONLY_VALUES_MISSING:  # The missing values have not changed.
+        return True
+    return results.helm_value(document, error, is_exact=True) is not None
+
+
+def have_same_unknowns(new: Document, old: Document) -> bool:
+    """Return whether two revisions of an object lack the same things. A value that is gone may have become unknown."""
+
+    def known_paths(document: Document) -> set[Steps]:
+        return {path for values in document.values for path, _ in scalars(values.value)}
+
+    causes = [assumption.cause for assumption in new.assumptions]
+    return (
+        bool(causes) and causes == [other.cause for other in old.assumptions] and known_paths(old) <= known_paths(new)
+    )
 
 
 def without_errors_of_blanks(document: Document, result: ValidationResult) -> ValidationResult:
-    """Return the response to an approximate object, with only the errors that no blank and no stand-in can cause.
+    """Return the response to an approximate object, without the errors that its blanks obviously cause.
 
-    These are unknown fields, and numbers, types and enumerations that are wrong. A stand-in is empty or 1.
+    What is left are unknown fields, and numbers, types and enumerations that are wrong. A stand-in is empty or 1.
     """
     errors = []
     for error in result.errors:

@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import items_at, string_at, value_at
+from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.apiserver.auth.user import AUTHENTICATED, service_account_user
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.admission_plugins.service_account import mount_token
@@ -154,12 +154,6 @@ def _source_outside_template(workload: JsonObject, path: str) -> str:
         return ""
     if path == "spec.subdomain":
         return "spec.serviceName"
-    own_volumes = [volume["name"] for volume in items_at(workload, "spec", "template", "spec", "volumes")]
-    position = len(own_volumes)
-    for index, claim in enumerate(items_at(workload, "spec", "volumeClaimTemplates")):
-        if value_at(claim, "metadata", "name") in own_volumes:
-            continue
-        if path.startswith(f"spec.volumes[{position}]"):
-            return f"spec.volumeClaimTemplates[{index}].metadata.name"
-        position += 1
-    return ""
+    own_volumes = items_at(workload, "spec", "template", "spec", "volumes")
+    is_own = path.startswith(tuple(f"spec.volumes[{index}]" for index in range(len(own_volumes))))
+    return "spec.volumeClaimTemplates" if path.startswith("spec.volumes[") and not is_own else ""

@@ -87,11 +87,11 @@ def note(cause: Unchecked) -> str:
     return f" ({cause}; {cause.reason.remedy})"
 
 
-def helm_value(document: Document, error: ValidationError) -> tuple[str, int] | None:
+def helm_value(document: Document, error: ValidationError, *, is_exact: bool = False) -> tuple[str, int] | None:
     """Return the file and line of the Helm value that has caused an error, if there is one."""
     if not document.values:
         return None
-    return helm_values.find(document.values, error.location, invalid_value(document, error))
+    return helm_values.find(document.values, error.location, invalid_value(document, error), is_exact=is_exact)
 
 
 def invalid_value(document: Document, error: ValidationError) -> Json:

@@ -174,8 +174,7 @@ class Runner:
         """Return the errors of an object that may depend on an assumption."""
         errors = self._errors(result)
         caused_by_change = []
-        causes = [assumption.cause for assumption in step.document.assumptions]
-        if errors and causes and step.previous and causes == [other.cause for other in step.previous.assumptions]:
+        if errors and step.previous and assumptions.have_same_unknowns(step.document, step.previous):
             as_create = await self._outcome(step, None, Report(), store=False)
             caused_by_change = [error for error in result.errors if error not in as_create.result.errors]
         errors_of_alternative = partial(self._errors_of_alternative, step, old)

@@ -22,6 +22,7 @@ from crdkit.checkers.validate.plan import Step
 
 _SYNC_OPTIONS: Final = "argocd.argoproj.io/sync-options"
 _JQ_STEP: Final = re.compile(r'\.([A-Za-z_]\w*+)|\.?\["([^"]*+)"\]|\."([^"]*+)"|\.?\[([0-9]*+)\]')
+_MAX_TTL_SECONDS: Final = 7 * 24 * 60 * 60
 _HOOKS: Final = ("helm.sh/hook", "argocd.argoproj.io/hook")
 _NOT_UPDATED: Final = {
     _SYNC_OPTIONS: ("force=true",),
@@ -151,21 +152,24 @@ def predecessor(step: Step, candidates: Sequence[Step], definitions: Iterable[St
         return None
     # A release that has not changed is not upgraded, so the random values of its chart stay as they are.
     is_same_release = bool(new.release_digest) and new.release_digest == old.release_digest
-    return new if is_same_release and _owner_spec(new) == _owner_spec(old) else old
+    return new if is_same_release and _post_rendering(new) == _post_rendering(old) else old
 
 
 def _is_gone(old: Document) -> bool:
-    """Return whether an earlier manifest is of a Job that the cluster deletes when it has finished."""
-    has_ttl = old.value.get("kind") == "Job" and value_at(old.value, "spec", "ttlSecondsAfterFinished") is not None
-    return has_ttl and not string_at(old.value, "metadata", "uid")
+    """Return whether an earlier manifest is of a Job that the cluster deletes soon after it has finished."""
+    seconds = value_at(old.value, "spec", "ttlSecondsAfterFinished")
+    if old.value.get("kind") != "Job" or not isinstance(seconds, int) or seconds > _MAX_TTL_SECONDS:
+        return False
+    return not (value_at(old.value, "spec", "suspend") or string_at(old.value, "metadata", "uid"))
 
 
 def _lacks_values(document: Document) -> bool:
     return any(assumption.alternative is None for assumption in document.assumptions)
 
 
-def _owner_spec(document: Document) -> Json:
-    return document.owner.value.get("spec") if document.owner else None
+def _post_rendering(document: Document) -> list[Json]:
+    owner = document.owner.value if document.owner else {}
+    return [value_at(owner, "spec", name) for name in ("postRenderers", "commonMetadata")]
 
 
 def _likeness(new: Step, old: Step) -> tuple[int, bool, bool]:

@@ -57,6 +57,8 @@ class Build:
     """The file that is being built, against which a failure is reported."""
     sources: Sequence[Path] = ()
     """The files that go in. The renderer must have passed any that are not in the listing to `Checkout.check`."""
+    templates: Sequence[Path] = ()
+    """The other files of a chart, which count as used only if objects come from them."""
     passed_over: Sequence[Path] = ()
     """The files that the owner's tool sees and leaves out, and which therefore get no build of their own."""
     origin: Origin = PLAIN

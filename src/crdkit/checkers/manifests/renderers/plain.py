@@ -28,7 +28,7 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
-_MAX_OTHER_BYTES: Final = 1 << 20
+_MAX_OTHER_BYTES: Final = 8 << 20
 """The size up to which a file with another extension is searched for objects."""
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
@@ -108,16 +108,17 @@ def has_objects(tree: Tree, path: Path) -> bool:
         return has_manifests(tree, path)
     if not tree.options.follow_releases:  # Only validation promises to account for everything.
         return False
-    if path in tree.listing.hidden:
-        unused = set(repositories.hidden_files(tree).get(path, ())) - tree.coverage.used
-        return any(has_manifests(tree, file) for file in sorted(unused))
-    if path.is_symlink() or not files.is_file(path) or not 0 < path.stat().st_size < _MAX_OTHER_BYTES:
+    candidates = repositories.hidden_files(tree).get(path, []) if path in tree.listing.hidden else [path]
+    return any(_is_unread_manifest(tree, file) for file in candidates if file not in tree.coverage.used)
+
+
+def _is_unread_manifest(tree: Tree, path: Path) -> bool:
+    """Return whether a file with any name has objects. Unless it is named like a.yaml.j2, it must be well formed."""
+    is_readable_file = not path.is_symlink() and files.is_file(path) and os.access(path, os.R_OK)
+    if not is_readable_file or path.stat().st_size > _MAX_OTHER_BYTES or b"apiVersion" not in tree.content(path):
         return False
-    if not (os.access(path, os.R_OK) and b"apiVersion" in tree.content(path)):
-        return False
-    # A file such as a.yaml.j2 is a template for objects. In others, such as a README, they are only examples.
-    is_well_formed = len(tree.objects(path)) == len(tree.read(path))
-    return (is_well_formed or ".yaml." in path.name or ".yml." in path.name) and has_manifests(tree, path)
+    is_named_so = any(suffix in files.SUFFIXES for suffix in map(str.lower, path.suffixes))
+    return (is_named_so or len(tree.objects(path)) == len(tree.read(path))) and has_manifests(tree, path)
 
 
 def is_manifest(value: JsonObject) -> bool:

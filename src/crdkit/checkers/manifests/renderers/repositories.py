@@ -69,7 +69,7 @@ class Repository:
             raise NoInput(f"the path {path} leads out of the repository")
         candidates = roots(self._tree, self._file)
         for root in candidates:
-            if os.path.exists(root / path):  # noqa: PTH110 (tolerates long names)
+            if os.path.exists(root / path) or ("*" in path and directories(self._tree, self._file, path)):  # noqa: PTH110
                 self._tree.scope(self._file).checkout.check(root / path)
                 return root, files.real(root / path)
         if "${" in path:
@@ -122,7 +122,7 @@ def _tracked_files(tree: Tree, root: Path) -> list[str]:
 
 
 def hidden_files(tree: Tree) -> dict[Path, list[Path]]:
-    """Return the YAML and JSON files at or below each hidden path of the input, which Flux and Argo CD read too."""
+    """Return the files at or below each hidden path of the input, apart from those that git ignores."""
 
     def find() -> dict[Path, list[Path]]:
         candidates: set[Path] = set()
@@ -135,7 +135,7 @@ def hidden_files(tree: Tree) -> dict[Path, list[Path]]:
                     candidates.update([entry], (entry / name for name in files_in(tree, entry)))
         found: dict[Path, list[Path]] = {}
         for path in sorted(candidates):
-            if path.name.endswith(files.SUFFIXES) and files.is_file(path):
+            if files.is_file(path):
                 for entry in tree.listing.hidden.keys() & {path, *path.parents}:
                     scope = tree.listing.hidden[entry]
                     if scope.checkout.contains(path) and not scope.is_excluded(path):
@@ -146,9 +146,9 @@ def hidden_files(tree: Tree) -> dict[Path, list[Path]]:
 
 
 def all_below(tree: Tree, directory: Path) -> list[Path]:
-    """Return the YAML and JSON files of the input below a directory, including the hidden ones."""
+    """Return the YAML and JSON files of the input below a directory, including hidden ones, as Flux and Argo CD do."""
     hidden = [path for paths in hidden_files(tree).values() for path in paths if path.is_relative_to(directory)]
-    return list(dict.fromkeys([*tree.below(directory), *hidden]))
+    return list(dict.fromkeys([*tree.below(directory), *(path for path in hidden if path.suffix in files.SUFFIXES)]))
 
 
 def _name(url: str) -> list[str]:

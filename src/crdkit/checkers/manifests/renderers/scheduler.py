@@ -78,10 +78,10 @@ class Scheduler:
         """Return a fallback build with an assumption, if its files may not be deployed as they are."""
         if build.is_fallback and not build.assumption:
             for place in (build.file, *build.file.parents):
-                if place in self._tree.named:
-                    break
                 if cause := self._tree.coverage.uncertain.get(place):
                     return replace(build, assumption=cause)
+                if place in self._tree.named:
+                    break
         return build
 
     def _run_stage(self, stage: Stage) -> None:
@@ -180,7 +180,7 @@ class Scheduler:
                 causes += [build.assumption._replace(message=str(error)) for _, error in errors]
                 result.inputs = [item for item in result.inputs if isinstance(item.document, Document)]
         else:
-            self._tree.coverage.fail(build.sources)
+            self._tree.coverage.fail([*build.sources, *build.templates])
             if isinstance(outcome, Unchecked):
                 causes.append(outcome)
             elif build.assumption and (_is_unused(build) or not isinstance(outcome, CertainFailure)):

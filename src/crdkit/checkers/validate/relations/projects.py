@@ -91,12 +91,12 @@ def _requirements(
 ) -> Iterator[tuple[Document, _Requirement]]:
     document = step.document
     if step.key.group_kind == _APPLICATION:
-        yield from ((document, requirement) for requirement in _application_requirements(document.value))
+        for requirement in _application_requirements(document.value):
+            yield document, requirement
     if document.owner and document.origin.tool is Tool.ARGO_CD:
         scope = is_namespaced(step.key.group_kind)
-        yield from (
-            (document.owner, requirement) for requirement in _object_requirements(step, document.owner.value, scope)
-        )
+        for requirement in _object_requirements(step, document.owner.value, scope):
+            yield document.owner, requirement
 
 
 def _application_requirements(application: JsonObject) -> Iterator[_Requirement]:

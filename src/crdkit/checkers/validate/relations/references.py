@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from difflib import SequenceMatcher
 from itertools import chain
+from pathlib import PurePath
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import Json
@@ -76,6 +77,9 @@ def findings(steps: Sequence[Step]) -> Iterator[Finding]:
         owner_files = {step.document.owner.file for step in members if step.document.owner}
         roots = [step for step in referrers if step.overlay.is_plain and step.document.file in owner_files]
         yield from _cycles([*members, *roots])
+    plain = [step for step in referrers if step.overlay.is_plain]
+    for members in grouped(plain, lambda step: PurePath(step.document.file).parent).values():  # Each may be a cluster.
+        yield from _cycles(members)
 
 
 def _is_gitops(step: Step) -> bool:
@@ -163,10 +167,11 @@ def _order(step: Step) -> Iterator[tuple[_Event, _Event]]:
     applied = _Event(_identity(step), is_ready=False)
     ready = applied._replace(is_ready=True)
     yield ready, applied
-    for _, target in _dependencies(step):
-        yield applied, _Event(target, is_ready=True)
+    for entry in items_at(step.document.value, "spec", "dependsOn"):
+        if not value_at(entry, "readyExpr"):  # With one, the other object need not be ready.
+            yield applied, _Event(_target(applied.target.kind, entry, applied.target), is_ready=True)
     owner = step.document.owner
-    if owner is None or step.document.origin.tool is not Tool.KUSTOMIZE_CONTROLLER:
+    if not owner or step.document.origin.tool is not Tool.KUSTOMIZE_CONTROLLER or "kubeConfig" in owner.value["spec"]:
         return
     parent = _Target("Kustomization", *(string_at(owner.value, "metadata", name) for name in ("namespace", "name")))
     if parent.matches(applied.target) and applied.target.kind == parent.kind:  # It has been bootstrapped.

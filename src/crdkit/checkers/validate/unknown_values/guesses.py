@@ -67,7 +67,7 @@ class _Attempt(NamedTuple):
 
     @property
     def other_errors(self) -> list[ValidationError]:
-        """The errors that are not caused on a guess."""
+        """The errors that are not evidently due to a guess."""
         caused = [error for errors in self.caused.values() for error in errors]
         return [error for error in self.result.errors if error not in caused]
 
@@ -119,7 +119,8 @@ class Search:
             best = await self._try(best.guesses | dict.fromkeys(untyped))
             if best.progress is _Progress.NOT_DECODED:
                 return best.result
-        searched = [path for path in candidates if path[-1] not in _CLASS_FIELDS][:_MAX_SEARCHED]
+        fixed = existing.keys() & {("metadata", "name"), ("metadata", "namespace")}  # Another would make it a create.
+        searched = [path for path in candidates if path[-1] not in _CLASS_FIELDS and path not in fixed][:_MAX_SEARCHED]
         for path in searched * 2:  # Twice, because the best guess can depend on later fields.
             best = await self._improved(best, path, candidates[path])
         best = await self._without_unguessable(best)
@@ -188,7 +189,7 @@ class Search:
         return best
 
     def _certain_errors(self, best: _Attempt) -> list[ValidationError]:
-        """Return the errors of an attempt that all comparable attempts have too, and that no guess is caused for."""
+        """Return the errors of an attempt that all comparable attempts have too, and that no guess has caused."""
         omitted = [path for path, guess in best.guesses.items() if guess is None and path[-1] not in _CLASS_FIELDS]
         if omitted and best.result.code == 403:  # Admission plugins name no field, and may require an omitted one.
             return []

@@ -111,6 +111,13 @@ def test_post_renderers_apply_in_order() -> None:
     assert (service["spec"]["ports"][0]["port"], service["metadata"]["labels"]["team"]) == (2, "a")
 
 
+@pytest.mark.parametrize("text", ["a", "a\u2028b\u2029c\x85d"])
+def test_post_renderer_rejects_a_repeated_key(text: str) -> None:
+    template = f'apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata:\n  text: "{text}"\n  a: b\n  a: c\n'
+    write(chart() | {"c/templates/map.yaml": template, "a.yaml": helm_release()})
+    assert 'key "a" already set in map, which Flux\'s post-renderer rejects' in outcome()
+
+
 @needs_kustomize
 def test_a_release_has_the_variables_of_its_kustomization() -> None:
     post_build = {"substitute": {"PORT": "81"}, "substituteFrom": [{"kind": "Secret", "name": "elsewhere"}]}

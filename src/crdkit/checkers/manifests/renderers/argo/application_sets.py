@@ -9,7 +9,6 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from itertools import takewhile
 from typing import Final
 
 from typing_extensions import override
@@ -19,7 +18,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
 from crdkit.apimachinery.patch import merge_patch
-from crdkit.checkers.manifests import fields, files
+from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.origin import Origin, Tool
@@ -31,6 +30,7 @@ from crdkit.checkers.manifests.renderers.deployers import Deployer
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _METADATA_FIELDS: Final = ("name", "labels", "annotations", "finalizers")
+_NO_MATCH: Final = "the git generator matches nothing"
 _ACTION: Final = re.compile(r"\{\{[^{}]*+\}\}")
 
 
@@ -43,25 +43,13 @@ class ApplicationSets(Deployer):
 
     @override
     def prepare(self, owner: Document, origin: Origin) -> Iterable[Build]:
-        spec = owner.value["spec"]
-        templates = Templates(self.tree, spec)
-        all_generators = generators.Generators(self.tree, files.locate(owner.file), templates)
         applications: list[JsonObject] = []
-        for generator in items_at(spec, "generators"):
-            template = _template(spec, generator)
-            try:
-                applications += _applications(owner, templates, template, all_generators.parameters(generator))
-            except DocumentError as error:
-                yield failure(owner, str(error), "spec.template")
-                return
-            except NotChecked as error:
-                self.tree.coverage.mark(owner, error.record)
-                for source in (value_at(template, "spec", "source"), *items_at(template, "spec", "sources")):
-                    self._find_path(owner, _with_values(source, generator), error.record)
-        for pattern, has_matched in all_generators.matched_patterns.items():
-            if not has_matched:
-                cause = Unchecked(Reason.NOT_IN_INPUT, pattern, "the git generator matches nothing")
-                self.tree.coverage.mark(owner, cause)
+        try:
+            for generator in items_at(owner.value, "spec", "generators"):
+                applications += self._generate(owner, generator)
+        except DocumentError as error:
+            yield failure(owner, str(error), "spec.template")
+            return
         valid = []
         counts = Counter(string_at(application, "metadata", "name") for application in applications)
         for name, count in counts.items():
@@ -81,38 +69,57 @@ class ApplicationSets(Deployer):
         ]
         yield Build(file=origin.ancestors[-1], origin=origin, trace=lambda _: inputs)
 
-    def _find_path(self, owner: Document, source: JsonObject, cause: Unchecked) -> None:
-        """Look for the path of a source whose generator cannot run, with ``*`` in place of each parameter."""
-        file = files.locate(owner.file)
-        pattern = _ACTION.sub("*", string_at(source, "path"))
-        if not pattern.strip("*/"):
-            return
-        if isinstance(source.get("helm"), dict) or source.get("plugin") is not None:
-            for directory in repositories.directories(self.tree, file, pattern):
-                self.tree.coverage.uncertain[directory] = cause
-        fixed_part = "/".join(takewhile(lambda part: "*" not in part, pattern.split("/")))
-        url = string_at(source, "repoURL")
-        repository = repositories.Repository(self.tree, file, url, string_at(source, "targetRevision"))
+    def _generate(self, owner: Document, generator: Json) -> list[JsonObject]:
+        """Return the Applications of one generator. If it cannot run, only their paths are looked up."""
+        templates = Templates(self.tree, owner.value["spec"])
+        template = _template(owner.value["spec"], generator)
+        run = generators.Generators(self.tree, files.locate(owner.file), templates)
+        parameter_sets: list[JsonObject] = [{}]
         try:
-            repository.find(fixed_part)
+            parameter_sets = run.parameters(generator)
+            for pattern, has_matched in run.matched_patterns.items():
+                if not has_matched and "{{" not in pattern and "<no value>" not in pattern:
+                    self.tree.coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, pattern, _NO_MATCH))
+            if not run.unsupported:
+                return list(_applications(owner, templates, template, parameter_sets))
+            cause = run.unsupported
         except NotChecked as error:
-            self.tree.coverage.mark(owner, error.record)
+            cause = run.unsupported or error.record
+        except (NoInput, DocumentError):
+            if not run.unsupported:
+                raise
+            cause = run.unsupported  # The failure may be due to the parameters that are missing.
+        self.tree.coverage.mark(owner, cause)
+        for source in (value_at(template, "spec", "source"), *items_at(template, "spec", "sources")):
+            patterns = {_path_pattern(source, parameters) for parameters in parameter_sets or [{}]}
+            for pattern in sorted(patterns):
+                if pattern.lstrip("./")[:1] not in ("", "*"):  # Otherwise it could be anywhere.
+                    self._find_path(owner, source, pattern, cause)
+        return []
+
+    def _find_path(self, owner: Document, source: JsonObject, pattern: str, cause: Unchecked) -> None:
+        """Warn if a path matches nothing, and record that its directories are deployed with unknown settings."""
+        coverage = self.tree.coverage
+        file = files.locate(owner.file)
+        for directory in repositories.directories(self.tree, file, pattern):
+            if source.get("plugin") is not None:
+                coverage.uncertain[directory] = cause
+            elif isinstance(source.get("helm"), dict):
+                coverage.uncertain[directory] = cause._replace(reason=Reason.NEEDS_CLUSTER)
+        url = string_at(source, "repoURL")
+        try:
+            repositories.Repository(self.tree, file, url, string_at(source, "targetRevision")).find(pattern)
+        except NotChecked as error:
+            coverage.mark(owner, error.record)
         except NoInput as error:
-            self.tree.coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, message=str(error)))
+            coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, message=str(error)))
 
 
-def _with_values(source: Json, generator: Json) -> JsonObject:
-    """Return a source whose path has the ``values`` of a generator filled in, where those are the same throughout."""
-    texts: dict[str, set[str]] = {}
-    for path, value in fields.scalars(generator):
-        name = ".".join(map(str, path)).rpartition(".values.")[2]
-        texts.setdefault(f"values.{name}", set()).add(str(value))
-
-    def replacement(action: re.Match[str]) -> str:
-        candidates = texts.get(action[0].strip("{} ."), ())
-        return min(candidates) if len(candidates) == 1 else action[0]
-
-    return source | {"path": _ACTION.sub(replacement, string_at(source, "path"))} if isinstance(source, dict) else {}
+def _path_pattern(source: Json, parameters: JsonObject) -> str:
+    """Return the path of a source with the known parameters filled in, and ``*`` for the others."""
+    known = generators.flattened(parameters)
+    path = _ACTION.sub(lambda action: known.get(action[0].strip("{} ."), "*"), string_at(source, "path"))
+    return _ACTION.sub("*", path).removesuffix("/*")  # The last part may be empty.
 
 
 def _template(spec: JsonObject, generator: Json) -> JsonObject:

@@ -81,11 +81,11 @@ class Applications(Deployer):
             chart = charts.remote(tree, url if "://" in url else f"oci://{url}", name, repository.revision)
             return self._helm(source, origin, source.release(chart, chart.directory, None))
         root, directory = repository.find(string_at(source.spec, "path"))
+        source.override(directory)
         if source.spec.get("plugin") is not None:
             cause = Unchecked(Reason.UNSUPPORTED, "an Argo CD plugin")
             tree.coverage.uncertain[directory] = cause
             raise NotChecked(*cause)
-        source.override(directory)
         kustomization = next(filter(files.is_file, (directory / name for name in kustomize.FILE_NAMES)), None)
         tool = _tool(source, directory, kustomization)
         if tool == "helm":

@@ -22,7 +22,7 @@ from crdkit.checkers.manifests.renderers.argo.templates import Templates
 from crdkit.checkers.manifests.renderers.kustomize.edits import strings
 from crdkit.checkers.manifests.renderers.repositories import Repository
 from crdkit.checkers.manifests.tree import Tree
-from crdkit.checkers.report.unchecked import NotChecked, Reason
+from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _MAX_PARAMETER_SETS: Final = 5000
 _NOT_IN_A_NAME: Final = re.compile(r"[^-a-z0-9.]")
@@ -41,13 +41,15 @@ class Generators:
         self._tree = tree
         self._file = file
         self._templates = templates
+        self.unsupported: Unchecked | None = None
         self.matched_patterns: dict[str, bool] = {}
         """Whether each path of a git generator has matched anything."""
 
     def parameters(self, generator: Json) -> list[JsonObject]:
         """Return one set of parameters for each Application.
 
-        Raises `NoInput` or `DocumentError` if Argo CD would fail, and `NotChecked` if a cluster or a service is needed.
+        A generator that needs a cluster or a service sets `unsupported`, and gives one set with only its ``values``.
+        Raises `NoInput` or `DocumentError` if Argo CD would fail, or `NotChecked`.
         """
         generators: dict[str, Callable[[JsonObject], list[JsonObject]]] = {
             "list": self._list,
@@ -57,12 +59,13 @@ class Generators:
         }
         name = type_of(generator)
         if name not in generators:
-            raise NotChecked(Reason.UNSUPPORTED, f"the {name or 'empty'} generator")
+            self.unsupported = Unchecked(Reason.UNSUPPORTED, f"the {name or 'empty'} generator")
+            return [self._styled({"values": strings(value_at(generator, name, "values"))})]
         found = generators[name](generator[name])
         _check_count(found)
         selector = generator.get("selector") or {}
         try:
-            return [item for item in found if structured_selectors.matches(selector, _flattened(item))]
+            return [item for item in found if structured_selectors.matches(selector, flattened(item))]
         except (AttributeError, KeyError, TypeError) as error:
             raise NoInput(f"the selector of the {name} generator is malformed") from error
 
@@ -74,7 +77,7 @@ class Generators:
             for path, value in (pair for element in elements for pair in fields.scalars(element)):
                 if not isinstance(value, str) or len(path) != (2 if path[0] == "values" else 1):
                     raise NoInput(f"without goTemplate, the parameter {path[0]} of a list generator must be a string")
-            elements = list(map(_flattened, elements))
+            elements = list(map(flattened, elements))
         text = string_at(spec, "elementsYaml")
         return [*elements, *(_parse(text.encode(), "elementsYaml") if text.strip() else ())]
 
@@ -124,7 +127,7 @@ class Generators:
 
     def _styled(self, parameters: JsonObject) -> JsonObject:
         """Return nested parameters as the template style needs them."""
-        return parameters if self._templates.is_go else _flattened(parameters)
+        return parameters if self._templates.is_go else flattened(parameters)
 
     def _path_parameters(self, spec: JsonObject, directory: str, file_name: str) -> JsonObject:
         directory = directory or "."
@@ -138,7 +141,7 @@ class Generators:
             return {prefix: nested} if prefix else nested
         name = f"{prefix}.path" if prefix else "path"
         segments = {f"{name}[{index}]": segment for index, segment in enumerate(directory.split("/"))}
-        return {name: directory} | _flattened({name: parts}) | segments
+        return {name: directory} | flattened({name: parts}) | segments
 
     def _matrix(self, spec: JsonObject) -> list[JsonObject]:
         children = items_at(spec, "generators")
@@ -161,8 +164,8 @@ class Generators:
     def _combined(self, outer: JsonObject, inner: JsonObject) -> JsonObject:
         if self._templates.is_go:
             return overridden(inner, outer)
-        outer = _flattened(outer)
-        for name, value in _flattened(inner).items():
+        outer = flattened(outer)
+        for name, value in flattened(inner).items():
             if outer.setdefault(name, value) != value:
                 raise NoInput(f"both generators of a matrix have the parameter {name}, with different values")
         return outer
@@ -173,6 +176,11 @@ class Generators:
         if len(children) < 2 or not keys:
             raise NoInput("a merge generator needs mergeKeys and at least two generators")
         merged, *overrides = (_by_keys(self.parameters(child), keys) for child in children)
+        if self.unsupported:  # It is not known which sets are overridden.
+            names = {name for override in overrides for item in override.values() for name in flattened(item)}
+            return [
+                {name: text for name, text in flattened(item).items() if name not in names} for item in merged.values()
+            ]
         for override in overrides:
             for key in merged.keys() & override.keys():
                 merged[key] = overridden(merged[key], override[key])
@@ -203,7 +211,7 @@ def _by_keys(parameter_sets: Sequence[JsonObject], keys: Sequence[str]) -> dict[
     return result
 
 
-def _flattened(parameters: JsonObject) -> dict[str, str]:
+def flattened(parameters: JsonObject) -> dict[str, str]:
     """Return parameters as strings, with names such as ``cluster.name``."""
     return {".".join(map(str, path)): fmt.format_value(value) for path, value in fields.scalars(parameters)}
 

@@ -52,19 +52,15 @@ class HelmReleases(Deployer):
     @override
     def prepare(self, owner: Document, origin: Origin) -> Iterable[Build]:
         spec = owner.value["spec"]
-        post_render = partial(_post_render, self.tree, spec)
-        release = replace(self._chart(owner), name=_release_name(owner), flags=_flags(spec), post_render=post_render)
-        parameters = [
-            releases.embedded(patch, "spec.values", value_at(patch.value, "spec", "values") or {})
-            for patch in owner.values
-            if patch.value.get("kind") == self.kind.kind
-        ]
+        release = replace(self._chart(owner), name=_release_name(owner), flags=_flags(spec))
+        parameters: list[Document] = []
         for reference in items_at(spec, "valuesFrom"):
             release = self._with_values_from(release, owner, reference, parameters)
         if isinstance(spec.get("values"), dict):
             release = replace(
                 release, values=[*release.values, releases.embedded(owner, "spec.values", spec["values"])]
             )
+        release = replace(release, post_render=partial(_post_render, self.tree, spec, release))
         if release.unknown or "sops" in owner.value:
             origin = origin._replace(substitution=Substitution.NEVER)
         is_server_side = value_at(spec, "install", "serverSideApply")
@@ -214,7 +210,7 @@ def _parameter_flag(reference: Json, path: str, text: str) -> str:
     return f"--set={path}={text}"
 
 
-def _post_render(tree: Tree, spec: JsonObject, rendered: Sequence[Document]) -> list[Document]:
+def _post_render(tree: Tree, spec: JsonObject, release: Release, rendered: Sequence[Document]) -> list[Document]:
     """Apply the kustomize post-renderers and the common metadata, which do not reach the CRDs in ``crds``.
 
     Raises `DocumentError` if one fails. Flux always runs one, to add its labels, and that rejects a repeated
@@ -232,7 +228,10 @@ def _post_render(tree: Tree, spec: JsonObject, rendered: Sequence[Document]) -> 
             objects.append(document)
     for document in objects:
         for duplicate in document.duplicates:
-            raise DocumentError(f"{document.template}: {duplicate.message}, which Flux's post-renderer rejects", 1)
+            key = document.source.line(duplicate.line).partition(b":")[0].strip(b" -")
+            # Keys that are made of missing values are all alike, so the template must have this one as it is.
+            if not release.missing_input or (key and key + b":" in release.chart.templates.split()):
+                raise DocumentError(f"{document.template}: {duplicate.message}, which Flux's post-renderer rejects", 1)
     named = [item.value for item in objects if not _is_hook(item) and string_at(item.value, "metadata", "name")]
     counts = Counter((string_at(value, "apiVersion"), display_name(value)) for value in named)
     for (_, name), count in counts.items():

@@ -43,8 +43,6 @@ class Kustomizations(Renderer):
         super().__init__(tree)
         self._files: Sequence[Path] = ()
         self._requested: set[tuple[Overlay, Path, bytes]] = set()
-        self._has_unknown_patches = False
-        """Whether a Kustomization that is not built has patches, which may change others."""
 
     @override
     def claim(self, paths: Sequence[Path]) -> Collection[Path]:
@@ -93,10 +91,7 @@ class Kustomizations(Renderer):
 
     def _report_unbuilt(self, document: Document, repository: repositories.Repository) -> Iterator[Build]:
         """Report why the path of a Kustomization is not built."""
-        spec = document.value["spec"]
-        path = string_at(spec, "path")
-        if not repository.is_other:
-            self._has_unknown_patches |= b"Kustomization" in json.encode(spec.get("patches"))
+        path = string_at(document.value, "spec", "path")
         if not self.tree.options.follow_releases:
             raise NotChecked(Reason.NOT_IN_INPUT, path or "./")
         try:
@@ -148,7 +143,7 @@ class Kustomizations(Renderer):
 
     def _post_build(self, owner: Document, overlay: Overlay, inputs: list[Input], siblings: Inventory) -> list[Input]:
         incomplete = None
-        if self._has_unknown_patches or not self.tree.is_whole:
+        if not self.tree.is_whole:
             incomplete = Unchecked(Reason.NOT_IN_INPUT, "another Kustomization, which may patch this one")
             inputs = documents.changed(inputs, partial(_maybe_with_namespace, incomplete))
         elif self.tree.options.follow_releases and not owner.value["spec"].get("decryption"):

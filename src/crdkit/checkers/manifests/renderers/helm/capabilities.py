@@ -9,7 +9,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import all_kinds
-from crdkit.checkers.manifests.identity import builtin_groups, defined_kind, group_kind, served_versions
+from crdkit.checkers.manifests.identity import builtin_groups, defined_kind, served_versions
 from crdkit.checkers.manifests.renderers.helm.charts import Chart
 from crdkit.checkers.manifests.tree import Tree
 
@@ -23,7 +23,7 @@ def apis(tree: Tree, chart: Chart, *, is_deployed: bool) -> tuple[list[str], lis
     """
     quoted = tree.once((apis, chart.directory), lambda: {name.decode() for name in _API_NAME.findall(chart.templates)})
     groups = {_group(api) for api in quoted} - builtin_groups()
-    custom = set(_custom_apis(tree, chart, groups, is_deployed=is_deployed)) if groups else set()
+    custom = set(_custom_apis(tree, groups, is_deployed=is_deployed)) if groups else set()
     known = custom | {api.rpartition("/")[0] for api in custom} | _built_in_apis(tree.options.kube)
     # If a CRD says which versions are served, the others are not.
     defined = {_group(api) for api in custom} | set(map(_without_version, custom))
@@ -31,19 +31,13 @@ def apis(tree: Tree, chart: Chart, *, is_deployed: bool) -> tuple[list[str], lis
     return sorted(known), sorted(possible)
 
 
-def _custom_apis(tree: Tree, chart: Chart, groups: set[str], *, is_deployed: bool) -> Iterator[str]:
-    """Yield the custom APIs that have a CRD. The cluster of a release also has those that plain manifests use."""
+def _custom_apis(tree: Tree, groups: set[str], *, is_deployed: bool) -> Iterator[str]:
+    """Yield the custom APIs that have a CRD. Only a chart that is deployed sees the CRDs of other charts."""
     yield from tree.custom_apis(groups)
     for crd in tree.built.of_kind("CustomResourceDefinition"):
         kind = defined_kind(crd.value)
         if kind.group in groups and (is_deployed or not crd.template):
             yield from (f"{api_version}/{kind.kind}" for api_version in served_versions(crd.value))
-    if is_deployed:
-        # The objects of a CRD that the chart itself installs can only come after it.
-        foreign = {group for group in groups if f"group: {group}".encode() not in chart.templates}
-        for document in tree.built:
-            if not document.template and group_kind(document.value).group in foreign:
-                yield f"{document.value['apiVersion']}/{group_kind(document.value).kind}"
 
 
 @cache

@@ -62,6 +62,7 @@ def prepare(
     return Build(
         file=origin.ancestors[-1],
         sources=[chart.file, defaults_file, *value_files],
+        templates=chart.files,
         origin=origin,
         run=rendering.run,
         trace=trace,

@@ -81,7 +81,8 @@ class Rendering:
         """Return the objects. Raises `DocumentError` if the release would fail, or `NotChecked` if it may."""
         release = self._release
         command = self._command()
-        digest = command.digest() if self._tree.options.is_update or self._tree.options.is_base else b""
+        is_compared = self._tree.options.is_update or self._tree.options.is_base
+        digest = command.digest() if is_compared and release.tool is not Tool.ARGO_CD else b""  # Argo CD always syncs.
         result = command.try_run(self._cache)
         if isinstance(result, ProgramError):
             command = self._usable_command(command, result)
@@ -165,9 +166,7 @@ class Rendering:
         """Return a usable command for a chart whose templates fail, and may need the dependencies that it lacks."""
         with_stand_ins = missing.with_stand_ins(command)
         result = with_stand_ins.try_run(self._cache)
-        if isinstance(result, ProgramError) and not failures.is_in_own_values(
-            result, with_stand_ins, missing, self._cache
-        ):
+        if not (isinstance(result, list) or failures.is_in_own_values(result, with_stand_ins, missing, self._cache)):
             return self._first_accepted_alternative(command, failure, missing.cause)
         if failures.problems(result) != failures.problems(failure):
             self._unchecked.remove(missing.cause)  # The next record says more.
@@ -306,5 +305,5 @@ class Rendering:
             objects = [*(replace(document, is_kept=True) for document in only_installed), *upgraded]
         if alternatives.LOOKUP.search(self._chart.templates):  # It keeps generated passwords.
             for document in objects:
-                document.is_kept |= document.value.get("immutable") is True
+                document.is_kept |= document.value.get("kind") == "Secret" and document.value.get("immutable") is True
         return objects

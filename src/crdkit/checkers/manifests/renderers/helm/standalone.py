@@ -83,9 +83,8 @@ class Helm(Renderer):
     def tasks(self) -> Iterable[Task]:
         for chart in sorted(self._charts, key=lambda chart: chart.file):
             if chart.metadata.get("type") != "library":
-                yield Task(
-                    Stage.DEPLOYING_CHART if chart in self._deploying else Stage.CHART, partial(self._builds, chart)
-                )
+                stage = Stage.DEPLOYING_CHART if chart in self._deploying else Stage.CHART
+                yield Task(stage, partial(self._builds, chart))
 
     @cached_property
     def _dependencies(self) -> set[Chart]:
@@ -120,10 +119,10 @@ class Helm(Renderer):
         others = [path for path in self._value_files(chart, _OTHER_VALUES) if files.real(path) not in tested_targets]
         others = [path for path in others if self._has_values(chart, path)]
         for path in others:
-            build = self._prepare(chart, [path], may_need=[other for other in others if other != path])
+            build = self._prepare(chart, [path], is_complete=False, others=[other for other in others if other != path])
             yield replace(build, is_fallback=not is_named)
         # People install a chart with its defaults too, so other files may supply only the values that those lack.
-        yield replace(self._prepare(chart, (), may_need=others), is_fallback=not is_named)
+        yield replace(self._prepare(chart, (), is_complete=False, others=others), is_fallback=not is_named)
 
     def _value_files(self, chart: Chart, patterns: Sequence[str]) -> list[Path]:
         """Return the files of a chart that match some patterns, apart from its defaults and excluded files."""
@@ -162,8 +161,10 @@ class Helm(Renderer):
             values += releases.read_values(self.tree, path, files.Checkout(files.real(path).parent, is_repository=True))
         return values
 
-    def _prepare(self, chart: Chart, paths: Sequence[Path], may_need: Sequence[Path] | None = None) -> Build:
-        """Return the build with some value files. ``may_need`` has other files, if the values may be incomplete."""
+    def _prepare(
+        self, chart: Chart, paths: Sequence[Path], *, is_complete: bool = True, others: Sequence[Path] = ()
+    ) -> Build:
+        """Return the build with some value files. If they need not be complete, ``others`` may supply the rest."""
         tree = self.tree
         directory = chart.directory
         names = ", ".join(
@@ -171,7 +172,7 @@ class Helm(Renderer):
         )
         label = f"{tree.name(directory)} with {names}" if paths else tree.name(directory)
         origin = self._origin(label, tree.overlay(directory)._replace(variant=names))
-        other_values = [document.value for document in self._read(chart, may_need or ())]
+        other_values = [document.value for document in self._read(chart, others)]
         if not paths:
             defaults = next((document.value for document in _defaults(tree, chart)), {})
             other_values = list(filter(None, (alternatives.unset_in(defaults, values) for values in other_values)))
@@ -180,7 +181,7 @@ class Helm(Renderer):
             tool=origin.tool,
             values=self._read(chart, paths),
             flags=["--include-crds", *tree.options.helm_option],
-            may_need_values=may_need is not None,
+            may_need_values=not is_complete,
             other_values=other_values,
         )
 
@@ -192,6 +193,7 @@ class Helm(Renderer):
         return Build(
             file=chart.file,
             sources=[chart.file, directory / VALUES, *paths, *map(files.real, paths)],
+            templates=chart.files,
             origin=origin,
             run=Rendering(tree, release).run,
             trace=partial(self._trace, chart, release.values),

@@ -60,24 +60,12 @@ def trace(tree: Tree, sources: Sources, fallback: Path, rendered: Sequence[Docum
         paths = [known[file]] if file else sources.resources
         written = [document for document in tree.objects(*paths) if group_kind(document.value) == kind]
         originals |= {id(document): _original(document, written) for document in group}
-    patches = [patch for patch in _patches(tree, sources) if patch.value.get("kind") == "HelmRelease"]
     for document in rendered:
         if original := originals.get(id(document)):
-            own_patches = [patch for patch in patches if is_same_object(patch.value, original.value)]
-            yield Input(original.file, replace(original, value=document.value, values=own_patches))
+            yield Input(original.file, replace(original, value=document.value))
         else:
             file = tree.name(known.get(document.file, fallback))
             yield Input(file, at_line(file, 1, document))
-
-
-def _patches(tree: Tree, sources: Sources) -> list[Document]:
-    paths = [path for path in sources.others if path.suffix in (".yaml", ".yml", ".json")]
-    return tree.objects(*paths)
-
-
-def is_same_object(left: JsonObject, right: JsonObject) -> bool:
-    """Return whether two manifests have the same kind and name."""
-    return all(string_at(left, *path) == string_at(right, *path) for path in (("kind",), ("metadata", "name")))
 
 
 def _original(document: Document, written: Sequence[Document]) -> Document | None:
