@@ -57,7 +57,7 @@ def test_guess_is_never_stored(apiserver: Server) -> None:
     (error,) = Files(apiserver).apply(config_map("${NAME}"))
     assert error.startswith("metadata.name: Invalid value")
     encrypted = config_map("a", a="ENC[a]") | {"sops": {}}
-    assert Files(apiserver).apply(encrypted) == ["not applied: encrypted with SOPS"]
+    assert Files(apiserver).apply(encrypted) == ["not applied: known only in the cluster: encrypted with SOPS"]
 
 
 def test_large_objects_generated_names_and_nulls_are_accepted(apiserver: Server) -> None:

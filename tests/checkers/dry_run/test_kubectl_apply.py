@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import subprocess
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
@@ -108,9 +109,9 @@ def create(server: Server, value: dict[str, Any] | None) -> None:
 
 @needs_kubectl
 @each_case
-def test_real_kubectl(case: Case, apiserver: Server) -> None:
+def test_real_kubectl(case: Case, apiserver: Server, tmp_path: Path) -> None:
     create(apiserver, case.existing)
-    command = [KUBECTL, "--kubeconfig", apiserver.kubeconfig, "--cache-dir", ".", "apply", "-f", "-"]
+    command = [KUBECTL, "--kubeconfig", apiserver.kubeconfig, "--cache-dir", str(tmp_path), "apply", "-f", "-"]
     subprocess.run(command, input="\n".join(map(json.dumps, case.manifests)), text=True, check=True)
     assert field(apiserver.get(case.manifests[0]["kind"], "a"), case.path) == case.expected
 
