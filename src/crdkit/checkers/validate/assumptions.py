@@ -35,8 +35,10 @@ async def uncertain_errors(
 
     ``caused_by_change`` has the errors that only an update has, if both revisions rest on the same assumptions.
     """
+    if not errors:  # Validating the alternatives would be wasted.
+        return {}
     uncertain: dict[ValidationError, Unchecked] = {}
-    for assumption in _assumptions(document) if errors else ():
+    for assumption in _assumptions(document):
         shared = set()
         if assumption.alternative is not None:
             shared = {(other.location, other.reason) for other in await errors_of_alternative(assumption)}
@@ -78,9 +80,9 @@ def have_same_unknowns(new: Document, old: Document) -> bool:
         return {path for values in document.values for path, _ in scalars(values.value)}
 
     causes = [assumption.cause for assumption in new.assumptions]
-    return (
-        bool(causes) and causes == [other.cause for other in old.assumptions] and known_paths(old) <= known_paths(new)
-    )
+    if not causes or causes != [assumption.cause for assumption in old.assumptions]:
+        return False
+    return known_paths(old) <= known_paths(new)
 
 
 def without_errors_of_blanks(document: Document, result: ValidationResult) -> ValidationResult:
@@ -91,11 +93,11 @@ def without_errors_of_blanks(document: Document, result: ValidationResult) -> Va
     errors = []
     for error in result.errors:
         value = results.invalid_value(document, error)
-        is_wrong_sort = not error.path or error.reason in (
-            ErrorKind.NOT_SUPPORTED.reason,
-            ErrorKind.TYPE_INVALID.reason,
-        )
-        if value and value not in (1, "1") and (is_wrong_sort or not isinstance(value, str)):
+        if not value or value in (1, "1"):
+            continue
+        has_wrong_type = not error.path or error.reason == ErrorKind.TYPE_INVALID.reason
+        is_unsupported = error.reason == ErrorKind.NOT_SUPPORTED.reason
+        if has_wrong_type or is_unsupported or not isinstance(value, str):
             errors.append(error)
     return replace(result, errors=errors, warnings=[])
 

@@ -24,7 +24,7 @@ from crdkit.checkers.validate.runner import Settings
 
 @record(kw_only=True)
 class Options:
-    """What to validate and how. Each field has the name of its command-line option, or holds several of them."""
+    """The inputs and options of a validation. Each field is named after its command-line option, or groups several."""
 
     paths: Sequence[str]
     reading: ReadOptions

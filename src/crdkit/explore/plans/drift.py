@@ -79,7 +79,8 @@ def _changed_setting(obj: JsonObject) -> tuple[Pointer, JsonObject] | None:
     Many operators repair only the image.
     """
     for pointer, value in pointers.scalars(pointers.resolve(obj, _CONTAINER), _CONTAINER):
-        if "args" in pointer or pointer[-3::2] == ("env", "value"):
+        is_variable = pointer[-3] == "env" and pointer[-1] == "value"
+        if is_variable or "args" in pointer:
             return pointer, pointers.replaced(obj, pointer, changed_text(value))
     return None
 

@@ -79,7 +79,7 @@ class Report:
         self.kept = _kept_data(evaluator)
         """The objects with data that the references leave after the deletion of the samples."""
         self.omissions = [*self.exploration.omissions, *_late_objects(self.reference)]
-        """What could not be checked, and why."""
+        """A description of each thing that could not be checked, with the reason."""
         self.findings: list[Finding] = []
         numbers: Counter[Severity] = Counter()
         for results in _by_root(self.with_status(Status.FAILED)):

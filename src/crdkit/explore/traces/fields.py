@@ -15,6 +15,7 @@ Path = tuple[str, ...]
 Fields = dict[Path, str]
 """The scalars and the lists of strings in an object, each as JSON."""
 
+READY_STATUS: Final = ("status", "conditions", "[Ready]", "status")
 IDENTIFIER: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d{1,3}(?:\.\d{1,3}){3}\b")
 """A UID or an IPv4 address."""
 _BOOKKEEPING: Final = ("managedFields", "resourceVersion", "generation", "creationTimestamp", "uid")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from typing import Final
 
 from typing_extensions import override
 
@@ -13,7 +12,7 @@ from crdkit.apimachinery.meta.values import items_at, value_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.traces import histories, keys, pointers
-from crdkit.explore.traces.fields import has_index, without_items
+from crdkit.explore.traces.fields import READY_STATUS, has_index, without_items
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.requests import Request, rejections
 from crdkit.explore.traces.trace import Phase, StepTrace
@@ -24,8 +23,6 @@ from crdkit.explore.verdicts.invariants import mentions
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import State, words
 from crdkit.simulation.objects import annotations_of, is_deleted, name_of, namespace_of, uid_of
-
-_READY: Final = ("status", "conditions", "[Ready]", "status")
 
 
 class InterventionComparison(Comparison):
@@ -82,7 +79,7 @@ class InterventionComparison(Comparison):
         if usually_rests and self.step.is_settled and not activity.is_computing(self.step):
             yield from activity.repeated_write(self.step)
         for found in self.object_differences():
-            if found.path == _READY and found.expected == '"True"' and found.key and keys.is_custom(found.key):
+            if found.path == READY_STATUS and found.expected == '"True"' and found.key and keys.is_custom(found.key):
                 yield found
 
     def _unrepaired(self, history: histories.ManualChange) -> list[Difference]:

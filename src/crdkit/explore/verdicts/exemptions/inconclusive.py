@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import format_path
+from crdkit.explore.traces.fields import READY_STATUS, format_path
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.output import logged_errors, summarize
 from crdkit.explore.traces.requests import rejections
@@ -25,7 +25,6 @@ from crdkit.explore.verdicts.exemptions.context import Context
 from crdkit.explore.verdicts.state import State
 from crdkit.simulation.objects import annotations_of, controller_of, is_deleted, is_ready, labels_of
 
-_READY: Final = ("status", "conditions", "[Ready]", "status")
 _STREAMS: Final = ("exec", "portforward", "proxy")
 _NETWORK_ERRORS: Final = (
     "dial tcp",
@@ -58,8 +57,8 @@ def failing_fresh_create(context: Context) -> str:
     # The fresh create lacks objects. That is right if the edit turns a feature off, so more evidence is needed.
     if not any(request.code == 201 for request in requests):
         return "it creates nothing"
-    was_ready = comparison.previous.value(comparison.sample, _READY) == '"True"'
-    if was_ready and fresh.value(comparison.sample, _READY) == '"False"':
+    was_ready = comparison.previous.value(comparison.sample, READY_STATUS) == '"True"'
+    if was_ready and fresh.value(comparison.sample, READY_STATUS) == '"False"':
         return "it lacks objects, and its condition Ready is False"
     if _has_long_reference(comparison):
         for error in persistent_errors(comparison.trace.fresh[-1], comparison.reference.errors):

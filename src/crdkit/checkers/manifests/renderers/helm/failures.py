@@ -27,7 +27,7 @@ _POSITION: Final = re.compile(r"(?<![\w./-])([\w./-]++:[0-9]++):[0-9]++")
 
 
 class Explanation(NamedTuple):
-    """What a failure may be due to. If an alternative renders objects worth checking, it has that ``command``."""
+    """A possible ``cause`` of a failure, with the ``command`` of an alternative that renders objects worth checking."""
 
     cause: Unchecked
     command: Command | None = None

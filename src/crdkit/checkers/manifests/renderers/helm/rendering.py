@@ -68,7 +68,7 @@ class Rendering:
         self._package, unused_schemas = schemas.prepared(tree, release.chart)
         self._unchecked = [*release.chart.missing.values(), *release.chart.substituted, *unused_schemas]
         self._assumptions: list[Assumption] = []
-        """What all objects rest on."""
+        """The assumptions that apply to every object of the release."""
         self._earlier_failures: list[str] = []
         self._cache = tree.cache if tree.options.has_only_safe_flags else None
         self._possible_apis: list[str] = []
