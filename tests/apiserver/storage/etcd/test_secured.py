@@ -111,12 +111,15 @@ async def test_password_authentication() -> None:
             await anonymous.put("/registry/a", b"1", expected=ABSENT)
         await anonymous.close()
         settings = etcd.settings(username="root", password="secret")
-        cache = Cache(await EtcdDriver.open(settings))
+        driver = await EtcdDriver.open(settings)
+        cache = Cache(driver)
         await cache.start()
         try:
             await cache.put("/registry/a", b"1", expected=ABSENT)
             etcd.kill()  # invalidates all tokens
             etcd.start()
+            # A write that is sent on the dead connection is not repeated, so let a read reconnect.
+            await driver.client.call("/etcdserverpb.Maintenance/Status", b"")
             await cache.put("/registry/b", b"1", expected=ABSENT)
             await asyncio.sleep(1.5)  # outlast the token's TTL
             await cache.put("/registry/c", b"1", expected=ABSENT)
