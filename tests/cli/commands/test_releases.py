@@ -481,6 +481,12 @@ def test_a_kustomization_cannot_wait_for_its_own_child(parent: Any, child: Any, 
         ({"clusters": {}}, "aps/{{name}}", "the path aps does not exist; did you mean apps?"),
         ({"clusters": {"values": {"root": "apps/webb"}}}, "{{values.root}}/{{name}}", "did you mean apps/web?"),
         ({"clusters": {}}, "apps/{{name}}/overlays", "apps/*/overlays"),
+        ({"clusters": {}}, "clusters/{{metadata.annotations.path}}/apps", ""),
+        ({"clusters": {}}, "clusters/{{metadata.annotations.path}}/pps", "clusters/*/pps"),
+        ({"clusters": {}}, "apps/{{values.empty}}/web", ""),
+        ({"clusters": {}}, "apps/{{ if .values.a }}web{{ else }}db{{ end }}", ""),
+        ({"clusters": {}}, "aps/{{ if .values.a }}web{{ else }}db{{ end }}", "did you mean apps?"),
+        ({"clusters": {}}, "apps/ {{- .name -}} /", ""),
         (
             {"matrix": {"generators": [{"clusters": {}}, {"list": {"elements": [{"a": "db"}]}}]}},
             "apps/{{a}}",
@@ -492,6 +498,7 @@ def test_a_kustomization_cannot_wait_for_its_own_child(parent: Any, child: Any, 
 def test_a_wrong_path_in_an_application_set(generator: object, path: str, warning: str) -> None:
     spec = {"generators": [generator], "template": application(path)}
     write({"set.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec=spec), "apps/web/a.yaml": SETTINGS})
+    write({"clusters/eu/prod/apps/a.yaml": config_map("other")})
     status, output = run(".", "--fail-on=warning")
     assert (status, warning in output) == (bool(warning), True)
 

@@ -5,10 +5,12 @@ See https://argo-cd.readthedocs.io/en/stable/operator-manual/applicationset/.
 
 from __future__ import annotations
 
+import posixpath
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from pathlib import Path
 from typing import Final
 
 from typing_extensions import override
@@ -18,7 +20,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
 from crdkit.apimachinery.patch import merge_patch
-from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests import files, globs
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.origin import Origin, Tool
@@ -32,6 +34,8 @@ from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 _METADATA_FIELDS: Final = ("name", "labels", "annotations", "finalizers")
 _NO_MATCH: Final = "the git generator matches nothing"
 _ACTION: Final = re.compile(r"\{\{[^{}]*+\}\}")
+_CONTROL_FLOW: Final = re.compile(r"\{\{(?:-|\s*+(?:if|range|with)\b)")
+"""The start of an action of a Go template after which literal text need not reach the output."""
 
 
 class ApplicationSets(Deployer):
@@ -101,11 +105,15 @@ class ApplicationSets(Deployer):
         """Warn if a path matches nothing, and record that its directories are deployed with unknown settings."""
         coverage = self.tree.coverage
         file = files.locate(owner.file)
-        for directory in repositories.directories(self.tree, file, pattern):
+        matches = repositories.directories(self.tree, file, pattern)
+        other_matches = [] if matches else self._directories_at_any_depth(file, pattern)
+        for directory in matches or other_matches:
             if source.get("plugin") is not None:
                 coverage.uncertain[directory] = cause
             elif isinstance(source.get("helm"), dict):
                 coverage.uncertain[directory] = cause._replace(reason=Reason.NEEDS_CLUSTER)
+        if other_matches:
+            return
         url = string_at(source, "repoURL")
         try:
             repositories.Repository(self.tree, file, url, string_at(source, "targetRevision")).find(pattern)
@@ -114,11 +122,26 @@ class ApplicationSets(Deployer):
         except NoInput as error:
             coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, message=str(error)))
 
+    def _directories_at_any_depth(self, file: Path, pattern: str) -> list[Path]:
+        """Return the directories that match a path if an unknown parameter can also be empty or have slashes."""
+        if "*" not in pattern:
+            return []
+        pattern = posixpath.normpath(pattern.lstrip("/")).replace("/*/", "/{*/,}")
+        known = repositories.input_directories(self.tree)
+        for root in repositories.roots(self.tree, file):
+            below = (path for path in known if path.is_relative_to(root))
+            if found := [path for path in below if globs.matches_text(pattern, path.relative_to(root).as_posix())]:
+                return found
+        return []
+
 
 def _path_pattern(source: Json, parameters: JsonObject) -> str:
     """Return the path of a source with the known parameters filled in, and ``*`` for the others."""
     known = generators.flattened(parameters)
-    path = _ACTION.sub(lambda action: known.get(action[0].strip("{} ."), "*"), string_at(source, "path"))
+    path = string_at(source, "path")
+    if control := _CONTROL_FLOW.search(path):
+        path = path[: control.start()].strip() + "*"
+    path = _ACTION.sub(lambda action: known.get(action[0].strip("{} ."), "*"), path)
     return _ACTION.sub("*", path).removesuffix("/*")  # The last part may be empty.
 
 
