@@ -91,6 +91,7 @@ def test_reports_duplicate_keys_with_their_line() -> None:
     ]
     (in_json,) = scanned('{"spec": {\n"a": 1,\n"a": 2}}', "a.json")
     assert [duplicate.message for duplicate in in_json.duplicates] == ['duplicate field "spec.a"']
+    assert [duplicate.key for duplicate in (*in_yaml.duplicates, *in_json.duplicates)] == ["a", "a"]
 
 
 @pytest.fixture

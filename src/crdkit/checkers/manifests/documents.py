@@ -28,9 +28,8 @@ SEPARATOR = re.compile(rb"^---[ \t]*(?:#.*)?(?:\r?\n|\Z)", re.MULTILINE)
 _BAD_SEPARATOR: Final = re.compile(rb"^---(.+)", re.MULTILINE)
 _CONTENT: Final = re.compile(rb"^[ \t]*+[^#\s]", re.MULTILINE)
 _NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
-_LINE_BREAK: Final = re.compile("\r\n|\r|\n|\x85|\u2028|\u2029".encode())
-"""The line breaks of YAML 1.1."""
 _LINE_NUMBER = re.compile(r"line (\d+)(?:: )?")
+_YAML_DUPLICATE: Final = re.compile(r'line (?P<line>\d+): (?P<message>key "?(?P<key>.*?)"? already set in map)')
 
 
 class NoInput(Exception):
@@ -56,6 +55,7 @@ class DocumentSyntaxError(DocumentError):
 class DuplicateKey:
     """A key that appears twice in the same YAML or JSON mapping, with the error message and line number to report."""
 
+    key: str
     message: str
     line: int
 
@@ -71,10 +71,6 @@ class Source:
     def node(self) -> Any:
         """The document's PyYAML node tree, which has the line number of each field, or None if the YAML is invalid."""
         return yaml.Document(None, [], self.data.decode(errors="replace")).node
-
-    def line(self, number: int) -> bytes:
-        """Return the text of the line that the YAML parser gives a ``number`` in the file."""
-        return _LINE_BREAK.split(self.data)[number - self.first_line]
 
 
 @record(frozen=False)
@@ -236,7 +232,8 @@ def _json_documents(data: bytes, file: str) -> Iterator[Document]:
 
 def _json_duplicate(message: str, source: Source) -> DuplicateKey:
     """Add a line number to an error such as ``duplicate field "spec.a"``, by finding the field in ``source``."""
-    return DuplicateKey(message, source.first_line + fields.line_of(source.node, message.split('"')[1]))
+    path = message.split('"')[1]
+    return DuplicateKey(path.rpartition(".")[2], message, source.first_line + fields.line_of(source.node, path))
 
 
 def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
@@ -292,9 +289,9 @@ def split(data: bytes, line: int = 1) -> list[tuple[bytes, int]]:
 
 
 def _yaml_duplicate(message: str, first_line: int) -> DuplicateKey:
-    match = _LINE_NUMBER.match(message)
+    match = _YAML_DUPLICATE.fullmatch(message)
     assert match is not None
-    return DuplicateKey(message[match.end() :], first_line + int(match[1]) - 1)
+    return DuplicateKey(match["key"], match["message"], first_line + int(match["line"]) - 1)
 
 
 def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateKey]) -> Iterator[Document]:

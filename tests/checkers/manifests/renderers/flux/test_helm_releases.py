@@ -111,11 +111,22 @@ def test_post_renderers_apply_in_order() -> None:
     assert (service["spec"]["ports"][0]["port"], service["metadata"]["labels"]["team"]) == (2, "a")
 
 
-@pytest.mark.parametrize("text", ["a", "a\u2028b\u2029c\x85d"])
-def test_post_renderer_rejects_a_repeated_key(text: str) -> None:
-    template = f'apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata:\n  text: "{text}"\n  a: b\n  a: c\n'
-    write(chart() | {"c/templates/map.yaml": template, "a.yaml": helm_release()})
-    assert 'key "a" already set in map, which Flux\'s post-renderer rejects' in outcome()
+@pytest.mark.parametrize("values_from", [[], [{"kind": "Secret", "name": "elsewhere"}]])
+@pytest.mark.parametrize(
+    ("data", "key"), [("  a: b\n  a: c\n", "a"), ("  'a': b\n  'a': c\n", "a"), ("  a: b\ndata:\n  c: d\n", "data")]
+)
+def test_post_renderer_rejects_a_repeated_key(data: str, key: str, values_from: list[object]) -> None:
+    template = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata:\n{data}"
+    write(chart() | {"c/templates/map.yaml": template, "a.yaml": helm_release(valuesFrom=values_from)})
+    assert f'key "{key}" already set in map, which Flux\'s post-renderer rejects' in outcome()
+
+
+def test_keys_that_are_made_of_missing_values_may_repeat() -> None:
+    data = 'data:\n  "{{ .Values.a }}.name": b\n  "{{ .Values.c }}.name": d\n'
+    template = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\n{data}"
+    release = helm_release(valuesFrom=[{"kind": "Secret", "name": "v"}])
+    write(chart() | {"c/templates/map.yaml": template, "a.yaml": release})
+    assert outcome() == "known only in the cluster: Secret v"
 
 
 @needs_kustomize

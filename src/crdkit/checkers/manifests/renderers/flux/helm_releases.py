@@ -228,9 +228,8 @@ def _post_render(tree: Tree, spec: JsonObject, release: Release, rendered: Seque
             objects.append(document)
     for document in objects:
         for duplicate in document.duplicates:
-            key = document.source.line(duplicate.line).partition(b":")[0].strip(b" -")
             # Keys that are made of missing values are all alike, so the template must have this one as it is.
-            if not release.missing_input or (key and key + b":" in release.chart.templates.split()):
+            if not release.missing_input or _has_literal_key(release.chart, duplicate.key):
                 raise DocumentError(f"{document.template}: {duplicate.message}, which Flux's post-renderer rejects", 1)
     named = [item.value for item in objects if not _is_hook(item) and string_at(item.value, "metadata", "name")]
     counts = Counter((string_at(value, "apiVersion"), display_name(value)) for value in named)
@@ -242,6 +241,12 @@ def _post_render(tree: Tree, spec: JsonObject, release: Release, rendered: Seque
         if objects and (content := edits.patches_of(post_renderer)):
             objects = builds.transform(tree, objects, content)
     return untouched + objects
+
+
+def _has_literal_key(chart: charts.Chart, key: str) -> bool:
+    """Return whether a template of a chart spells out a key, with or without quotes."""
+    spellings = {f"{quote}{key}{quote}:".encode() for quote in ("", '"', "'")}
+    return bool(key) and not spellings.isdisjoint(chart.templates.split())
 
 
 def _is_hook(document: Document) -> bool:
