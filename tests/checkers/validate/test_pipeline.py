@@ -50,9 +50,9 @@ NOT_READ = [
 ]
 
 
-def validate(*, fail_on_unchecked: bool = False) -> Report:
+def validate(*, fail_on_unchecked: bool = False, exclude: tuple[str, ...] = ()) -> Report:
     options = pipeline.Options(
-        paths=["."], reading=ReadOptions(), settings=Settings(), fail_on_unchecked=fail_on_unchecked
+        paths=["."], reading=ReadOptions(exclude=exclude), settings=Settings(), fail_on_unchecked=fail_on_unchecked
     )
     return pipeline.validate_paths(options)
 
@@ -97,12 +97,22 @@ def test_a_file_with_an_object_that_is_not_checked_fails_on_request(layout: list
     [
         {".github/workflows/ci.yaml": "on: push", "values.yaml": "replicas: 2", "logo.png": "\0"},
         {"README.md": "# Usage\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
-        {".gitignore": ".venv", ".venv/a.yaml": stream(config_map("b"))},
+        {".gitignore": ".venv", ".venv/a.py": 'body = {"apiVersion": "v1", "kind": "Pod"}'},
     ],
 )
-def test_files_without_objects_and_those_that_git_ignores_do_not_fail(files: dict[str, object]) -> None:
+def test_files_without_objects_do_not_fail(files: dict[str, object]) -> None:
     write(files | {"a.yaml": config_map("a")})
     commit()
     assert validate(fail_on_unchecked=True).findings == []
     Path("b.txt").write_text("apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n")
     assert [finding.file for finding in validate(fail_on_unchecked=True).findings] == ["b.txt"]
+
+
+@pytest.mark.parametrize("file", [".a.yaml", ".build/deep/a.yaml", ".build/manifest"])
+def test_a_hidden_file_that_git_ignores_fails_until_it_is_excluded(file: str) -> None:
+    entry = Path(file).parts[0]
+    write({".gitignore": entry, file: stream(config_map("b")), "a.yaml": config_map("a")})
+    commit()
+    assert [finding.file for finding in validate(fail_on_unchecked=True).findings] == [entry]
+    assert validate(fail_on_unchecked=True, exclude=(entry,)).findings == []
+    assert validate(fail_on_unchecked=True, exclude=(file,)).findings == []

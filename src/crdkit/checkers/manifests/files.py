@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import glob
 import os
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -158,6 +158,13 @@ def expand_paths(paths: Iterable[str]) -> list[str]:
             raise NoInput(f"no YAML or JSON files in {path}")
         found |= {file: name for file, name in listing.found.items() if file not in found}
     return list(found.values())
+
+
+def walk(directory: Path) -> Iterator[Path]:
+    """Yield all files below a directory, apart from those in ``.git`` and behind links to directories."""
+    for parent, names, file_names in os.walk(directory):
+        names[:] = [name for name in names if name != ".git"]
+        yield from (Path(parent, name) for name in file_names)
 
 
 def absolute(path: str | Path) -> Path:

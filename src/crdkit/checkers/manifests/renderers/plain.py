@@ -7,7 +7,7 @@ import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from functools import cache
-from itertools import takewhile
+from itertools import chain, takewhile
 from pathlib import Path
 from typing import Final
 
@@ -108,8 +108,18 @@ def has_objects(tree: Tree, path: Path) -> bool:
         return has_manifests(tree, path)
     if not tree.options.follow_releases:  # Only validation promises to account for everything.
         return False
-    candidates = repositories.hidden_files(tree).get(path, []) if path in tree.listing.hidden else [path]
+    candidates = _hidden_files(tree, path) if path in tree.listing.hidden else [path]
     return any(_is_unread_manifest(tree, file) for file in candidates if file not in tree.coverage.used)
+
+
+def _hidden_files(tree: Tree, entry: Path) -> Iterable[Path]:
+    """Return the files at or below a hidden path that are searched for objects."""
+    if not tree.options.searches_ignored:
+        return repositories.hidden_files(tree).get(entry, [])
+    scope = tree.listing.hidden[entry]
+    if entry.is_symlink() or scope.is_excluded(entry):
+        return []
+    return (path for path in chain([entry], files.walk(entry)) if not scope.is_excluded(path))
 
 
 def _is_unread_manifest(tree: Tree, path: Path) -> bool:

@@ -102,11 +102,7 @@ def files_in(tree: Tree, root: Path) -> list[str]:
     tracked = _tracked_files(tree, root) if (root / ".git").exists() else []
     if tracked:
         return sorted(path for path in tracked if files.is_file(root / path))
-    found = []
-    for parent, names, file_names in os.walk(root):
-        names[:] = [name for name in names if name != ".git"]
-        found += [Path(parent, name).relative_to(root).as_posix() for name in file_names]
-    return sorted(found)
+    return sorted(path.relative_to(root).as_posix() for path in files.walk(root))
 
 
 def _tracked_files(tree: Tree, root: Path) -> list[str]:
