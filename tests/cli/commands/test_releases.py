@@ -482,8 +482,9 @@ def test_a_kustomization_cannot_wait_for_its_own_child(parent: Any, child: Any, 
         ({"clusters": {"values": {"root": "apps/webb"}}}, "{{values.root}}/{{name}}", "did you mean apps/web?"),
         ({"clusters": {}}, "apps/{{name}}/overlays", "apps/*/overlays"),
         ({"clusters": {}}, "clusters/{{metadata.annotations.path}}/apps", ""),
-        ({"clusters": {}}, "clusters/{{metadata.annotations.path}}/pps", "clusters/*/pps"),
-        ({"clusters": {}}, "apps/{{values.empty}}/web", ""),
+        ({"clusters": {}}, "clusters/{{ .metadata.labels.region }}/apps", "clusters/*/apps"),
+        ({"clusters": {}}, "apps/{{name}}/overlays/{{values.a}}/b", "apps/*/overlays"),
+        ({"clusters": {}}, "apps/{{values.empty}}/{{values.other}}/web", ""),
         ({"clusters": {}}, "apps/{{ if .values.a }}web{{ else }}db{{ end }}", ""),
         ({"clusters": {}}, "aps/{{ if .values.a }}web{{ else }}db{{ end }}", "did you mean apps?"),
         ({"clusters": {}}, "apps/ {{- .name -}} /", ""),
@@ -501,6 +502,15 @@ def test_a_wrong_path_in_an_application_set(generator: object, path: str, warnin
     write({"clusters/eu/prod/apps/a.yaml": config_map("other")})
     status, output = run(".", "--fail-on=warning")
     assert (status, warning in output) == (bool(warning), True)
+
+
+@pytest.mark.parametrize("path", ["apps/{{- .name }}/secrets", "apps/{{ if .values.a }}web{{ else }}db{{ end }}"])
+def test_the_plugin_of_an_application_set_hides_no_error_in_another_directory(path: str) -> None:
+    spec = {"generators": [{"clusters": {}}], "template": application(path, plugin={})}
+    write({"set.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec=spec)})
+    write({"apps/other/a.yaml": deployment(-1)})
+    status, output = run(".")
+    assert (status, "spec.replicas" in output) == (1, True)
 
 
 @pytest.mark.parametrize(

@@ -158,18 +158,13 @@ def roots(tree: Tree, file: Path) -> list[Path]:
     return [parent for parent in reversed(file.parents) if parent.is_relative_to(checkout)] or [checkout]
 
 
-def input_directories(tree: Tree) -> set[Path]:
-    """Return the directories that have a file of the input below them."""
-    paths = chain(tree.listing.found, *hidden_files(tree).values())
-    return tree.once(input_directories, lambda: {parent for path in paths for parent in path.parents})
-
-
 def directories(tree: Tree, file: Path, pattern: str) -> list[Path]:
     """Return the directories of the input that match a path with ``*``, from the outermost root that has any."""
     pattern = os.path.normpath(pattern.lstrip("/") or ".")
     if pattern.startswith("..") or "\0" in pattern:
         return []
-    known = input_directories(tree)
+    paths = chain(tree.listing.found, *hidden_files(tree).values())
+    known = tree.once(directories, lambda: {parent for path in paths for parent in path.parents})
     for root in roots(tree, file):
         names = glob.glob(pattern, root_dir=root)  # noqa: PTH207 (tolerates any pattern)
         if found := known.intersection(files.real(root / name) for name in names):

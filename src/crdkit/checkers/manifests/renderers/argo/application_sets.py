@@ -10,7 +10,6 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from pathlib import Path
 from typing import Final
 
 from typing_extensions import override
@@ -20,7 +19,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
 from crdkit.apimachinery.patch import merge_patch
-from crdkit.checkers.manifests import files, globs
+from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.origin import Origin, Tool
@@ -34,8 +33,8 @@ from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 _METADATA_FIELDS: Final = ("name", "labels", "annotations", "finalizers")
 _NO_MATCH: Final = "the git generator matches nothing"
 _ACTION: Final = re.compile(r"\{\{[^{}]*+\}\}")
-_CONTROL_FLOW: Final = re.compile(r"\{\{(?:-|\s*+(?:if|range|with)\b)")
-"""The start of an action of a Go template after which literal text need not reach the output."""
+_NAME_OR_LABEL: Final = re.compile(r"\{\{ *\.?(?:name|nameNormalized|metadata\.labels\.[\w./-]+) *\}\}")
+"""A parameter of the cluster generator whose value has no slash."""
 
 
 class ApplicationSets(Deployer):
@@ -95,25 +94,27 @@ class ApplicationSets(Deployer):
             cause = run.unsupported  # The failure may be due to the parameters that are missing.
         self.tree.coverage.mark(owner, cause)
         for source in (value_at(template, "spec", "source"), *items_at(template, "spec", "sources")):
-            patterns = {_path_pattern(source, parameters) for parameters in parameter_sets or [{}]}
-            for pattern in sorted(patterns):
-                if pattern.lstrip("./")[:1] not in ("", "*"):  # Otherwise it could be anywhere.
-                    self._find_path(owner, source, pattern, cause)
+            paths = {_with_known_parameters(source, parameters) for parameters in parameter_sets or [{}]}
+            for path in sorted(paths):
+                if pattern := _glob_pattern(path):
+                    self._mark_uncertain(owner, source, pattern, cause)
+                if pattern := _glob_pattern(_predictable_part(path)):
+                    self._require_path(owner, source, pattern)
         return []
 
-    def _find_path(self, owner: Document, source: JsonObject, pattern: str, cause: Unchecked) -> None:
-        """Warn if a path matches nothing, and record that its directories are deployed with unknown settings."""
+    def _mark_uncertain(self, owner: Document, source: JsonObject, pattern: str, cause: Unchecked) -> None:
+        """Record that the directories that match a path are deployed with unknown settings."""
         coverage = self.tree.coverage
-        file = files.locate(owner.file)
-        matches = repositories.directories(self.tree, file, pattern)
-        other_matches = [] if matches else self._directories_at_any_depth(file, pattern)
-        for directory in matches or other_matches:
+        for directory in repositories.directories(self.tree, files.locate(owner.file), pattern):
             if source.get("plugin") is not None:
                 coverage.uncertain[directory] = cause
             elif isinstance(source.get("helm"), dict):
                 coverage.uncertain[directory] = cause._replace(reason=Reason.NEEDS_CLUSTER)
-        if other_matches:
-            return
+
+    def _require_path(self, owner: Document, source: JsonObject, pattern: str) -> None:
+        """Warn if a path matches nothing."""
+        coverage = self.tree.coverage
+        file = files.locate(owner.file)
         url = string_at(source, "repoURL")
         try:
             repositories.Repository(self.tree, file, url, string_at(source, "targetRevision")).find(pattern)
@@ -122,27 +123,25 @@ class ApplicationSets(Deployer):
         except NoInput as error:
             coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, message=str(error)))
 
-    def _directories_at_any_depth(self, file: Path, pattern: str) -> list[Path]:
-        """Return the directories that match a path if an unknown parameter can also be empty or have slashes."""
-        if "*" not in pattern:
-            return []
-        pattern = posixpath.normpath(pattern.lstrip("/")).replace("/*/", "/{*/,}")
-        known = repositories.input_directories(self.tree)
-        for root in repositories.roots(self.tree, file):
-            below = (path for path in known if path.is_relative_to(root))
-            if found := [path for path in below if globs.matches_text(pattern, path.relative_to(root).as_posix())]:
-                return found
-        return []
 
-
-def _path_pattern(source: Json, parameters: JsonObject) -> str:
-    """Return the path of a source with the known parameters filled in, and ``*`` for the others."""
+def _with_known_parameters(source: Json, parameters: JsonObject) -> str:
+    """Return the path of a source with the known parameters filled in. The other actions stay as they are."""
     known = generators.flattened(parameters)
-    path = string_at(source, "path")
-    if control := _CONTROL_FLOW.search(path):
-        path = path[: control.start()].strip() + "*"
-    path = _ACTION.sub(lambda action: known.get(action[0].strip("{} ."), "*"), path)
-    return _ACTION.sub("*", path).removesuffix("/*")  # The last part may be empty.
+    return _ACTION.sub(lambda action: known.get(action[0].strip("{} ."), action[0]), string_at(source, "path"))
+
+
+def _predictable_part(path: str) -> str:
+    """Return the directories of a path up to the first action that can give any number of them, such as an ``if``."""
+    for action in _ACTION.finditer(path):
+        if not _NAME_OR_LABEL.fullmatch(action[0]):
+            return posixpath.dirname(path[: action.start()])
+    return path
+
+
+def _glob_pattern(path: str) -> str:
+    """Return a path with ``*`` for each action, or an empty string if it could be anywhere."""
+    pattern = _ACTION.sub("*", path).removesuffix("/*")  # The last part may be empty.
+    return "" if pattern.lstrip("./")[:1] in ("", "*") else pattern
 
 
 def _template(spec: JsonObject, generator: Json) -> JsonObject:
