@@ -43,6 +43,7 @@ NOT_READ = [
     ".a.yaml",
     ".hidden/deep/a.yaml",
     "a.yaml.j2",
+    "a.tmpl",
     ".k8s/a.YAML.j2",
     "testdata/a.yaml",
     "k/patch.yaml",
@@ -116,3 +117,8 @@ def test_a_hidden_file_that_git_ignores_fails_until_it_is_excluded(file: str) ->
     assert [finding.file for finding in validate(fail_on_unchecked=True).findings] == [entry]
     assert validate(fail_on_unchecked=True, exclude=(entry,)).findings == []
     assert validate(fail_on_unchecked=True, exclude=(file,)).findings == []
+
+
+def test_a_large_hidden_manifest_fails_on_request() -> None:
+    write({".all.yaml": stream(config_map("b", text="a" * 9_000_000)), "a.yaml": config_map("a")})
+    assert [finding.file for finding in validate(fail_on_unchecked=True).findings] == [".all.yaml"]

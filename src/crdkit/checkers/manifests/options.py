@@ -50,7 +50,7 @@ class ReadOptions:
     follow_releases: bool = False
     """Whether to render all that would be deployed: releases, Applications, and charts with the repository's values."""
     searches_ignored: bool = False
-    """Whether to look for unchecked objects in the hidden files that git ignores. A ``.venv`` can take seconds."""
+    """Whether to look for objects in the hidden files that git ignores, which can take seconds in a ``.venv``."""
     is_update: bool = False
     """Whether the objects will be compared with existing ones, so that Helm would upgrade its releases."""
     is_base: bool = False

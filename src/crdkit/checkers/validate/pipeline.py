@@ -72,8 +72,10 @@ def _rendered(
     for kube in sorted(set(options.kube_versions)):
         if must_render:
             reading = replace(options.reading, kube=kube, follow_releases=True)
-            checked = replace(reading, is_update=bool(options.against), searches_ignored=options.fail_on_unchecked)
-            current = loading.load(options.paths, checked, progress, library.apis)
+            current_reading = replace(
+                reading, is_update=bool(options.against), searches_ignored=options.fail_on_unchecked
+            )
+            current = loading.load(options.paths, current_reading, progress, library.apis)
             existing = loading.load(old_paths, replace(reading, is_base=True), progress, library.apis)
             for source in clusters:
                 existing.inputs += live.read_existing(source, current.inputs)

@@ -29,7 +29,8 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
 _MAX_OTHER_BYTES: Final = 8 << 20
-"""The size up to which a file with another extension is searched for objects."""
+"""The size up to which a file that is not named like a manifest is searched for objects."""
+_TEMPLATE_SUFFIXES: Final = (".j2", ".jinja", ".tmpl", ".tpl", ".gotmpl", ".template")
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
 
@@ -108,11 +109,11 @@ def has_objects(tree: Tree, path: Path) -> bool:
         return has_manifests(tree, path)
     if not tree.options.follow_releases:  # Only validation promises to account for everything.
         return False
-    candidates = _hidden_files(tree, path) if path in tree.listing.hidden else [path]
+    candidates = _files_to_search(tree, path) if path in tree.listing.hidden else [path]
     return any(_is_unread_manifest(tree, file) for file in candidates if file not in tree.coverage.used)
 
 
-def _hidden_files(tree: Tree, entry: Path) -> Iterable[Path]:
+def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
     """Return the files at or below a hidden path that are searched for objects."""
     if not tree.options.searches_ignored:
         return repositories.hidden_files(tree).get(entry, [])
@@ -123,11 +124,14 @@ def _hidden_files(tree: Tree, entry: Path) -> Iterable[Path]:
 
 
 def _is_unread_manifest(tree: Tree, path: Path) -> bool:
-    """Return whether a file with any name has objects. Unless it is named like a.yaml.j2, it must be well formed."""
-    is_readable_file = not path.is_symlink() and files.is_file(path) and os.access(path, os.R_OK)
-    if not is_readable_file or path.stat().st_size > _MAX_OTHER_BYTES or b"apiVersion" not in tree.content(path):
+    """Return whether a file has objects. Unless it is named like a manifest or a template, it must be well formed."""
+    if path.is_symlink() or not files.is_file(path) or not os.access(path, os.R_OK):
         return False
-    is_named_so = any(suffix in files.SUFFIXES for suffix in map(str.lower, path.suffixes))
+    suffixes = {suffix.lower() for suffix in path.suffixes}
+    is_named_so = not suffixes.isdisjoint(files.SUFFIXES + _TEMPLATE_SUFFIXES)
+    size_limit = documents.MAX_BYTES if is_named_so else _MAX_OTHER_BYTES
+    if path.stat().st_size > size_limit or b"apiVersion" not in tree.content(path):
+        return False
     return (is_named_so or len(tree.objects(path)) == len(tree.read(path))) and has_manifests(tree, path)
 
 
