@@ -39,7 +39,7 @@ class Delivery(NamedTuple):
     tool: Tool = Tool.UNKNOWN
     """The tool whose method applies."""
     normalizes: bool = False
-    """Whether the tool drops nulls and unknown fields first."""
+    """Whether the tool drops nulls first. It drops unknown fields too, but those are kept in order to report them."""
 
     def prepared(self, manifest: JsonObject) -> JsonObject:
         """Return a manifest as the tool sends it."""
