@@ -99,6 +99,7 @@ def test_a_file_with_an_object_that_is_not_checked_fails_on_request(layout: list
         {".github/workflows/ci.yaml": "on: push", "values.yaml": "replicas: 2", "logo.png": "\0"},
         {"README.md": "# Usage\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
         {"README.md.gotmpl": "{{ .Name }}\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
+        {"c/templates/_helpers.tpl": '{{ define "pod" }}\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n{{ end }}'},
         {".gitignore": ".venv", ".venv/a.py": 'body = {"apiVersion": "v1", "kind": "Pod"}'},
     ],
 )

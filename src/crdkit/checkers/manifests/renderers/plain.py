@@ -127,6 +127,8 @@ def _is_unread_manifest(tree: Tree, path: Path) -> bool:
     """Return whether a file has objects. Unless it is named like a manifest or a template, it must be well formed."""
     if path.is_symlink() or not files.is_file(path) or not os.access(path, os.R_OK):
         return False
+    if path.name.startswith("_") and "templates" in path.parts:  # Helm renders a partial only through other templates.
+        return False
     suffixes = [suffix.lower() for suffix in path.suffixes]
     is_bare_template = "".join(suffixes) in _TEMPLATE_SUFFIXES  # README.md.tmpl is a template of something else.
     is_named_so = is_bare_template or any(suffix in files.SUFFIXES for suffix in suffixes)
