@@ -49,6 +49,8 @@ NOT_READ = [
     "k/patch.yaml",
     "k/unlisted.yaml",
 ]
+POD = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n"
+PARTIAL = '{{/* Two\nlines */}}\n{{ define "pod" }}\n' + POD + "{{ end }}"
 
 
 def validate(*, fail_on_unchecked: bool = False, exclude: tuple[str, ...] = ()) -> Report:
@@ -56,6 +58,10 @@ def validate(*, fail_on_unchecked: bool = False, exclude: tuple[str, ...] = ()) 
         paths=["."], reading=ReadOptions(exclude=exclude), settings=Settings(), fail_on_unchecked=fail_on_unchecked
     )
     return pipeline.validate_paths(options)
+
+
+def unchecked_files() -> list[str]:
+    return [finding.file for finding in validate(fail_on_unchecked=True).findings]
 
 
 def layouts(places: list[str]) -> st.SearchStrategy[list[tuple[str, str]]]:
@@ -99,7 +105,9 @@ def test_a_file_with_an_object_that_is_not_checked_fails_on_request(layout: list
         {".github/workflows/ci.yaml": "on: push", "values.yaml": "replicas: 2", "logo.png": "\0"},
         {"README.md": "# Usage\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
         {"README.md.gotmpl": "{{ .Name }}\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
-        {"c/templates/_helpers.tpl": '{{ define "pod" }}\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n{{ end }}'},
+        {"README.tpl": f"Usage of {{{{ .Name }}}}:\n\n```yaml\n{POD}---\n{POD}---\n{POD}```\n"},
+        {"c/Chart.yaml": "name: c\ntype: library", "c/templates/_helpers.tpl": PARTIAL},
+        {"patch.yaml": [{"op": "add", "path": "/a", "value": config_map("b")}], "b.yaml": [{"kind": "User"}]},
         {".gitignore": ".venv", ".venv/a.py": 'body = {"apiVersion": "v1", "kind": "Pod"}'},
     ],
 )
@@ -121,6 +129,57 @@ def test_a_hidden_file_that_git_ignores_fails_until_it_is_excluded(file: str) ->
     assert validate(fail_on_unchecked=True, exclude=(file,)).findings == []
 
 
-def test_a_large_hidden_manifest_fails_on_request() -> None:
-    write({".all.yaml": stream(config_map("b", text="a" * 9_000_000)), "a.yaml": config_map("a")})
-    assert [finding.file for finding in validate(fail_on_unchecked=True).findings] == [".all.yaml"]
+@pytest.mark.parametrize("file", [".all.yaml", "all.txt"])
+def test_a_large_manifest_that_is_not_read_fails_on_request(file: str) -> None:
+    write({file: stream(config_map("b", text="a" * 9_000_000)), "a.yaml": config_map("a")})
+    assert unchecked_files() == [file]
+
+
+@pytest.mark.parametrize(
+    ("file", "content"),
+    [
+        ("ansible/templates/_pod.yaml.j2", "{% if a %}\n" + POD + "{% endif %}"),
+        ("templates/_helpers.tpl", PARTIAL),
+        ("c/files/_pod.tpl", PARTIAL),
+        ("c/templates/pod.tpl", PARTIAL),
+        ("app.prod.tmpl", "# A comment\n---\n{{ if .a }}\n" + POD + "{{ end }}"),
+        ("pod.in", POD + "spec: @SPEC@"),
+        ("list.yaml", [config_map("b")]),
+        ("list.json", json.dumps([config_map("b")])),
+        ("list.txt", json.dumps([config_map("b")])),
+        (".list.yaml", [config_map("b")]),
+    ],
+)
+def test_a_template_or_a_list_of_objects_fails_on_request(file: str, content: object) -> None:
+    write({file: content, "c/Chart.yaml": "name: c\ntype: library", "a.yaml": config_map("a")})
+    assert validate().findings == []
+    assert unchecked_files() == [file]
+
+
+def test_a_template_that_helm_ignores_fails_on_request() -> None:
+    write({"c/Chart.yaml": "name: c\ntype: library", "c/templates/pod.yaml": PARTIAL, "a.yaml": config_map("a")})
+    assert unchecked_files() == []
+    write({"c/.helmignore": "pod.*"})
+    assert unchecked_files() == ["c/templates/pod.yaml"]
+
+
+@pytest.mark.parametrize(
+    ("link", "target", "is_unchecked"),
+    [
+        (".pod.yaml", "../outside/pod.yaml", True),
+        (".apps", "../outside", True),
+        (".python", "../outside/pod.yaml", False),
+        (".pod.yaml", "../repository/other/pod.yaml", True),
+        (".apps", "../repository/other", True),
+        (".same.yaml", "a.yaml", False),
+        (".tool.yaml", "../repository/other/tool.yaml", False),
+    ],
+)
+def test_a_hidden_link_fails_if_it_may_lead_to_an_unchecked_object(link: str, target: str, is_unchecked: bool) -> None:
+    write({"outside/pod.yaml": POD, "repository/a.yaml": config_map("a")})
+    with chdir("repository"):
+        write({"other/pod.yaml": POD, "other/tool.yaml": "linters: []"})
+        commit()
+        Path(link).symlink_to(target)
+        findings = validate(fail_on_unchecked=True, exclude=("/other",)).findings
+    assert [finding.file for finding in findings] == ([link] if is_unchecked else [])

@@ -30,7 +30,8 @@ _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
 _MAX_OTHER_BYTES: Final = 8 << 20
 """The size up to which a file that is not named like a manifest is searched for objects."""
-_TEMPLATE_SUFFIXES: Final = (".j2", ".jinja", ".tmpl", ".tpl", ".gotmpl", ".template")
+_FIRST_FIELD: Final = re.compile(rb"""(?:#.*+|\{[{%#][^}]*+\}++|[-\s[{"'])*+(?:apiVersion|kind|metadata)["']?:""")
+"""The start of an object, after any comments, separators and actions of a template."""
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
 
@@ -85,6 +86,8 @@ def is_readable(tree: Tree, path: Path) -> bool:
         cause = Unchecked(Reason.NO_OBJECTS, "empty")
     elif has_manifests(tree, path):
         return True
+    elif _has_object_list(tree, path):
+        cause = Unchecked(Reason.UNSUPPORTED, "a list of objects that is not a List")
     elif any(_lacks_only_type(document.value) for document in tree.objects(path)):
         cause = Unchecked(Reason.UNSUPPORTED, message="a document with a name and a spec has no apiVersion and no kind")
     else:
@@ -103,14 +106,25 @@ def has_manifests(tree: Tree, path: Path) -> bool:
     return has_bad_syntax or any(is_manifest(document.value) for document in tree.objects(path))
 
 
+def _has_object_list(tree: Tree, path: Path) -> bool:
+    return any(isinstance(document, documents.ObjectListError) for _, document in tree.read(path))
+
+
 def has_objects(tree: Tree, path: Path) -> bool:
     """Return whether a file or a hidden directory that no build has used has a Kubernetes object."""
     if path in tree.listing.found:
-        return has_manifests(tree, path)
+        return has_manifests(tree, path) or _has_object_list(tree, path)
     if not tree.options.follow_releases:  # Only validation promises to account for everything.
         return False
     candidates = _files_to_search(tree, path) if path in tree.listing.hidden else [path]
-    return any(_is_unread_manifest(tree, file) for file in candidates if file not in tree.coverage.used)
+    unused = (file for file in candidates if tree.coverage.used.isdisjoint([file, files.real(file)]))
+    return any(_is_unread_manifest(tree, file) and not _is_helm_partial(file) for file in unused)
+
+
+def _is_helm_partial(path: Path) -> bool:
+    """Return whether a file is a partial of a chart, which Helm renders only as a part of other templates."""
+    charts = [parent.parent for parent in path.parents if parent.name == "templates"]
+    return path.name.startswith("_") and any(files.is_file(chart / "Chart.yaml") for chart in charts)
 
 
 def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
@@ -118,24 +132,26 @@ def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
     if not tree.options.searches_ignored:
         return repositories.hidden_files(tree).get(entry, [])
     scope = tree.listing.hidden[entry]
-    if entry.is_symlink() or scope.is_excluded(entry):
+    if scope.is_excluded(entry):
         return []
     return (path for path in chain([entry], files.walk(entry)) if not scope.is_excluded(path))
 
 
 def _is_unread_manifest(tree: Tree, path: Path) -> bool:
-    """Return whether a file has objects. Unless it is named like a manifest or a template, it must be well formed."""
-    if path.is_symlink() or not files.is_file(path) or not os.access(path, os.R_OK):
+    """Return whether a file has objects. Unless it is named or begins like a manifest, it must be well formed."""
+    is_named_so = any(suffix.lower() in files.SUFFIXES for suffix in path.suffixes)
+    if path.is_symlink() and not files.Checkout.around(path.parent).contains(path):
+        return is_named_so or path.is_dir()  # The target must not be read, so it may have any content.
+    if not files.is_file(path) or not os.access(path, os.R_OK):
         return False
-    if path.name.startswith("_") and "templates" in path.parts:  # Helm renders a partial only through other templates.
+    with path.open("rb") as file:
+        looks_so = is_named_so or bool(_FIRST_FIELD.match(documents.to_utf8(file.read(1 << 16))))
+    if path.stat().st_size > (documents.MAX_BYTES if looks_so else _MAX_OTHER_BYTES):
+        return looks_so
+    if b"apiVersion" not in tree.content(path):
         return False
-    suffixes = [suffix.lower() for suffix in path.suffixes]
-    is_bare_template = "".join(suffixes) in _TEMPLATE_SUFFIXES  # README.md.tmpl is a template of something else.
-    is_named_so = is_bare_template or any(suffix in files.SUFFIXES for suffix in suffixes)
-    size_limit = documents.MAX_BYTES if is_named_so else _MAX_OTHER_BYTES
-    if path.stat().st_size > size_limit or b"apiVersion" not in tree.content(path):
-        return False
-    return (is_named_so or len(tree.objects(path)) == len(tree.read(path))) and has_manifests(tree, path)
+    is_document = looks_so or len(tree.objects(path)) == len(tree.read(path))
+    return is_document and (has_manifests(tree, path) or _has_object_list(tree, path))
 
 
 def is_manifest(value: JsonObject) -> bool:

@@ -5,7 +5,6 @@ See https://argo-cd.readthedocs.io/en/stable/operator-manual/applicationset/.
 
 from __future__ import annotations
 
-import posixpath
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
@@ -131,10 +130,10 @@ def _with_known_parameters(source: Json, parameters: JsonObject) -> str:
 
 
 def _predictable_part(path: str) -> str:
-    """Return the directories of a path up to the first action that can give any number of them, such as an ``if``."""
+    """Return a path with ``*`` from the first action that can give any number of directories, such as an ``if``."""
     for action in _ACTION.finditer(path):
         if not _NAME_OR_LABEL.fullmatch(action[0]):
-            return posixpath.dirname(path[: action.start()])
+            return f"{path[: action.start()].rstrip()}*"
     return path
 
 

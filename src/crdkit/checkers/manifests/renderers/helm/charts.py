@@ -7,7 +7,7 @@ import os
 import posixpath
 import tarfile
 import zlib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import cached_property
 from pathlib import Path
 from typing import Final, TypeAlias
@@ -171,21 +171,25 @@ class Chart:
                     package[name] = content
         return package
 
-    def own_files(self, prefix: str) -> Iterator[tuple[str, bytes]]:
-        """Yield the files that ``helm package`` would take, with only the available dependencies declared."""
+    @cached_property
+    def is_ignored(self) -> Callable[[str], bool]:
+        """The function that returns whether ``helm package`` leaves out a path of the chart."""
         from pathspec import GitIgnoreSpec  # noqa: PLC0415 (most runs have no charts)
 
         ignore_file = self.directory / ".helmignore"
         text = self._tree.content(ignore_file).decode(errors="replace") if ignore_file.is_file() else ""
         # Helm gets the file too, and applies the patterns whose meaning differs from git's.
         patterns = [line for line in text.splitlines() if set(line).isdisjoint("!\\[")]
-        ignored = GitIgnoreSpec.from_lines([*patterns, *_ALWAYS_IGNORED])
+        return GitIgnoreSpec.from_lines([*patterns, *_ALWAYS_IGNORED]).match_file
+
+    def own_files(self, prefix: str) -> Iterator[tuple[str, bytes]]:
+        """Yield the files that ``helm package`` would take, with only the available dependencies declared."""
         for parent, directories, names in os.walk(self.directory, followlinks=True):
             place = Path(parent).relative_to(self.directory)
-            directories[:] = [name for name in directories if not ignored.match_file(f"{(place / name).as_posix()}/")]
+            directories[:] = [name for name in directories if not self.is_ignored(f"{(place / name).as_posix()}/")]
             for name in names:
                 path = (place / name).as_posix()
-                if not ignored.match_file(path) and files.is_file(Path(parent, name)):
+                if not self.is_ignored(path) and files.is_file(Path(parent, name)):
                     yield prefix + path, self._tree.raw_content(Path(parent, name))
         available = [entry for entry in self.declared if string_at(entry, "name") not in self.unavailable]
         if available != items_at(self.metadata, "dependencies"):

@@ -70,6 +70,8 @@ class Helm(Renderer):
         if place.parts[0] in ("templates", "crds", "charts"):
             reason = Reason.NO_OBJECTS if b"{{" in content else Reason.NOT_DEPLOYED
             cause = Unchecked(reason, "library chart" if is_library else "renders nothing with these values")
+            if chart.is_ignored(place.as_posix()):
+                cause = Unchecked(Reason.NOT_DEPLOYED, "ignored by .helmignore")
             if _RELEASE_KIND.search(content):
                 self._deploying.add(chart)
         elif path != chart.file and (path.name == CHART or _is_deployable(tree, path)):
