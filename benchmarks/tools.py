@@ -14,7 +14,7 @@ import yaml
 
 from benchmarks import gateway, parcels
 from benchmarks.results import Row, Skipped, microseconds
-from crdkit.checkers.manifests.documents import Input, read_file, scan_bytes
+from crdkit.checkers.manifests.documents import Input, scan_bytes
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
 from crdkit.testing import Server
@@ -73,7 +73,7 @@ def measure_reset(seconds: float, *, count: int = PUBLIC_CRDS) -> Iterator[Row]:
     files = [file for project in projects for file in sorted(project.glob("*.yaml"))[:1]]
     if len(files) < count:
         raise Skipped("the public CRDs are not available")
-    crds = [next(read_file(file)).value for file in files[:count]]
+    crds = [next(scan_bytes(file.read_bytes(), file.name)).value for file in files[:count]]
     start = time.perf_counter()
     with Server() as server:
         server.apply(crds, strict=False)

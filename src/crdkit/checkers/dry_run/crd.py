@@ -55,7 +55,11 @@ def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion
 
 def read_single_crd(path: Path) -> JsonObject:
     """Return the manifest of the only CRD in a file. Raises `OSError`, or `ValueError` unless there is exactly one."""
-    crds = [document.value for document in documents.read_file(path) if is_crd(document.value)]
+    inputs = documents.parse(documents.read_bytes(str(path)), str(path))
+    try:
+        crds = [document.value for document in documents.parsed(inputs) if is_crd(document.value)]
+    except documents.NoInput as error:
+        raise ValueError(str(error)) from error
     if len(crds) != 1:
         names = ", ".join(string_at(crd, "metadata", "name") for crd in crds)
         msg = f"{path} contains {len(crds)} CRDs ({names}), expected one" if crds else f"{path} contains no CRD"

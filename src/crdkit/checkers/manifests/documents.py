@@ -135,15 +135,6 @@ class Input(NamedTuple):
     document: ScanResult
 
 
-def read_file(path: str | Path) -> Iterator[Document]:
-    """Yield the objects in a file. Raises `OSError`, or `DocumentError` with the file and line in its message."""
-    for document in scan_bytes(read_bytes(str(path)), str(path)):
-        if isinstance(document, DocumentError):
-            msg = f"{path}:{document.line}: {document}"
-            raise DocumentError(msg, document.line)
-        yield document
-
-
 def read_bytes(path: str) -> bytes:
     """Return the content of a file, or of standard input for ``-``. Raises `OSError`, also beyond `MAX_BYTES`."""
     content = bytearray()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 
 
 def matches_text(pattern: str, text: str, *, braces: bool = True) -> bool:
@@ -10,12 +11,7 @@ def matches_text(pattern: str, text: str, *, braces: bool = True) -> bool:
     from wcmatch import fnmatch  # noqa: PLC0415 (most runs have no patterns)
 
     flags = fnmatch.DOTMATCH | fnmatch.FORCEUNIX
-    if braces:
-        flags |= fnmatch.BRACE
-    try:
-        return pattern == text or fnmatch.fnmatch(text, pattern, flags=flags)
-    except _errors():
-        return False
+    return pattern == text or _matches(fnmatch.fnmatch, pattern, text, flags, braces=braces)
 
 
 def matches_path(pattern: str, path: str, *, double_star: bool = False) -> bool:
@@ -27,14 +23,14 @@ def matches_path(pattern: str, path: str, *, double_star: bool = False) -> bool:
 
     flags = glob.DOTGLOB | glob.FORCEUNIX
     if double_star:
-        flags |= glob.GLOBSTAR | glob.BRACE
+        flags |= glob.GLOBSTAR
+    return not pattern.endswith("\\") and _matches(glob.globmatch, pattern, path, flags, braces=double_star)
+
+
+def _matches(match: Callable[..., bool], pattern: str, text: str, flags: int, *, braces: bool) -> bool:
+    import bracex  # noqa: PLC0415
+
     try:
-        return not pattern.endswith("\\") and glob.globmatch(path, pattern, flags=flags)
-    except _errors():
+        return match(text, bracex.expand(pattern, keep_escapes=True) if braces else pattern, flags=flags, limit=0)
+    except (re.error, RecursionError, bracex.ExpansionLimitException):
         return False
-
-
-def _errors() -> tuple[type[Exception], ...]:
-    from wcmatch._wcparse import PatternLimitException  # noqa: PLC0415
-
-    return re.error, RecursionError, PatternLimitException
