@@ -71,27 +71,27 @@ test-newest: $(STAMP) ## Run the unit tests on the newest dependency versions; t
 	.venv-newest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
 
 fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="--seconds 60 --seed 1"
-	$(BIN)/python -m tests.fuzz $(FUZZ)
+	$(BIN)/python -m scripts.fuzz $(FUZZ)
 
 .PHONY: differential
 differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-apiserver; pass options as DIFFERENTIAL="--seed 1"
 	$(BIN)/pytest -q --require-programs tests/differential/test_version_*.py
-	$(BIN)/python -m tests.differential $(DIFFERENTIAL)
+	$(BIN)/python -m scripts.differential $(DIFFERENTIAL)
 
 .PHONY: differential-gitops
 differential-gitops: $(STAMP) ## Give small repositories to crdkit, Argo CD, Flux and Helm; pass options as GITOPS="--record flux"
 	scripts/install-tools '$(TOOLS)' gitops
 	PATH='$(TOOLS)/gitops/bin':"$$PATH" unshare --map-root-user --net \
-		sh -c 'ip link set lo up && $(BIN)/python -m tests.gitops $(GITOPS)'
+		sh -c 'ip link set lo up && $(BIN)/python -m scripts.gitops $(GITOPS)'
 
 soak: $(STAMP) tools ## Run the long memory, watch, failover and power-loss tests (about an hour)
 	CRDKIT_SOAK=long $(BIN)/pytest -s tests/soak tests/e2e/test_two_servers.py tests/e2e/test_migration_takeover.py tests/e2e/history
 
 compat: $(STAMP) ## Replay every recorded case for every version, and print a score for each area
-	$(BIN)/python -m tests.compat
+	$(BIN)/python -m scripts.compat
 
 compat-tables: $(STAMP) ## Update the scores and failing cases in docs/reference/compatibility.md
-	$(BIN)/python -m tests.compat.tables
+	$(BIN)/python -m scripts.compat.tables
 
 compat-sync: $(STAMP) ## Import recordings from $(SHARED)/compat
 	$(BIN)/python scripts/compat-sync $(SHARED)/compat

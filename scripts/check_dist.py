@@ -21,7 +21,7 @@ REQUIRED: Final = ("src/crdkit/", "LICENSE", "NOTICE")
 def check_archives(version: str) -> Iterator[str]:
     """Yield an error for each missing or untracked file in the archives, and for an archive that is too large."""
     wheel, sdist = Path(f"dist/crdkit-{version}-py3-none-any.whl"), Path(f"dist/crdkit-{version}.tar.gz")
-    tracked = set(subprocess.check_output(["git", "ls-files", "-z"], encoding="utf-8").split("\0"))  # noqa: S607
+    tracked = set(subprocess.check_output(["git", "ls-files", "-z"], encoding="utf-8").split("\0"))
     with zipfile.ZipFile(wheel) as archive:
         in_wheel = {f"src/{name}" for name in archive.namelist() if ".dist-info/" not in name}
         in_wheel |= {name.rpartition("/")[2] for name in archive.namelist() if ".dist-info/licenses/" in name}

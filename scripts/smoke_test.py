@@ -20,7 +20,7 @@ ROOT: Final = Path(__file__).resolve().parents[1]
 def run(directory: str, *command: str | Path) -> None:
     """Run a command without the caller's Python settings, and exit if it fails."""
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("PYTHON", "PYTEST"))}
-    if status := subprocess.call(command, cwd=directory, env=environment):  # noqa: S603
+    if status := subprocess.call(command, cwd=directory, env=environment):
         sys.exit(status)
 
 

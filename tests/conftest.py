@@ -11,7 +11,9 @@ from collections.abc import Iterator
 import pytest
 from hypothesis import HealthCheck, settings
 
-from tests.support.etcd import Etcd, running
+pytest.register_assert_rewrite("tests.support", "scripts")
+
+from tests.support.etcd import Etcd, running  # noqa: E402 (its assertions must be rewritten too)
 
 pytest_plugins = ["tests.support.skips"]
 

@@ -6,7 +6,7 @@ from crdkit.cel import limits
 from crdkit.cel.errors import CostLimitExceeded
 from crdkit.cel.openapi.decl_types import schema_decl_type
 from crdkit.cel.types import INT, list_of
-from tests.cel.helpers import Rule, compiled, evaluated, first_message
+from tests.support.cel.evaluation import Rule, compiled, evaluated, first_message
 
 STRING = {"type": "string"}
 INTEGERS = {"type": "array", "items": {"type": "integer"}}

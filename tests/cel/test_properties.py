@@ -15,7 +15,7 @@ from crdkit.cel.errors import CelError
 from crdkit.cel.parser.parser import parse
 from crdkit.cel.types import BOOL, DYN, INT, STRING, list_of
 from crdkit.cel.values import Uint
-from tests.cel.unparser import printed, source
+from tests.support.cel.unparser import printed, source
 
 MACROS = {macro.key: macro for macro in (*macros.STANDARD, *macros.OPTIONAL, *macros.TWO_VARIABLES)}
 VARIABLES = {"i": INT, "s": STRING, "b": BOOL, "d": DYN, "l": list_of(INT)}

@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner
 
 from crdkit.cli.main import main
-from tests.checkers.widgets import array, manifest, string, struct, version, widget
+from tests.support.checkers.widgets import array, manifest, string, struct, version, widget
 
 UNIQUE = {"rule": "self.all(a, self.exists_one(b, a.name == b.name))", "message": "names must differ"}
 

@@ -12,9 +12,9 @@ from crdkit.checkers.applier import Applier
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.remote.kubeconfig import load_context
 from crdkit.testing import Server
-from tests.checkers.crontabs import crontab, make_crd, schema, version
-from tests.checkers.manifests.repository import config_map, obj
-from tests.checkers.validate.manifests import ADMISSION, placed
+from tests.support.checkers.crontabs import crontab, make_crd, schema, version
+from tests.support.checkers.manifests import ADMISSION, placed
+from tests.support.checkers.repository import config_map, obj
 
 RULE = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}
 HOOK = {"name": "a.b.example", "clientConfig": {"url": "https://127.0.0.1:1"}, "rules": [RULE], "sideEffects": "None"}

@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.checkers.manifests.repository import write
 from tests.cli.commands.test_manifest_commands import crdkit
+from tests.support.checkers.repository import write
 
 ROOT = Path(__file__).parents[2]
 

@@ -6,7 +6,17 @@ import pytest
 
 import crdkit
 from crdkit.checkers.editor_schemas import resource_schemas
-from tests.checkers.widgets import INT_OR_STRING, PRESERVE, array, integer, manifest, mapping, string, struct, version
+from tests.support.checkers.widgets import (
+    INT_OR_STRING,
+    PRESERVE,
+    array,
+    integer,
+    manifest,
+    mapping,
+    string,
+    struct,
+    version,
+)
 
 A = {"a": integer()}
 NULLABLE = {"type": ["integer", "null"]}

@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.testing import Server
-from tests.clients.widgets import WIDGET_CRD
+from tests.support.clients.widgets import WIDGET_CRD
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from typing import Any, Final
 import pytest
 
 from crdkit.testing import Server
-from tests.clients.widgets import GROUP, VERSION, widget
+from tests.support.clients.widgets import GROUP, VERSION, widget
 from tests.support.waiting import wait_until
 
 pytest.importorskip("kopf", reason="needs kopf: pip install kopf")

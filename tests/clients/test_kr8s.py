@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
-from tests.clients.widgets import GROUP, VERSION, widget
+from tests.support.clients.widgets import GROUP, VERSION, widget
 
 kr8s = pytest.importorskip("kr8s", reason="needs kr8s: pip install kr8s")
 objects = pytest.importorskip("kr8s.asyncio.objects")

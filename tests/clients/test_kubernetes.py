@@ -9,7 +9,7 @@ from typing import Any, Self
 import pytest
 
 from crdkit.testing import Server
-from tests.clients.widgets import GROUP, VERSION, WIDGET_CRD, WIDGET_RESOURCE, WIDGETS, widget
+from tests.support.clients.widgets import GROUP, VERSION, WIDGET_CRD, WIDGET_RESOURCE, WIDGETS, widget
 
 urllib3 = pytest.importorskip("urllib3", reason="comes with the Python client")
 kubernetes = pytest.importorskip("kubernetes", reason="needs the Python client: pip install kubernetes")

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
-from tests.clients.widgets import GROUP, VERSION, widget
+from tests.support.clients.widgets import GROUP, VERSION, widget
 
 lightkube = pytest.importorskip("lightkube", reason="needs lightkube: pip install lightkube")
 generic = pytest.importorskip("lightkube.generic_resource")

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from tests.compat import recorded, tables
-from tests.compat.case_files import BASE_VERSION
-from tests.compat.known_failures import KNOWN_FAILURES, KnownFailure
-from tests.compat.recorded import Run
+from scripts.compat import recorded, tables
+from scripts.compat.case_files import BASE_VERSION
+from scripts.compat.known_failures import KNOWN_FAILURES, KnownFailure
+from scripts.compat.recorded import Run
 from tests.support.requirements import Requirement
 
 pytestmark = pytest.mark.timeout(900)

@@ -8,8 +8,8 @@ import shutil
 import pytest
 
 from crdkit.testing import Server
-from tests.compat import replay
-from tests.compat.comparison import first_mismatch, mask_descriptions
+from scripts.compat import replay
+from scripts.compat.comparison import first_mismatch, mask_descriptions
 
 TOPIC = """
 cases:

@@ -7,7 +7,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.console.ui_process import CHROMIUM, DEMO, ROOT, UiProcess, ui_process
+from tests.support import ROOT
+from tests.support.console.ui_process import CHROMIUM, DEMO, UiProcess, ui_process
 from tests.support.requirements import Requirement
 from tests.support.waiting import TIMEOUT
 

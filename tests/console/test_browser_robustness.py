@@ -7,8 +7,8 @@ import pytest
 from playwright.sync_api import expect
 
 from crdkit.apimachinery.gocompat import yaml
-from tests.console.editors import editor, retype
-from tests.console.ui_process import ui_process
+from tests.support.console.editors import editor, retype
+from tests.support.console.ui_process import ui_process
 from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.slow

@@ -3,9 +3,9 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.console.editors import editor, retype
-from tests.console.screenshots import OBJECT, OLD_OBJECT
-from tests.console.ui_process import DEMO, ui_process
+from scripts.console_screenshots import OBJECT, OLD_OBJECT
+from tests.support.console.editors import editor, retype
+from tests.support.console.ui_process import DEMO, ui_process
 
 pytestmark = pytest.mark.slow
 

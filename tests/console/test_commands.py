@@ -11,7 +11,7 @@ import httpx2
 import psutil
 import pytest
 
-from tests.console.ui_process import DEMO, bearer, ui_process
+from tests.support.console.ui_process import DEMO, bearer, ui_process
 from tests.support.server_process import server_process
 from tests.support.waiting import TIMEOUT, wait_until
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.console.ui_process import bearer
+from tests.support.console.ui_process import bearer
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 

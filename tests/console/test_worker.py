@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 from crdkit.cli.main import main
 from crdkit.console.worker import respond
-from tests.console.ui_process import DEMO
+from tests.support.console.ui_process import DEMO
 
 CRD = (DEMO / "crd.yaml").read_text()
 OBJECT = """\

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 import pytest
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from tests.differential.servers import Server, crdkit_server, kube_apiserver
+from scripts.differential.servers import Server, crdkit_server, kube_apiserver
 from tests.support import etcd
 from tests.support.requirements import Requirement
 

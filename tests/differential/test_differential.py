@@ -5,10 +5,10 @@ from random import Random
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT
-from tests.differential import builtin, custom
-from tests.differential.comparison import play, shrink
-from tests.differential.histories import NAME, Request
-from tests.differential.servers import crdkit_server
+from scripts.differential import builtin, custom
+from scripts.differential.comparison import play, shrink
+from scripts.differential.histories import NAME, Request
+from scripts.differential.servers import crdkit_server
 
 
 @pytest.mark.slow

@@ -7,8 +7,8 @@ import pytest
 import crdkit
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.checkers.versions.tester.problems import Rule, Verb, show
-from tests.checkers.versions.tester.conversions import BROKEN, QUESTIONABLE, by_spec
 from tests.differential.test_version_releases import Cluster
+from tests.support.checkers.conversions import BROKEN, QUESTIONABLE, by_spec
 from tests.support.conversion_webhook import conversion_webhook
 
 CASES = BROKEN | QUESTIONABLE

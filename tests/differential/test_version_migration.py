@@ -16,7 +16,7 @@ from click.testing import CliRunner, Result
 from crdkit.checkers.remote.client import ApiError, Client, Unreachable
 from crdkit.checkers.remote.kubeconfig import load_context
 from crdkit.cli.main import main
-from tests.differential.servers import Server
+from scripts.differential.servers import Server
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.crds import CRDS, MERGE, build_crd
 from tests.support.kubeconfigs import write_kubeconfig

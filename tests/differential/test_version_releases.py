@@ -9,9 +9,9 @@ import pytest
 
 import crdkit
 from crdkit.checkers.diff.release.crds import diff_crds
-from tests.checkers.manifests.repository import write
-from tests.checkers.widgets import SET, array, integer, keyed, manifest, string, struct, version
 from tests.cli.commands.test_diff import run
+from tests.support.checkers.repository import write
+from tests.support.checkers.widgets import SET, array, integer, keyed, manifest, string, struct, version
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.programs import needs_helm
 from tests.support.waiting import wait_until

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from tests.compat.client import Client, Response
-from tests.differential.servers import Server
+from scripts.compat.client import Client, Response
+from scripts.differential.servers import Server
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.crds import CRDS, MERGE, build_crd
 from tests.support.waiting import wait_until

@@ -12,7 +12,7 @@ import subprocess
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from tests.docs.pages import Block
+from tests.support.pages import Block
 from tests.support.waiting import wait_until
 
 

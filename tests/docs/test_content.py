@@ -7,7 +7,8 @@ import re
 import crdkit.testing
 from crdkit.checkers.lint.linter import RULES
 from crdkit.cli.main import COMMANDS, SUBCOMMANDS
-from tests.docs.pages import PAGES, ROOT, code_blocks
+from tests.support import ROOT
+from tests.support.pages import PAGES, code_blocks
 
 
 def test_tutorial_shows_the_whole_kopf_example() -> None:

@@ -13,8 +13,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.docs.pages import PAGES, ROOT, Block, code_blocks
 from tests.docs.terminal import Terminal, open_terminal
+from tests.support import ROOT
+from tests.support.pages import PAGES, Block, code_blocks
 from tests.support.programs import require_user_namespaces
 from tests.support.requirements import Requirement
 

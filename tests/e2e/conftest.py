@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import Server
-from tests.e2e.kubectl import Kubectl
-from tests.e2e.server_pair import ServerPair, etcd_prefix
+from tests.support.e2e.kubectl import Kubectl
+from tests.support.e2e.server_pair import ServerPair, etcd_prefix
 from tests.support.etcd import Etcd
 from tests.support.programs import KUBECTL_VERSIONS, slow_unless_newest
 from tests.support.requirements import Requirement

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.e2e.kubectl import Kubectl
+from tests.support.e2e.kubectl import Kubectl
 
 
 def test_namespace_lifecycle(kubectl: Kubectl) -> None:

@@ -10,7 +10,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from tests.e2e.kubectl import NEWEST, Kubectl
+from tests.support.e2e.kubectl import NEWEST, Kubectl
 from tests.support.requirements import Requirement
 from tests.support.shared_data import SHARED
 

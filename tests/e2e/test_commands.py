@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
-from tests.clients.widgets import GROUP, WIDGET_CRD, widget
-from tests.e2e.kubectl import NEWEST, Kubectl
+from tests.support.clients.widgets import GROUP, WIDGET_CRD, widget
+from tests.support.e2e.kubectl import NEWEST, Kubectl
 
 pytestmark = pytest.mark.parametrize("kubectl", NEWEST, indirect=True)
 WIDGET_A = f"widget.{GROUP}/a"

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.e2e.kubectl import Kubectl
+from tests.support.e2e.kubectl import Kubectl
 
 GROUP = "stable.example.com"
 

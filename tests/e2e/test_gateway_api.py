@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.e2e.kubectl import NEWEST, Kubectl
+from tests.support.e2e.kubectl import NEWEST, Kubectl
 from tests.support.requirements import Requirement
 from tests.support.shared_data import SHARED
 

@@ -7,8 +7,8 @@ import subprocess
 from contextlib import ExitStack
 
 from crdkit.testing import Server
+from scripts.workloads.steps import manifest
 from tests.support.requirements import Requirement
-from tests.workloads.steps import manifest
 
 PROGRAMS = ("kube-controller-manager", "kube-scheduler")
 

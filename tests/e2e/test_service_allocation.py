@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from tests.e2e.server_pair import CONNECTION_ERRORS
 from tests.support.connection import connected
+from tests.support.e2e.server_pair import CONNECTION_ERRORS
 from tests.support.etcd import Etcd, needs_etcd
 from tests.support.server_process import ServerProcess, server_process
 from tests.support.waiting import eventually

@@ -14,7 +14,10 @@ import pytest
 
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.types import Change
-from tests.e2e.server_pair import (
+from tests.support import LONG_SOAK
+from tests.support.connection import Connection, connected
+from tests.support.crds import MERGE, create_with_retry
+from tests.support.e2e.server_pair import (
     KITE_CRD,
     REPLICAS,
     ServerPair,
@@ -25,9 +28,6 @@ from tests.e2e.server_pair import (
     kites,
     record_changes,
 )
-from tests.support import LONG_SOAK
-from tests.support.connection import Connection, connected
-from tests.support.crds import MERGE, create_with_retry
 from tests.support.etcd import Etcd, needs_etcd
 from tests.support.server_process import server_process
 from tests.support.waiting import eventually

@@ -8,7 +8,7 @@ from crdkit.explore.backlog import Backlog
 from crdkit.explore.traces.histories import Deletion, InjectedFault
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.requests import Target
-from tests.explore.verdicts.builders import edit, make
+from tests.support.explore.builders import edit, make
 
 
 def test_the_checks_take_turns_and_edits_share_jobs() -> None:

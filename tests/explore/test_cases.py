@@ -12,7 +12,7 @@ from crdkit.explore.report import text
 from crdkit.explore.report.report import Report
 from crdkit.explore.traces import archive
 from crdkit.explore.verdicts.evaluator import Evaluator, Status
-from tests.explore.kites import CASES, RECORDINGS, record, run_explore
+from tests.support.explore.kites import CASES, RECORDINGS, record, run_explore
 from tests.support.programs import require_user_namespaces
 
 

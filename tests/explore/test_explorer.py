@@ -11,7 +11,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from tests.explore.kites import CRDKIT, run_explore
+from tests.support.explore.kites import CRDKIT, run_explore
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), pytest.mark.timeout(300)]

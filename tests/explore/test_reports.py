@@ -19,8 +19,7 @@ from crdkit.explore.report.timeline import decisive_write
 from crdkit.explore.traces import archive
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Failure, Line, StepTrace
-from tests.explore.kites import RECORDINGS
-from tests.explore.verdicts.builders import (
+from tests.support.explore.builders import (
     config,
     edit,
     evaluator,
@@ -33,6 +32,7 @@ from tests.explore.verdicts.builders import (
     step,
     trace,
 )
+from tests.support.explore.kites import RECORDINGS
 
 
 def load(name: str, *options: str) -> Result:

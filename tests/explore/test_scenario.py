@@ -11,7 +11,7 @@ from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.explore.scenario import Apply, Delete, ExploreError, Scenario, load, previous_setup
 from crdkit.testing import Server
 from tests.support.programs import needs_kustomize
-from tests.testing.kites import CRD, KITE
+from tests.support.testing.kites import CRD, KITE
 
 
 def read(tmp_path: Path, text: str) -> Scenario:

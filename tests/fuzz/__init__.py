@@ -1,1 +1,0 @@
-"""A mutation fuzzer for the API server, seeded with the recorded conversations."""

@@ -4,8 +4,8 @@ import math
 
 import pytest
 
-from tests.fuzz.fuzzer import Fuzzer, load_conversations
-from tests.fuzz.target import running_target
+from scripts.fuzz.fuzzer import Fuzzer, load_conversations
+from scripts.fuzz.target import running_target
 
 
 @pytest.mark.slow

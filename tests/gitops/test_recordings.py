@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.gitops import offline
-from tests.gitops.repositories import Case, load_cases
-from tests.gitops.results import Result, difference, read_recordings
+from scripts.gitops import offline
+from scripts.gitops.repositories import Case, load_cases
+from scripts.gitops.results import Result, difference, read_recordings
 from tests.support.programs import needs_helm, needs_kustomize
 
 CASES = load_cases()

@@ -29,7 +29,7 @@ def anchored(s): return LINEAR.match(s)
 
 
 def audit(*arguments: Path) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", "tests.regex_audit", *arguments]
+    command = [sys.executable, "-m", "scripts.regex_audit", *arguments]
     return subprocess.run(command, capture_output=True, text=True, check=False, cwd=Path(__file__).parents[2])
 
 

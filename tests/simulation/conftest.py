@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server, User
-from tests.workloads.steps import manifest
+from scripts.workloads.steps import manifest
 
 
 @pytest.fixture(scope="session")

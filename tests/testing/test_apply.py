@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import ManifestError, Rejected, Server
-from tests.testing.kites import CRD, KITE, kite
+from tests.support.testing.kites import CRD, KITE, kite
 
 
 def kinds(objects: list[dict]) -> list[str]:

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from crdkit.testing import Rejected, Server, WaitTimeout
-from tests.testing.kites import CRD, KITES, kite
+from tests.support.testing.kites import CRD, KITES, kite
 
 
 @pytest.mark.parametrize(

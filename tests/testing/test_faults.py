@@ -9,7 +9,7 @@ import httpx2
 import pytest
 
 from crdkit.testing import Server
-from tests.testing.kites import KITES, kite
+from tests.support.testing.kites import KITES, kite
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.pytest_process import run_pytest
-from tests.testing.kites import CRD, KITE
+from tests.support.testing.kites import CRD, KITE
 
 PROGRAM_TESTS = """
 def test_program(apiserver):

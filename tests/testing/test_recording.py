@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.apiserver.test_hooks import recorder
 from crdkit.testing import Server, WaitTimeout
-from tests.testing.kites import KITE, KITES, kite
+from tests.support.testing.kites import KITE, KITES, kite
 
 APPLY = {"Content-Type": "application/apply-patch+yaml"}
 

@@ -11,8 +11,8 @@ import pytest
 
 from crdkit.apimachinery.scheme.runtime_config import parse_feature_gates
 from crdkit.testing import Rejected, Server
+from tests.support.testing.kites import CRD, KITES, kite
 from tests.support.waiting import wait_until
-from tests.testing.kites import CRD, KITES, kite
 
 
 def test_kube_version_is_configurable() -> None:

@@ -10,8 +10,8 @@ import yaml
 from aiohttp import web
 
 from crdkit.testing import AdmissionRequest, Denied, Rejected, Server
+from tests.support.testing.kites import CRD, KITES, kite
 from tests.support.waiting import eventually
-from tests.testing.kites import CRD, KITES, kite
 
 
 def test_admission_functions(server: Server, http: httpx2.Client) -> None:

@@ -1,1 +1,0 @@
-"""Test vectors: CEL expressions and rules with the results that kube-apiserver gives."""

@@ -1,4 +1,4 @@
-"""Every test vector must give kube-apiserver's result. ``python -m tests.vectors DIR`` runs other vectors."""
+"""Every test vector must give kube-apiserver's result. ``python -m scripts.vectors DIR`` runs other vectors."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT, V1_33, V1_36, KubeVersion
+from scripts.vectors.expressions import differences, load
 from tests.support.requirements import Requirement
 from tests.support.shared_data import SHARED
-from tests.vectors.expressions import differences, load
 
 DATA = Path(__file__).parent / "data"
 FILES = sorted(DATA.glob("*.jsonl"))

@@ -6,7 +6,7 @@ from crdkit.apiextensions.crd import decoding
 from crdkit.apiextensions.crd.decoding import DecodeError
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.version import V1_33, V1_36
-from tests.apiextensions.crd.widgets import version, widget
+from tests.support.apiextensions.widgets import version, widget
 
 
 def with_schema(**fields):

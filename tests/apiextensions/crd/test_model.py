@@ -5,7 +5,7 @@ import pytest
 from crdkit.apiextensions.crd import preparing, versions, warnings
 from crdkit.apiextensions.crd.model import AGE_COLUMN, CRD, PrinterColumn, Scale
 from crdkit.apimachinery.meta.version import V1_33, V1_36
-from tests.apiextensions.crd.widgets import created, stored, version, widget
+from tests.support.apiextensions.widgets import created, stored, version, widget
 
 
 def crd(*given, established=True, **spec):

@@ -7,7 +7,7 @@ import pytest
 from crdkit.apiextensions.crd.conditions import Condition, find
 from crdkit.apiextensions.crd.status import next_status
 from crdkit.apimachinery.meta.version import V1_36
-from tests.apiextensions.crd.widgets import NOW, stored, update_errors, version, widget
+from tests.support.apiextensions.widgets import NOW, stored, update_errors, version, widget
 
 UNTYPED = {"type": "object", "properties": {"a": {}}}
 PRESERVES = "spec.preserveUnknownFields: Invalid value: true: must be false"

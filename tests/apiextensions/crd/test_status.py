@@ -2,7 +2,7 @@ from __future__ import annotations
 
 from crdkit.apiextensions.crd import status
 from crdkit.apimachinery.meta.version import V1_36
-from tests.apiextensions.crd.widgets import NOW, stored, widget
+from tests.support.apiextensions.widgets import NOW, stored, widget
 
 LATER = "2026-01-31T13:00:00Z"
 

@@ -9,7 +9,7 @@ import pytest
 from crdkit.apiextensions.schema.compiled import CompiledSchema
 from crdkit.apiextensions.schema.embedded import CoercionError
 from crdkit.apimachinery.meta.version import V1_33, V1_36
-from tests.apiextensions.schema.helpers import errors_of, schema_of
+from tests.support.apiextensions.schemas import errors_of, schema_of
 
 RESOURCE = {"type": "object", "x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True}
 POD = {"apiVersion": "v1", "kind": "Pod"}

@@ -9,8 +9,8 @@ from crdkit.apiextensions.schema.compiled import CompiledSchema
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.version import V1_36
-from tests.apiextensions.schema.checks.helpers import schema_errors
-from tests.apiextensions.schema.rules.helpers import with_rules
+from tests.support.apiextensions.checks import schema_errors
+from tests.support.apiextensions.rules import with_rules
 
 STRING = {"type": "string"}
 LONG_KEY = "k" * 1_000_000

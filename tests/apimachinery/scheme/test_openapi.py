@@ -7,7 +7,7 @@ import pytest
 from crdkit.apimachinery.meta.version import V1_33, V1_36
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apimachinery.scheme.openapi import META, openapi_schema, reference
-from tests.apimachinery.scheme.samples import VERSIONS
+from tests.support.apimachinery.samples import VERSIONS
 
 CORE = "io.k8s.api.core.v1."
 

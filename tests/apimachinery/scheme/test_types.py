@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.version import DEFAULT, V1_33
 from crdkit.apimachinery.scheme.kinds import known_kinds
 from crdkit.apimachinery.scheme.table_files import DATA_DIRECTORY, has_reached, parse_entries
 from crdkit.apimachinery.scheme.types import find_type_name, get_type, json_fields
-from tests.apimachinery.scheme.samples import VERSIONS
+from tests.support.apimachinery.samples import VERSIONS
 
 ROOT = Path(__file__).parents[3]
 

@@ -15,8 +15,8 @@ from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
-from tests.apiserver.admission.doubles import FakeWebhooks, Handler, configuration, webhook
 from tests.apiserver.registry.conftest import Api, ApiResponse, kiln
+from tests.support.apiserver.admission_doubles import FakeWebhooks, Handler, configuration, webhook
 
 Json = Any
 PLURALS = {

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.admission.doubles import add, patch
 from tests.apiserver.registry.conftest import MERGE, ApiResponse, kiln
+from tests.support.apiserver.admission_doubles import add, patch
 
 Json = Any
 APPLY = "application/apply-patch+yaml"

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.admission.doubles import Handler, add, allow, configuration, patch, webhook
 from tests.apiserver.admission.webhooks.test_review import ALL
 from tests.apiserver.registry.conftest import MERGE, ApiResponse
+from tests.support.apiserver.admission_doubles import Handler, add, allow, configuration, patch, webhook
 
 Json = Any
 UNREGISTERED = (

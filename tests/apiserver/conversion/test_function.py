@@ -7,7 +7,7 @@ import pytest
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apiserver.conversion.function import FunctionConverter
-from tests.apiserver.conversion.doubles import V1, ferry, hostport
+from tests.support.apiserver.conversion_doubles import V1, ferry, hostport
 
 
 async def test_converts_a_copy():

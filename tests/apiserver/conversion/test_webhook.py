@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta.offload import SMALL_JSON
 from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apiserver.conversion import review as review_module
 from crdkit.apiserver.conversion.factory import ConverterFactory
-from tests.apiserver.conversion.doubles import V1, V1BETA1, FakeWebhook, conversion, converter, ferry
+from tests.support.apiserver.conversion_doubles import V1, V1BETA1, FakeWebhook, conversion, converter, ferry
 from tests.support.threads import threads_of
 
 Json = Any

@@ -8,7 +8,7 @@ from crdkit.apimachinery.meta.version import V1_33, V1_36
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, NAMESPACE, storage_version_hash
 from crdkit.apiserver.discovery import documents
 from crdkit.apiserver.discovery.catalog import Catalog, build_catalog
-from tests.apiserver.kites import kite, version
+from tests.support.apiserver.kites import kite, version
 
 STATUS: JsonObject = {"status": {}}
 SCALE: JsonObject = {"scale": {"specReplicasPath": ".spec.lines", "statusReplicasPath": ".status.lines"}}

@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apiserver.discovery.handler import DiscoveryHandler
 from crdkit.apiserver.endpoints.messages import Headers, HttpRequest, HttpResponse, Query
-from tests.apiserver.kites import FakeCRDLister, kite, version
+from tests.support.apiserver.kites import FakeCRDLister, kite, version
 
 V2 = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 V2_BETA = V2.replace("v=v2", "v=v2beta1")

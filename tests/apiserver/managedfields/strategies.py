@@ -6,7 +6,7 @@ from typing import Any
 
 from hypothesis import strategies as st
 
-from tests.apiserver.managedfields.scenarios import INTEGER, PRESERVE_UNKNOWN, STRING, obj
+from tests.support.apiserver.field_managers import INTEGER, PRESERVE_UNKNOWN, STRING, obj
 
 ITEM: Any = obj(port=INTEGER, proto={"type": "string", "default": "TCP"}, note=STRING, more=obj(a=STRING, b=STRING))
 EVERYTHING: Any = obj(

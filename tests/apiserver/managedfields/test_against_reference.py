@@ -17,8 +17,8 @@ from crdkit.apiserver.managedfields.typed.compare import compare
 from crdkit.apiserver.managedfields.typed.merge import merge
 from crdkit.apiserver.managedfields.typed.to_field_set import to_field_set
 from tests.apiserver.managedfields import reference
-from tests.apiserver.managedfields.scenarios import Scenario
 from tests.apiserver.managedfields.strategies import EVERYTHING, SPECS
+from tests.support.apiserver.field_managers import Scenario
 
 TYPE = type_converter.from_structural(build(EVERYTHING), V1_36)
 

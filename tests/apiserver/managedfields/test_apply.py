@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
-from tests.apiserver.managedfields.scenarios import (
+from tests.support.apiserver.field_managers import (
     BAG,
     LISTENERS,
     PORTS,

@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apimachinery.scheme.kinds import all_kinds as builtin_kinds
 from crdkit.apiserver.managedfields import kinds
 from crdkit.apiserver.managedfields.manager import FieldManager
-from tests.apiserver.managedfields.scenarios import rejection, run
+from tests.support.apiserver.field_managers import rejection, run
 
 NOW = "2026-01-01T00:00:00Z"
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.managedfields.scenarios import SIZES, Scenario, entry
+from tests.support.apiserver.field_managers import SIZES, Scenario, entry
 
 SIZE: Any = {"f:spec": {"f:size": {}}}
 

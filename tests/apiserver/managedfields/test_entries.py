@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.apiserver.managedfields.manager import ignore_timestamp_changes
 from crdkit.apiserver.managedfields.manager_names import manager_name
-from tests.apiserver.managedfields.scenarios import BAG, Scenario, entry, managers_of
+from tests.support.apiserver.field_managers import BAG, Scenario, entry, managers_of
 
 SIZE: Any = {"f:spec": {"f:size": {}}}
 

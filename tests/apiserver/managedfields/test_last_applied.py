@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from crdkit.apiserver.managedfields.last_applied import ANNOTATION
-from tests.apiserver.managedfields.scenarios import SIZES, Conflict, Scenario
+from tests.support.apiserver.field_managers import SIZES, Conflict, Scenario
 
 
 def annotated(spec: str) -> Any:

@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.apiserver.managedfields.scale import ScaleFieldManager, ScaleHandler
-from tests.apiserver.managedfields.scenarios import SIZES, Scenario, entry, rejection, run
+from tests.support.apiserver.field_managers import SIZES, Scenario, entry, rejection, run
 
 STATUS: Any = {"status": {"phase": "x"}}
 

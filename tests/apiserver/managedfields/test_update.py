@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.managedfields.scenarios import BAG, PORTS, PRESERVE_UNKNOWN, SIZES, TAGS, Scenario, entry, obj
+from tests.support.apiserver.field_managers import BAG, PORTS, PRESERVE_UNKNOWN, SIZES, TAGS, Scenario, entry, obj
 
 
 def test_creator_owns_every_field() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from crdkit.apimachinery.meta.errors import ConversionFailed
-from tests.apiserver.managedfields.scenarios import INTEGER, SIZES, STRING, Conflict, Scenario, obj, rejection
+from tests.support.apiserver.field_managers import INTEGER, SIZES, STRING, Conflict, Scenario, obj, rejection
 
 TWO = {"v1": SIZES, "v2": SIZES}
 

@@ -13,8 +13,8 @@ from crdkit.apiserver.endpoints.messages import MAX_BODY_BYTES, HttpResponse
 from crdkit.apiserver.observability.audit_log import AuditLog
 from crdkit.apiserver.observability.audit_policy import AuditPolicy
 from crdkit.apiserver.observability.version_usage import read_audit_log, summarize_usage
+from scripts.compat.recorded import HERE as COMPAT
 from tests.apiserver.observability.test_logs import get_request
-from tests.compat.recorded import HERE as COMPAT
 from tests.support.server_process import server_process
 
 HERE = Path(__file__).parent

@@ -8,7 +8,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.apimachinery.scheme.openapi import META, REF_PREFIX
 from crdkit.apiserver.openapi import crd_schemas, v2
-from tests.apiserver.kites import kite, version
+from tests.support.apiserver.kites import kite, version
 
 INTEGER_OR_STRING = [{"type": "integer"}, {"type": "string"}]
 KEEPS = {"x-kubernetes-preserve-unknown-fields": True}

@@ -16,7 +16,7 @@ from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apimachinery.scheme.types import json_fields
 from crdkit.apiserver.openapi import gnostic, v2, v3
 from crdkit.apiserver.openapi.builtin_schemas import descriptions
-from tests.apiserver.kites import kite, version
+from tests.support.apiserver.kites import kite, version
 
 KITE = {"group": "example.com", "version": "v1", "kind": "Kite"}
 

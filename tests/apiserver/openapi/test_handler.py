@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apiserver.endpoints.messages import Headers, HttpRequest, HttpResponse, Query
 from crdkit.apiserver.openapi.handler import OpenAPIHandler
-from tests.apiserver.kites import FakeCRDLister, kite, version
+from tests.support.apiserver.kites import FakeCRDLister, kite, version
 
 KITES = "/openapi/v3/apis/example.com/v1"
 GNOSTIC = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"

@@ -8,7 +8,7 @@ from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.version import V1_33, V1_36
 from crdkit.apimachinery.scheme.kinds import NAMESPACE, find_kind
 from crdkit.apiserver.openapi.routes import Route, build_routes, camel_case
-from tests.apiserver.kites import kite, version
+from tests.support.apiserver.kites import kite, version
 
 SUBRESOURCES = {"status": {}, "scale": {"specReplicasPath": ".spec.lines", "statusReplicasPath": ".status.lines"}}
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.apiserver.registry.conftest import api, kube, registry
-from tests.support.objects import Objects
+from tests.support.apiserver.objects import Objects
 
 __all__ = ["api", "kube", "registry"]
 

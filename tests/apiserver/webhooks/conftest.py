@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.apiserver.webhooks.client import HttpCaller
-from tests.apiserver.webhooks.servers import CertificateAuthority
+from tests.support.apiserver.webhook_servers import CertificateAuthority
 
 
 @pytest.fixture(scope="session")

@@ -14,7 +14,7 @@ from crdkit.apiserver.webhooks.caller import CallFailed, WebhookResponse
 from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
-from tests.apiserver.webhooks.servers import (
+from tests.support.apiserver.webhook_servers import (
     CertificateAuthority,
     ReceivedRequest,
     WebhookServer,

@@ -15,7 +15,7 @@ from crdkit.apiserver.webhooks import transport
 from crdkit.apiserver.webhooks.caller import CallFailed
 from crdkit.apiserver.webhooks.client_config import ClientConfig
 from crdkit.apiserver.webhooks.responses import call_webhook
-from tests.apiserver.webhooks.servers import ReceivedRequest, http_response, webhook_server
+from tests.support.apiserver.webhook_servers import ReceivedRequest, http_response, webhook_server
 
 Sender = Callable[[asyncio.StreamWriter], Awaitable[None]]
 HEAD = b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n"

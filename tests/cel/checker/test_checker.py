@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_33
 from crdkit.cel.types import BOOL, DYN, INT, STRING, list_of, map_of
-from tests.cel.helpers import Rule, compile_errors, compiled, evaluated, first_message
+from tests.support.cel.evaluation import Rule, compile_errors, compiled, evaluated, first_message
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.cel.costs import MAX_COST
-from tests.cel.helpers import Rule, compiled
+from tests.support.cel.evaluation import Rule, compiled
 
 BOUNDED = {
     "type": "object",

@@ -5,7 +5,7 @@ import pytest
 from crdkit.apimachinery.meta.version import V1_33
 from crdkit.cel.costs import MAX_COST
 from crdkit.cel.errors import CostLimitExceeded, Panic
-from tests.cel.helpers import Rule, compile_errors, compiled, cost, evaluated, failure
+from tests.support.cel.evaluation import Rule, compile_errors, compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.cel.helpers import compile_errors, cost, evaluated, failure, first_message
+from tests.support.cel.evaluation import compile_errors, cost, evaluated, failure, first_message
 
 
 def test_values() -> None:

@@ -5,7 +5,7 @@ import pytest
 from crdkit.cel.errors import CostLimitExceeded, EvaluationError, ProgramError
 from crdkit.cel.types import INT, STRING, list_of
 from crdkit.cel.values import NONE, Duration, Optional, Timestamp, Uint
-from tests.cel.helpers import compiled, cost, evaluated, failure
+from tests.support.cel.evaluation import compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(

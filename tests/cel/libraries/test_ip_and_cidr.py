@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.cel.helpers import compiled, cost, evaluated, failure
+from tests.support.cel.evaluation import compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(

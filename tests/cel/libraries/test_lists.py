@@ -5,7 +5,7 @@ import pytest
 from crdkit.apimachinery.meta.version import V1_37
 from crdkit.cel.environment import environment
 from crdkit.cel.values import Duration, Uint
-from tests.cel.helpers import Rule, compile_errors, cost, evaluated, failure
+from tests.support.cel.evaluation import Rule, compile_errors, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_33
 from crdkit.cel.environment import environment
-from tests.cel.helpers import compiled, cost, evaluated
+from tests.support.cel.evaluation import compiled, cost, evaluated
 
 
 @pytest.mark.parametrize(

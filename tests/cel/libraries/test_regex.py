@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.cel.errors import ProgramError
-from tests.cel.helpers import compiled, cost, evaluated, failure
+from tests.support.cel.evaluation import compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(

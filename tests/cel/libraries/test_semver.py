@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_33
 from crdkit.cel.environment import environment
-from tests.cel.helpers import compile_errors, cost, evaluated, failure
+from tests.support.cel.evaluation import compile_errors, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(

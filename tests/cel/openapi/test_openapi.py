@@ -8,7 +8,7 @@ from crdkit.cel.openapi.decl_types import DeclType, schema_decl_type
 from crdkit.cel.openapi.escaping import escape, unescape
 from crdkit.cel.openapi.formats import adapt_bytes, adapt_date, adapt_date_time, adapt_duration
 from crdkit.cel.values import Duration, Timestamp
-from tests.cel.helpers import Rule
+from tests.support.cel.evaluation import Rule
 
 
 @pytest.mark.parametrize(

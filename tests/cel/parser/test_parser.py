@@ -5,7 +5,7 @@ import pytest
 from crdkit.cel import macros
 from crdkit.cel.errors import CompileError
 from crdkit.cel.parser.parser import parse
-from tests.cel.unparser import printed
+from tests.support.cel.unparser import printed
 
 MACROS = {macro.key: macro for macro in (*macros.STANDARD, *macros.OPTIONAL, *macros.TWO_VARIABLES)}
 

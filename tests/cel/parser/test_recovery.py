@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.cel.helpers import compile_errors
+from tests.support.cel.evaluation import compile_errors
 
 START = (
     "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}"

@@ -12,7 +12,7 @@ from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
 from tests.apiserver.registry.conftest import kiln_crd
-from tests.checkers.widgets import integer, manifest, struct, version
+from tests.support.checkers.widgets import integer, manifest, struct, version
 
 ROOT = Path(__file__).parents[3]
 EXAMPLE = ROOT / "examples" / "crd-tests"

@@ -11,7 +11,7 @@ from crdkit.checkers.diff.objects import check_objects
 from crdkit.checkers.diff.revisions import Revision
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.options import ReadOptions
-from tests.checkers.widgets import integer, manifest, string, struct, version, widget
+from tests.support.checkers.widgets import integer, manifest, string, struct, version, widget
 
 A = struct({"a": integer()})
 SMALL = struct({"a": integer(maximum=5)})

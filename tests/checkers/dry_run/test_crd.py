@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 import crdkit
-from tests.checkers.crontabs import SPEC, crontab, make_crd, schema, version
+from tests.support.checkers.crontabs import SPEC, crontab, make_crd, schema, version
 
 
 @pytest.fixture

@@ -13,8 +13,8 @@ from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import Deployer, Method, start_cluster
 from crdkit.testing import Server
-from tests.checkers.crontabs import crontab, make_crd, schema, version
-from tests.checkers.manifests.repository import config_map, deployment, obj
+from tests.support.checkers.crontabs import crontab, make_crd, schema, version
+from tests.support.checkers.repository import config_map, deployment, obj
 from tests.support.programs import KUBECTL, needs_kubectl
 
 OPEN_CRD = make_crd(version(openapi=schema({"type": "object", "x-kubernetes-preserve-unknown-fields": True})))

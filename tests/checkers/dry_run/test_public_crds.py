@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
-from tests.checkers import public_crds
+from scripts import public_crds
 from tests.support.requirements import Requirement
 
 AVAILABLE = public_crds.DIRECTORY.is_dir()
@@ -21,7 +21,7 @@ PROJECTS = (
     "tekton",
     "zalando-postgres",
 )
-"""A small sample. ``python -m tests.checkers.public_crds`` compares all projects."""
+"""A small sample. ``python -m scripts.public_crds`` compares all projects."""
 
 
 @Requirement.SHARED_DATA.skip_unless(AVAILABLE)

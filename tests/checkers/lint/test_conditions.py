@@ -11,7 +11,7 @@ from crdkit.checkers.lint import schema_paths
 from crdkit.checkers.lint.linter import DEFAULT_RULES, lint
 from crdkit.checkers.lint.schema_paths import Unresolved
 from crdkit.checkers.manifests import documents
-from tests.checkers.widgets import (
+from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
     array,

@@ -12,8 +12,8 @@ from crdkit.checkers.lint.linter import RULES, lint
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.report.findings import Report
-from tests.checkers.crontabs import make_crd, schema, version
-from tests.checkers.widgets import SET
+from tests.support.checkers.crontabs import make_crd, schema, version
+from tests.support.checkers.widgets import SET
 
 ROOT = "spec.versions[0].schema.openAPIV3Schema"
 SPEC = f"{ROOT}.properties[spec]"

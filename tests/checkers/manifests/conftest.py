@@ -1,4 +1,4 @@
-from tests.checkers.manifests.charts import repository
-from tests.checkers.manifests.repository import project
+from tests.support.checkers.charts import repository
+from tests.support.checkers.repository import project
 
 __all__ = ["project", "repository"]

@@ -15,9 +15,9 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.cache import Cache, Rendered
 from crdkit.checkers.manifests.renderers import programs
-from tests.checkers.crontabs import make_crd
-from tests.checkers.manifests.charts import application, chart, helm_release
-from tests.checkers.manifests.repository import commit, config_map, deployed, errors, flux, load, write
+from tests.support.checkers.charts import application, chart, helm_release
+from tests.support.checkers.crontabs import make_crd
+from tests.support.checkers.repository import commit, config_map, deployed, errors, flux, load, write
 from tests.support.programs import needs_helm, needs_kustomize
 
 PARTS = (

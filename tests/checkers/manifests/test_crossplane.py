@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import crdkit
-from tests.checkers.manifests.repository import obj, objects, write
+from tests.support.checkers.repository import obj, objects, write
 
 RULE = {"x-kubernetes-validations": [{"rule": "has(self.spec.size)"}]}
 SCHEMA = {"properties": {"spec": {"properties": {"size": {"type": "integer"}}, "required": ["size"]}}} | RULE

@@ -8,8 +8,8 @@ import pytest
 
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.testing import Server
-from tests.checkers.manifests.repository import commit, config_map, load, names, skipped, write
 from tests.cli.commands.test_manifest_commands import crdkit
+from tests.support.checkers.repository import commit, config_map, load, names, skipped, write
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.files import Checkout, Listing
-from tests.checkers.manifests.repository import needs_links, write
+from tests.support.checkers.repository import needs_links, write
 
 pytestmark = needs_links
 

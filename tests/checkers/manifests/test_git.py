@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.checkers.manifests import documents, git
 from crdkit.checkers.manifests.documents import NoInput
-from tests.checkers.manifests.repository import commit, needs_links, write
+from tests.support.checkers.repository import commit, needs_links, write
 
 
 @pytest.fixture(autouse=True)

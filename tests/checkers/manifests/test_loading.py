@@ -16,7 +16,7 @@ from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.base import Renderer, Stage, Task
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from tests.checkers.manifests.repository import commit, config_map, load, names, objects, skipped, stream, write
+from tests.support.checkers.repository import commit, config_map, load, names, objects, skipped, stream, write
 from tests.support.programs import needs_kustomize
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_34
 from crdkit.checkers.manifests.options import ReadOptions, read_config
-from tests.checkers.manifests.repository import write
+from tests.support.checkers.repository import write
 
 
 def read(text: str) -> dict[str, object]:

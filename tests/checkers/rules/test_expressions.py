@@ -13,7 +13,7 @@ from crdkit.checkers.rules.expressions import (
     find_field,
     format_value,
 )
-from tests.checkers.widgets import PRESERVE, array, integer, manifest, mapping, string, struct, version, widget
+from tests.support.checkers.widgets import PRESERVE, array, integer, manifest, mapping, string, struct, version, widget
 
 SPEC = struct(
     {"list": array(integer()), "map": mapping(string()), "any": PRESERVE, "period": string(format="duration")}

@@ -8,7 +8,7 @@ from crdkit.apiextensions.schema.structural import ABSENT, build
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import Element, Node, value_at
-from tests.checkers.widgets import PRESERVE, SET, array, integer, mapping, string, struct
+from tests.support.checkers.widgets import PRESERVE, SET, array, integer, mapping, string, struct
 
 A = {"a": integer()}
 

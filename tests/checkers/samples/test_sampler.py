@@ -7,8 +7,8 @@ import pytest
 import crdkit
 from crdkit.apiextensions.schema.formats.strings import FORMATS
 from crdkit.checkers.samples.sampler import SampleError, sample
-from tests.checkers import public_crds
-from tests.checkers.widgets import (
+from scripts import public_crds
+from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
     SET,

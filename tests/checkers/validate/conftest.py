@@ -1,3 +1,3 @@
-from tests.checkers.manifests.repository import project
+from tests.support.checkers.repository import project
 
 __all__ = ["project"]

@@ -9,9 +9,9 @@ import pytest
 
 from crdkit.checkers.validate import batches, overlays
 from crdkit.checkers.validate.plan import Role, Step
-from tests.checkers.crontabs import crontab, make_crd, version
-from tests.checkers.manifests.repository import config_map, namespace, obj
-from tests.checkers.validate.manifests import policy, steps
+from tests.support.checkers.crontabs import crontab, make_crd, version
+from tests.support.checkers.manifests import policy, steps
+from tests.support.checkers.repository import config_map, namespace, obj
 
 CRD = make_crd()
 SIBLING = make_crd(names={"kind": "Other", "plural": "others"}) | {"metadata": {"name": "others.example.com"}}

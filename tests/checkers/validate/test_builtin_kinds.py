@@ -13,12 +13,12 @@ from crdkit.checkers.dry_run.cluster import Deployer, Method
 from crdkit.checkers.manifests.sources import read_source
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
-from tests.checkers.crontabs import crontab, make_crd
-from tests.checkers.manifests import repository
-from tests.checkers.public_crds import DIRECTORY
-from tests.checkers.validate.manifests import placed
+from scripts.fuzz.mutations import mutate_json
+from scripts.public_crds import DIRECTORY
 from tests.checkers.validate.test_validator import inputs, messages
-from tests.fuzz.mutations import mutate_json
+from tests.support.checkers import repository
+from tests.support.checkers.crontabs import crontab, make_crd
+from tests.support.checkers.manifests import placed
 from tests.support.requirements import Requirement
 
 INSTALLS = DIRECTORY.parent / "installs"

@@ -9,8 +9,8 @@ import pytest
 from crdkit.apimachinery.meta.version import V1_34, KubeVersion
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
-from tests.checkers.manifests.repository import deployment, obj
-from tests.checkers.validate.manifests import placed
+from tests.support.checkers.manifests import placed
+from tests.support.checkers.repository import deployment, obj
 
 SERVICE = obj("Service", "1a", spec={"ports": [{"port": 80}]})
 

@@ -9,7 +9,7 @@ import pytest
 import crdkit
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.validate.crd_sources import json_schemas
-from tests.checkers.manifests.repository import obj
+from tests.support.checkers.repository import obj
 
 KIND = GroupKind("a.k8s.io", "Widget")
 STRING, INTEGER = {"type": "string"}, {"type": "integer"}

@@ -18,9 +18,9 @@ from crdkit.checkers.validate.crd_sources import crd_cache
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
-from tests.checkers.crontabs import crontab, make_crd, schema, version
-from tests.checkers.manifests.repository import commit, needs_links, stream, write
-from tests.checkers.validate.manifests import placed
+from tests.support.checkers.crontabs import crontab, make_crd, schema, version
+from tests.support.checkers.manifests import placed
+from tests.support.checkers.repository import commit, needs_links, stream, write
 from tests.support.programs import needs_kustomize
 
 CRONTAB = GroupKind("example.com", "CronTab")

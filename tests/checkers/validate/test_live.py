@@ -7,8 +7,8 @@ import pytest
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.validate import live
 from crdkit.testing import Server
-from tests.checkers.manifests.repository import config_map, namespace, obj
-from tests.checkers.validate.manifests import placed, policy
+from tests.support.checkers.manifests import placed, policy
+from tests.support.checkers.repository import config_map, namespace, obj
 
 IN_SHOP = {"namespace": "shop"}
 CLASSES = [

@@ -9,9 +9,9 @@ import pytest
 from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.validate import overlays
 from crdkit.checkers.validate.plan import Role
-from tests.checkers.crontabs import make_crd, version
-from tests.checkers.manifests.repository import HOST_POD, config_map, namespace, obj
-from tests.checkers.validate.manifests import policy, steps
+from tests.support.checkers.crontabs import make_crd, version
+from tests.support.checkers.manifests import policy, steps
+from tests.support.checkers.repository import HOST_POD, config_map, namespace, obj
 
 A, B = config_map("a"), config_map("b")
 STRICT, LAX = namespace("baseline"), namespace("privileged")

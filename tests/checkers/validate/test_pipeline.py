@@ -15,8 +15,8 @@ from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.validate import pipeline
 from crdkit.checkers.validate.runner import Settings
-from tests.checkers.crontabs import crontab, make_crd
-from tests.checkers.manifests.repository import commit, config_map, deployment, obj, stream, write
+from tests.support.checkers.crontabs import crontab, make_crd
+from tests.support.checkers.repository import commit, config_map, deployment, obj, stream, write
 
 PLANTED = json.dumps(deployment(-1))
 POLICY = {"rules": [{"validate": {"pattern": {"spec": {"containers": [{"(name)": "*", "image": "a"}]}}}}]}

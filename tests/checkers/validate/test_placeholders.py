@@ -11,9 +11,9 @@ from crdkit.checkers.manifests.origin import Substitution
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
-from tests.checkers.crontabs import make_crd, schema, version
-from tests.checkers.manifests.repository import config_map, deployment, namespace, obj
-from tests.checkers.validate.manifests import placed, policy
+from tests.support.checkers.crontabs import make_crd, schema, version
+from tests.support.checkers.manifests import placed, policy
+from tests.support.checkers.repository import config_map, deployment, namespace, obj
 
 X, PART = "${X}", "${HOME}/cache"
 CIPHERTEXT = "ENC[AES256_GCM,data:YQ==,iv:YQ==,tag:YQ==,type:str]"

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from crdkit.checkers.validate.plan import Role, Stage
-from tests.checkers.crontabs import crontab, make_crd
-from tests.checkers.manifests.repository import config_map, obj
-from tests.checkers.validate.manifests import ADMISSION, policy, steps
+from tests.support.checkers.crontabs import crontab, make_crd
+from tests.support.checkers.manifests import ADMISSION, policy, steps
+from tests.support.checkers.repository import config_map, obj
 
 CONTEXT = [
     ("MutatingAdmissionPolicy", ADMISSION, Stage.POLICY),

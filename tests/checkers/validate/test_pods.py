@@ -10,8 +10,8 @@ from crdkit.apimachinery.meta.version import V1_33
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
-from tests.checkers.manifests.repository import namespace, obj
-from tests.checkers.validate.manifests import placed, policy
+from tests.support.checkers.manifests import placed, policy
+from tests.support.checkers.repository import namespace, obj
 
 KINDS = ("Deployment", "ReplicaSet", "ReplicationController", "StatefulSet", "DaemonSet", "Job", "CronJob")
 HOST = {"hostNetwork": True}

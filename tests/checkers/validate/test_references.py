@@ -8,9 +8,9 @@ import pytest
 
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
-from tests.checkers.manifests.charts import flux_source, helm_release
-from tests.checkers.manifests.repository import flux, obj
-from tests.checkers.validate.manifests import placed
+from tests.support.checkers.charts import flux_source, helm_release
+from tests.support.checkers.manifests import placed
+from tests.support.checkers.repository import flux, obj
 
 ARGO = "argoproj.io/v1alpha1"
 

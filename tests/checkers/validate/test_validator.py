@@ -16,9 +16,9 @@ from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
-from tests.checkers.crontabs import crontab, make_crd, schema, version
-from tests.checkers.manifests.repository import obj
-from tests.checkers.validate.manifests import placed
+from tests.support.checkers.crontabs import crontab, make_crd, schema, version
+from tests.support.checkers.manifests import placed
+from tests.support.checkers.repository import obj
 
 
 def inputs(*values: Any, file: str = "a.yaml") -> list[Input]:

@@ -12,7 +12,7 @@ from click.testing import CliRunner
 
 import crdkit
 from crdkit.cli.main import main
-from tests.apiserver.conversion.doubles import conversion, ferry, hostport
+from tests.support.apiserver.conversion_doubles import conversion, ferry, hostport
 
 Json = Any
 V1, V1BETA1 = "example.com/v1", "example.com/v1beta1"

@@ -12,7 +12,7 @@ from click.testing import CliRunner
 
 from crdkit.cli.main import main
 from crdkit.testing import Server
-from tests.checkers.widgets import SET, array, integer, manifest, string, struct, version, widget
+from tests.support.checkers.widgets import SET, array, integer, manifest, string, struct, version, widget
 
 OLD = manifest(version(struct({"size": integer(), "color": string(), "tags": array(string())})))
 NEW = manifest(version(struct({"size": integer(maximum=5), "tags": array(string(), **SET)})))

@@ -13,8 +13,8 @@ from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
 from tests.support.etcd import free_ports
+from tests.support.testing.control_plane import is_listening
 from tests.support.waiting import TIMEOUT, wait_until
-from tests.testing.envtest.control_plane import is_listening
 
 ENVTEST = (sys.executable, "-m", "crdkit", "envtest")
 

@@ -11,7 +11,7 @@ from click.testing import CliRunner, Result
 from crdkit.apimachinery.meta.features import GATES, Feature
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cli.main import main
-from tests.checkers.crontabs import crontab, make_crd
+from tests.support.checkers.crontabs import crontab, make_crd
 
 BINDING = """
 apiVersion: admissionregistration.k8s.io/v1beta1

@@ -10,11 +10,11 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
-from tests.checkers.crontabs import crontab, make_crd
-from tests.checkers.manifests.repository import HOST_POD, commit, deployment, flux, namespace, obj, project, write
 from tests.cli.commands.test_inputs import validate
 from tests.cli.commands.test_manifest_commands import crdkit
 from tests.cli.commands.test_validate import url
+from tests.support.checkers.crontabs import crontab, make_crd
+from tests.support.checkers.repository import HOST_POD, commit, deployment, flux, namespace, obj, project, write
 from tests.support.programs import needs_kustomize
 
 __all__ = ["project", "url"]

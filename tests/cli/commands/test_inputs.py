@@ -14,9 +14,9 @@ import pytest
 
 from crdkit.checkers.manifests import documents
 from crdkit.testing import ManifestError, Server
-from tests.checkers.crontabs import crontab, make_crd
-from tests.checkers.manifests.repository import HOST_POD, commit, namespace, needs_links, obj, project, stream, write
 from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
+from tests.support.checkers.crontabs import crontab, make_crd
+from tests.support.checkers.repository import HOST_POD, commit, namespace, needs_links, obj, project, stream, write
 from tests.support.programs import needs_helm, needs_kustomize
 
 __all__ = ["project"]

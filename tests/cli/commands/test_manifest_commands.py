@@ -13,8 +13,8 @@ from click.testing import CliRunner, Result
 
 from crdkit.cli import reporting
 from crdkit.cli.main import main
-from tests.checkers.crontabs import crontab, make_crd, version
 from tests.checkers.versions.upgrade.test_manifests import NEW, OLD
+from tests.support.checkers.crontabs import crontab, make_crd, version
 
 TOO_LOW = "spec.replicas: Invalid value: 0: spec.replicas in body should be greater than or equal to 1"
 

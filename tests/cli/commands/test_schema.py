@@ -11,8 +11,18 @@ from click.testing import CliRunner
 
 import crdkit
 from crdkit.cli.main import main
-from tests.checkers.widgets import INT_OR_STRING, PRESERVE, array, integer, manifest, string, struct, version, widget
 from tests.cli.language_server import editor
+from tests.support.checkers.widgets import (
+    INT_OR_STRING,
+    PRESERVE,
+    array,
+    integer,
+    manifest,
+    string,
+    struct,
+    version,
+    widget,
+)
 from tests.support.requirements import Requirement
 
 EITHER = {"oneOf": [{"required": ["a"]}, {"required": ["b"]}]}

@@ -12,9 +12,9 @@ import pytest
 
 from crdkit.checkers.manifests import documents
 from crdkit.testing import Server
-from tests.checkers.crontabs import crontab, make_crd
-from tests.checkers.manifests.repository import write
 from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
+from tests.support.checkers.crontabs import crontab, make_crd
+from tests.support.checkers.repository import write
 from tests.support.programs import needs_helm, needs_kustomize
 
 BAD = f"bad.yaml:9: error: CronTab default/a: {TOO_LOW}\n"

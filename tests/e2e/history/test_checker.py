@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.e2e.history.checker import Event, Operation, State, Write, find_violations
+from tests.support.e2e.history_checker import Event, Operation, State, Write, find_violations
 
 CREATE, UPDATE, DELETE = Write("create", "a", 0, 1), Write("update", "a", 10, 2), Write("delete", "a", 10)
 ADDED, MODIFIED, DELETED = Event("ADDED", "a", 1, 10), Event("MODIFIED", "a", 2, 11), Event("DELETED", "a", 1, 11)

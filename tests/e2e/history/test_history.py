@@ -16,11 +16,11 @@ from typing import Final
 
 import pytest
 
-from tests.e2e.history.checker import Write, find_violations
 from tests.e2e.history.faults import Cluster, running_cluster, server_killed, server_paused
-from tests.e2e.history.workload import PATIENCE, Workload
-from tests.e2e.server_pair import REPLICAS, Servers
 from tests.support import LONG_SOAK
+from tests.support.e2e.history_checker import Write, find_violations
+from tests.support.e2e.history_workload import PATIENCE, Workload
+from tests.support.e2e.server_pair import REPLICAS, Servers
 from tests.support.etcd import needs_etcd
 from tests.support.waiting import eventually
 

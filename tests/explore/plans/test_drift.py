@@ -9,7 +9,7 @@ from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import Apply, Release, Scenario, Step
 from crdkit.explore.traces.histories import ManualChange, ReferenceRun
-from tests.explore.verdicts.builders import evaluator_of, kite, make, request, step, trace
+from tests.support.explore.builders import evaluator_of, kite, make, request, step, trace
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.requests import Request, Target
 from crdkit.explore.traces.trace import StepTrace, Trace
-from tests.explore.verdicts.builders import config, evaluator_of, kite, make, request, secret, step
+from tests.support.explore.builders import config, evaluator_of, kite, make, request, secret, step
 
 CREATE = request("create", secret(), 201)
 PATCH = request("patch", config("1"))

@@ -9,7 +9,7 @@ from crdkit.explore.scenario import Apply, Release, Scenario, Step
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.verdicts.reference import Reference
-from tests.explore.verdicts.builders import Objects, evaluator_of, make, request, secret, step, trace
+from tests.support.explore.builders import Objects, evaluator_of, make, request, secret, step, trace
 
 SAMPLE = make("Kite", "web", spec={"license": "license", "login": "web-login", "tlsSecret": "tls", "image": "web"})
 APPLIED = [secret("license"), SAMPLE]

@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.explore.runs.operator import Operator
 from crdkit.explore.scenario import ExploreError
-from tests.explore.verdicts.builders import kite, request
+from tests.support.explore.builders import kite, request
 
 
 def operator_with_broken_webhook(process_ids: list[int]) -> Operator:

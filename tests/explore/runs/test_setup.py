@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.explore.runs.setup import previous_pods
 from crdkit.explore.scenario import ExploreError, Release
-from tests.explore.kites import DEPLOYMENT
+from tests.support.explore.kites import DEPLOYMENT
 
 
 def test_the_previous_program_runs_only_in_the_previous_images() -> None:

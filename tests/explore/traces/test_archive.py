@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.explore.traces import archive
 from crdkit.explore.traces.trace import Failure
-from tests.explore.verdicts.builders import config, edit, evaluator, fault, kite, repeated
+from tests.support.explore.builders import config, edit, evaluator, fault, kite, repeated
 
 
 def test_an_exploration_is_loaded_as_it_was_saved(tmp_path: Path) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.explore.traces.requests import rejections
-from tests.explore.verdicts.builders import config, request
+from tests.support.explore.builders import config, request
 
 
 @pytest.mark.parametrize(

@@ -16,7 +16,7 @@ from crdkit.explore.traces.histories import Deletion
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.state import Masks, State
-from tests.explore.verdicts.builders import (
+from tests.support.explore.builders import (
     LIVE_UID,
     NOW,
     OLD_UID,

@@ -9,7 +9,7 @@ import pytest
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Failure, Line, Trace
 from crdkit.explore.verdicts.evaluator import Evaluator
-from tests.explore.verdicts.builders import (
+from tests.support.explore.builders import (
     config,
     edit,
     evaluator,

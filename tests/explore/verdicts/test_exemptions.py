@@ -17,8 +17,8 @@ from crdkit.explore.traces.trace import Failure, Line, Phase, Trace
 from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.exemptions.table import NAMES, STEP_EXEMPTIONS
-from tests.explore import exemptions_page
-from tests.explore.verdicts.builders import (
+from scripts import exemptions_page
+from tests.support.explore.builders import (
     LIVE_UID,
     OLD_UID,
     Objects,
@@ -530,4 +530,4 @@ def test_an_edit_does_not_pass_if_the_job_that_should_be_running_is_gone() -> No
 
 
 def test_the_reference_page_is_current() -> None:
-    assert exemptions_page.PATH.read_text() == exemptions_page.render(), "run python -m tests.explore.exemptions_page"
+    assert exemptions_page.PATH.read_text() == exemptions_page.render(), "run python -m scripts.exemptions_page"

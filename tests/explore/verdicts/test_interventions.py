@@ -11,7 +11,7 @@ from crdkit.explore.traces.histories import Injection, LateDependency, Neighbor,
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import Failure, Line, Message, Phase
 from crdkit.explore.verdicts.verdict import Verdict
-from tests.explore.verdicts.builders import (
+from tests.support.explore.builders import (
     Objects,
     config,
     edit,

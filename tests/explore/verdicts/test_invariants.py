@@ -14,7 +14,7 @@ from crdkit.explore.traces.histories import LongReference, ReferenceRun
 from crdkit.explore.traces.trace import Failure, StepTrace
 from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.evaluator import Evaluator
-from tests.explore.verdicts.builders import (
+from tests.support.explore.builders import (
     Objects,
     claim,
     config,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.keys import key_of
-from tests.explore.verdicts.builders import evaluator_of, kite, make, request, step, trace
+from tests.support.explore.builders import evaluator_of, kite, make, request, step, trace
 
 
 def test_the_transient_jobs_are_those_that_the_operator_creates_for_the_samples_and_that_do_not_last() -> None:

@@ -10,7 +10,7 @@ from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Failure, Line
 from crdkit.explore.verdicts.soundness import explain
-from tests.explore.verdicts.builders import (
+from tests.support.explore.builders import (
     Objects,
     config,
     evaluator,

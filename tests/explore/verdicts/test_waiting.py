@@ -10,7 +10,7 @@ from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Phase, Trace
 from crdkit.explore.verdicts.waiting import Waiting
-from tests.explore.verdicts.builders import (
+from tests.support.explore.builders import (
     config,
     edit,
     evaluator,

@@ -15,8 +15,8 @@ import pytest
 
 from crdkit.testing.envtest.assets import Assets
 from tests.support.etcd import Etcd, needs_etcd
+from tests.support.testing.control_plane import ControlPlane, is_listening
 from tests.support.waiting import TIMEOUT, wait_until
-from tests.testing.envtest.control_plane import ControlPlane, is_listening
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 ENVTEST_STOP_TIMEOUT = 20

@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.apiextensions.crd import preparing, validation
 from crdkit.apimachinery.meta.version import V1_33, V1_36
-from tests.apiextensions.crd.widgets import create_errors, created, stored, update_errors, version, widget
+from tests.support.apiextensions.widgets import create_errors, created, stored, update_errors, version, widget
 
 LABEL = (
     "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an"

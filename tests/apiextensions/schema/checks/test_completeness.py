@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from tests.apiextensions.schema.checks.helpers import field, schema_errors
+from tests.support.apiextensions.checks import field, schema_errors
 
 
 def test_fields_in_root_junctors_must_be_specified_outside() -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import V1_33
-from tests.apiextensions.schema.checks.helpers import field, schema_errors, spec
+from tests.support.apiextensions.checks import field, schema_errors, spec
 
 FIELD: Final = "S.properties[spec].properties[v]"
 V: Final = f"{FIELD}.default"

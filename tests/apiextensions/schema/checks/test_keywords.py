@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from tests.apiextensions.schema.checks.helpers import field, schema_errors
+from tests.support.apiextensions.checks import field, schema_errors
 
 V = "S.properties[spec].properties[v]"
 

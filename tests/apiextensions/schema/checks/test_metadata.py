@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import V1_33
-from tests.apiextensions.schema.checks.helpers import field, schema_errors
+from tests.support.apiextensions.checks import field, schema_errors
 
 ONLY_NAMES = "S.properties[metadata]: Forbidden: must not specify anything other than name and generateName, but metadata is implicitly specified"
 

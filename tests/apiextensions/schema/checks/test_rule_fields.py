@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta.errors import FieldError, invalid
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import V1_33
-from tests.apiextensions.schema.checks.helpers import field, schema_errors, spec
+from tests.support.apiextensions.checks import field, schema_errors, spec
 
 RULES = "S.properties[spec].properties[v].x-kubernetes-validations[0]"
 

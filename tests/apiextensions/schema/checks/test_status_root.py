@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.version import V1_33
-from tests.apiextensions.schema.checks.helpers import schema_errors
+from tests.support.apiextensions.checks import schema_errors
 
 ALLOWED = (
     "only [Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern MaxItems MinItems"

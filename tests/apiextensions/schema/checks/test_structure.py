@@ -7,7 +7,7 @@ from crdkit.apiextensions.schema.structural import build
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import V1_36
-from tests.apiextensions.schema.checks.helpers import field, schema_errors, spec
+from tests.support.apiextensions.checks import field, schema_errors, spec
 
 V = "S.properties[spec].properties[v]"
 

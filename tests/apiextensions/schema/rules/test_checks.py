@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.apiextensions.schema.checks import ExistingRules
 from crdkit.apimachinery.meta.version import V1_33
-from tests.apiextensions.schema.rules.helpers import Schema, schema_errors, spec_schema, with_rules
+from tests.support.apiextensions.rules import Schema, schema_errors, spec_schema, with_rules
 
 V = "S.properties[spec].properties[v]"
 RULE = f"{V}.x-kubernetes-validations[0]"

@@ -5,7 +5,7 @@ import pytest
 from crdkit.apiextensions.schema.rules.cost_report import CostEstimate, estimate_rules
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.version import V1_36
-from tests.apiextensions.schema.rules.helpers import Schema, schema_errors, spec_schema, with_rules
+from tests.support.apiextensions.rules import Schema, schema_errors, spec_schema, with_rules
 
 STRING = {"type": "string"}
 

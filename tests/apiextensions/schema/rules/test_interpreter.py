@@ -7,7 +7,7 @@ import pytest
 
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.version import V1_33, V1_36
-from tests.apiextensions.schema.rules.helpers import Schema, failures, rules_of, run_rules, spec_schema, with_rules
+from tests.support.apiextensions.rules import Schema, failures, rules_of, run_rules, spec_schema, with_rules
 
 STRING = {"type": "string"}
 NUMBER = {"type": "integer"}

@@ -12,7 +12,7 @@ from crdkit.apiextensions.schema.structural import build
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT
-from tests.apiextensions.schema.rules.helpers import spec_schema, with_rules
+from tests.support.apiextensions.rules import spec_schema, with_rules
 
 
 def size_validator(rule: str) -> partial[RuleResults]:

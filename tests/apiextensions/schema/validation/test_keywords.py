@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.apiextensions.schema.compiled import CompiledSchema
 from crdkit.apimachinery.meta.version import V1_33, V1_36
-from tests.apiextensions.schema.helpers import errors_of, schema_of
+from tests.support.apiextensions.schemas import errors_of, schema_of
 
 INT = {"type": "integer"}
 STRING = {"type": "string"}

@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.apiextensions.schema.compiled import CompiledSchema
 from crdkit.apimachinery.meta.version import V1_36
-from tests.apiextensions.schema.helpers import update_errors
+from tests.support.apiextensions.schemas import update_errors
 
 ITEM = {"type": "object", "properties": {"name": {"type": "string"}, "size": {"type": "integer", "maximum": 5}}}
 MAP_LIST = {"type": "array", "items": ITEM, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]}

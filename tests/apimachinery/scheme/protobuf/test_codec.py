@@ -18,7 +18,7 @@ from crdkit.apimachinery.scheme.protobuf import envelope
 from crdkit.apimachinery.scheme.protobuf.codec import MAX_DEPTH
 from crdkit.apimachinery.scheme.protobuf.messages import codec_for
 from crdkit.apimachinery.scheme.types import type_name_for_kind
-from tests.apimachinery.scheme.samples import VERSIONS, sample
+from tests.support.apimachinery.samples import VERSIONS, sample
 
 SCHEMA = "apiextensions.v1.JSONSchemaProps"
 

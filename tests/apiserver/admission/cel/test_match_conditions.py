@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.admission.doubles import allow, deny
+from tests.support.apiserver.admission_doubles import allow, deny
 
 
 async def test_conditions_must_all_be_true(api: AdmissionApi) -> None:

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.admission.doubles import add, binding, configuration, mutating, patch, trace, webhook
+from tests.support.apiserver.admission_doubles import add, binding, configuration, mutating, patch, trace, webhook
 
 Json = Any
 DENIED = "policy 'p' with binding 'b' denied request: "

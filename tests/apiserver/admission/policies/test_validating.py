@@ -14,8 +14,8 @@ from crdkit.apiserver.auth.authorization import Decision
 from crdkit.apiserver.auth.user import ANONYMOUS
 from crdkit.apiserver.registry.request import Request
 from tests.apiserver.admission.conftest import AdmissionApi, admission_api, version
-from tests.apiserver.admission.doubles import KILNS, binding, policy
 from tests.apiserver.registry.conftest import MERGE, kiln
+from tests.support.apiserver.admission_doubles import KILNS, binding, policy
 
 Json = Any
 DENIED = "ValidatingAdmissionPolicy 'p' with binding 'b' denied request: "

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.admission.doubles import KILNS, add, allow, configuration, patch, respond, webhook
 from tests.apiserver.registry.conftest import MERGE, kiln
+from tests.support.apiserver.admission_doubles import KILNS, add, allow, configuration, patch, respond, webhook
 
 ALL = {**KILNS, "resources": ["kilns", "kilns/*"]}
 KIND = {"group": "example.com", "version": "v1", "kind": "Kiln"}

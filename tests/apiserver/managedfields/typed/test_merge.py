@@ -13,7 +13,7 @@ from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.typed.merge import merge
 from crdkit.apiserver.managedfields.typed.remove import remove
 from crdkit.apiserver.managedfields.typed.schema import Type
-from tests.apiserver.managedfields.scenarios import BAG, PORTS, PRESERVE_UNKNOWN, SIZES, TAGS, obj
+from tests.support.apiserver.field_managers import BAG, PORTS, PRESERVE_UNKNOWN, SIZES, TAGS, obj
 
 
 def type_of(schema: Any) -> Type:

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.managedfields.scenarios import STRING, TAGS, Conflict, Scenario, obj
+from tests.support.apiserver.field_managers import STRING, TAGS, Conflict, Scenario, obj
 
 ATOMIC: Any = {"type": "array", "items": STRING}
 BAG: Any = {"type": "object", "additionalProperties": STRING}

@@ -10,7 +10,7 @@ from crdkit.apiextensions.schema.structural import build
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.apiserver.managedfields import type_converter
 from crdkit.apiserver.managedfields.typed.validate import ValidationErrors, find_errors, validate
-from tests.apiserver.managedfields.scenarios import INTEGER, LISTENERS, PORTS, PRESERVE_UNKNOWN, STRING, TAGS, obj
+from tests.support.apiserver.field_managers import INTEGER, LISTENERS, PORTS, PRESERVE_UNKNOWN, STRING, TAGS, obj
 
 ANY = {"x-kubernetes-int-or-string": True}
 ATOMIC_LIST = obj(l={"type": "array", "items": obj(a=STRING)})

@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
 from tests.apiserver.registry.conftest import CRDS, GROUP, MERGE, Api, kiln, kiln_crd
-from tests.support.objects import Objects, pod_spec
+from tests.support.apiserver.objects import Objects, pod_spec
 from tests.support.waiting import eventually
 
 NAME = f"kilns.{GROUP}"

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from tests.apiserver.registry.conftest import kiln
-from tests.support.objects import CLAIM_SPEC, pod_spec
+from tests.support.apiserver.objects import CLAIM_SPEC, pod_spec
 
 
 async def create_quota(objects, hard, name="a", **spec):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.objects import pod_spec
+from tests.support.apiserver.objects import pod_spec
 
 
 async def test_priority_comes_from_the_class(objects):

@@ -8,8 +8,8 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.apiserver.admission.configurations import KINDS
-from tests.apiserver.resources.helpers import create_errors, decoded, resource_of, update_errors
-from tests.support.objects import Objects
+from tests.support.apiserver.objects import Objects
+from tests.support.apiserver.resources import create_errors, decoded, resource_of, update_errors
 
 RULE = {"operations": ["*"], "apiGroups": ["g"], "apiVersions": ["v1"], "resources": ["parcels"]}
 WEBHOOK = {

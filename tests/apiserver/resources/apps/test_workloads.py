@@ -7,8 +7,8 @@ import pytest
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import V1_33, V1_34, V1_36
 from tests.apiserver.registry.conftest import Api
-from tests.apiserver.resources.helpers import create_errors, update_errors
-from tests.apiserver.resources.workloads import ObjectClient, pod_template, workload
+from tests.support.apiserver.resources import create_errors, update_errors
+from tests.support.apiserver.workloads import ObjectClient, pod_template, workload
 
 
 @pytest.mark.parametrize("kind", ["Deployment", "ReplicaSet", "DaemonSet", "StatefulSet"])

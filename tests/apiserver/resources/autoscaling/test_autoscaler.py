@@ -6,9 +6,9 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_36, V1_37, KubeVersion
 from tests.apiserver.registry.conftest import Api
-from tests.apiserver.resources.helpers import create_errors
-from tests.apiserver.resources.workloads import ObjectClient
-from tests.support.objects import Objects
+from tests.support.apiserver.objects import Objects
+from tests.support.apiserver.resources import create_errors
+from tests.support.apiserver.workloads import ObjectClient
 
 V1, V2 = (f"autoscaling/{version}/horizontalpodautoscalers" for version in ("v1", "v2"))
 TARGET = {"kind": "Deployment", "name": "shop", "apiVersion": "apps/v1"}

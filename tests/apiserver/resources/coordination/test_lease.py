@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.resources.helpers import create_errors
+from tests.support.apiserver.resources import create_errors
 
 
 @pytest.mark.parametrize(

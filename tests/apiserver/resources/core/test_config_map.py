@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.apiserver.resources.core.config_map import MAX_DATA_BYTES
-from tests.apiserver.resources.helpers import create_errors, decoded, update_errors
+from tests.support.apiserver.resources import create_errors, decoded, update_errors
 
 KEY_RULE = (
     "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', "

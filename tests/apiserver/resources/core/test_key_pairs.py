@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 
 from crdkit.apiserver.resources.core import key_pairs
-from tests.apiserver.resources.helpers import resource_of
+from tests.support.apiserver.resources import resource_of
 
 NAME: Final = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "kite")])
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
-from tests.apiserver.resources.helpers import resource_of
+from tests.support.apiserver.resources import resource_of
 
 
 @pytest.mark.parametrize(("kube", "columns"), [(V1_33, ["Name", "Secrets", "Age"]), (V1_36, ["Name", "Age"])])

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.apiserver.resources.helpers import create_errors
-from tests.support.objects import Objects
+from tests.support.apiserver.objects import Objects
+from tests.support.apiserver.resources import create_errors
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.apiserver.resources.helpers import decoded
+from tests.support.apiserver.resources import decoded
 
 
 def test_priority_levels_are_defaulted() -> None:

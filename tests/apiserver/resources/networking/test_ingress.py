@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
-from tests.apiserver.resources.helpers import create_errors
+from tests.support.apiserver.resources import create_errors
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.apiserver.registry.conftest import Api
-from tests.apiserver.resources.helpers import create_errors, update_errors
+from tests.support.apiserver.resources import create_errors, update_errors
 
 
 def test_a_service_cidr_can_only_gain_the_other_ip_family() -> None:

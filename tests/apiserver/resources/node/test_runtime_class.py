@@ -1,6 +1,6 @@
 """RuntimeClasses."""
 
-from tests.apiserver.resources.helpers import create_errors, update_errors
+from tests.support.apiserver.resources import create_errors, update_errors
 
 
 def test_the_handler_is_immutable():

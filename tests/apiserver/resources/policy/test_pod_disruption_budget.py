@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from tests.apiserver.registry.conftest import Api
-from tests.apiserver.resources.helpers import create_errors
-from tests.apiserver.resources.workloads import ObjectClient
+from tests.support.apiserver.resources import create_errors
+from tests.support.apiserver.workloads import ObjectClient
 
 
 async def test_a_strategic_merge_patch_replaces_the_selector(api: Api) -> None:

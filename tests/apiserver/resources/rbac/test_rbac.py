@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
-from tests.apiserver.resources.helpers import create_errors, decoded, update_errors
+from tests.support.apiserver.resources import create_errors, decoded, update_errors
 
 GROUP = "rbac.authorization.k8s.io"
 RULE = {"verbs": ["get"], "apiGroups": [""], "resources": ["a"]}

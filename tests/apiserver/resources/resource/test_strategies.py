@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.apiserver.resources.helpers import update_errors
+from tests.support.apiserver.resources import update_errors
 
 
 def test_resource_claims_are_defaulted_and_immutable() -> None:

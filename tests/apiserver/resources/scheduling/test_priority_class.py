@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.apiserver.resources.helpers import create_errors, update_errors
+from tests.support.apiserver.resources import create_errors, update_errors
 
 
 @pytest.mark.parametrize(

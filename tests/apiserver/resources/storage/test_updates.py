@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.apimachinery.meta.version import V1_34, V1_36
-from tests.apiserver.resources.helpers import update_errors
+from tests.support.apiserver.resources import update_errors
 
 
 def test_csi_node_allocatable_count_is_mutable_in_later_releases() -> None:

@@ -1,6 +1,6 @@
 """StorageVersionMigrations."""
 
-from tests.apiserver.resources.helpers import create_errors, update_errors
+from tests.support.apiserver.resources import create_errors, update_errors
 
 KIND = "StorageVersionMigration"
 

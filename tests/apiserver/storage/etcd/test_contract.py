@@ -19,9 +19,9 @@ from crdkit.apiserver.storage.types import (
     Precondition,
     Revision,
 )
-from tests.apiserver.storage.test_contract import *  # noqa: F403 (the tests themselves)
-from tests.apiserver.storage.test_contract import changes_of, fill, take
 from tests.support.etcd import Etcd, needs_etcd, running
+from tests.support.storage.contract import *  # noqa: F403 (the tests themselves)
+from tests.support.storage.contract import changes_of, fill, take
 
 pytestmark = needs_etcd
 

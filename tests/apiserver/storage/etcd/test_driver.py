@@ -20,8 +20,8 @@ from crdkit.apiserver.storage.etcd.settings import BadEndpoint, Endpoint, EtcdSe
 from crdkit.apiserver.storage.expiry import TimeToLive
 from crdkit.apiserver.storage.fencing import FenceLost, fence
 from crdkit.apiserver.storage.types import ABSENT, Compacted, Conflict, Event, EventKind, Precondition, Revision
-from tests.apiserver.storage.test_contract import changes_of, take
 from tests.support.etcd import Etcd, needs_etcd, running
+from tests.support.storage.contract import changes_of, take
 
 pytestmark = needs_etcd
 

@@ -9,7 +9,17 @@ from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.diff.expressions import implication
 from crdkit.checkers.diff.expressions.terms import parse_term
 from crdkit.checkers.samples.nodes import Node
-from tests.checkers.widgets import INT_OR_STRING, PRESERVE, array, boolean, integer, mapping, number, string, struct
+from tests.support.checkers.widgets import (
+    INT_OR_STRING,
+    PRESERVE,
+    array,
+    boolean,
+    integer,
+    mapping,
+    number,
+    string,
+    struct,
+)
 
 REQUIRED = {
     "n": integer(),

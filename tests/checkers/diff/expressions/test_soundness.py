@@ -14,7 +14,7 @@ from crdkit.checkers.diff.expressions.implication import is_implied
 from crdkit.checkers.diff.expressions.patterns import check_inclusion
 from crdkit.checkers.diff.expressions.terms import parse_term
 from crdkit.checkers.samples.nodes import Node
-from tests.checkers.widgets import PRESERVE, array, boolean, integer, string, struct
+from tests.support.checkers.widgets import PRESERVE, array, boolean, integer, string, struct
 
 PATTERN_ATOMS = ["a", "b", ".", "^", "$", "[^a]", r"\s", r"\W", "[a-b]", ""]
 PATTERN_FORMS = ["{}{}", "^{}{}$", "({}|{})", "({})*{}", "({})+", "({}){{1,2}}"]

@@ -6,7 +6,7 @@ import pytest
 
 from tests.checkers.diff.release.test_crds import STATUS, schema_verdict, verdict
 from tests.checkers.diff.release.test_versions import changes
-from tests.checkers.widgets import array, boolean, integer, manifest, mapping, string, struct, version
+from tests.support.checkers.widgets import array, boolean, integer, manifest, mapping, string, struct, version
 
 KINDS = ["a", "b", "c", "d", "e", "f"]
 FILTER = struct(

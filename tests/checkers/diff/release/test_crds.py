@@ -7,8 +7,8 @@ import pytest
 import crdkit
 from crdkit.checkers.diff.changes import Verdict
 from crdkit.checkers.diff.release.crds import diff_crds, diff_versions
-from tests.checkers import public_crds
-from tests.checkers.widgets import (
+from scripts import public_crds
+from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
     SET,

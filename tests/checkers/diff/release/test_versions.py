@@ -6,7 +6,7 @@ import pytest
 
 import crdkit
 from crdkit.checkers.diff.release.crds import diff_crds
-from tests.checkers.widgets import array, integer, manifest, mapping, string, struct, version
+from tests.support.checkers.widgets import array, integer, manifest, mapping, string, struct, version
 
 A = {"a": integer()}
 AB = {"a": integer(), "b": integer()}

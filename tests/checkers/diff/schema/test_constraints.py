@@ -8,7 +8,7 @@ from crdkit.apiextensions.schema.structural import build
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.diff.schema.constraints import Constraints, show
 from crdkit.checkers.samples.nodes import Node
-from tests.checkers.widgets import (
+from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
     SET,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.checkers.diff.release.test_versions import changes
-from tests.checkers.widgets import array, boolean, integer, keyed, manifest, string, struct, version
+from tests.support.checkers.widgets import array, boolean, integer, keyed, manifest, string, struct, version
 
 ATOMIC = {"x-kubernetes-map-type": "atomic"}
 NAME = {"name": string()}

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.checkers.manifests.charts import helm_release
-from tests.checkers.manifests.repository import config_map, load, names, obj, outcome, skipped, stream, write
+from tests.support.checkers.charts import helm_release
+from tests.support.checkers.repository import config_map, load, names, obj, outcome, skipped, stream, write
 
 ASSERTION = obj("Deployment", "a", "apps/v1", status={"readyReplicas": 1})
 TEMPLATE = "apiVersion: v1\nkind: ConfigMap\n{% if a %}\nmetadata: {{ b }}\n"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.checkers.manifests.origin import PLAIN
-from tests.checkers.manifests.repository import config_map, errors, load, names, obj, objects, skipped, stream, write
+from tests.support.checkers.repository import config_map, errors, load, names, obj, objects, skipped, stream, write
 
 LOCAL = {"annotations": {"config.kubernetes.io/local-config": "true"}}
 

@@ -7,8 +7,8 @@ from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.checkers.samples.nodes import format_path
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.comparison import compare
-from tests.checkers.versions.tester.conversions import QUANTITY
-from tests.checkers.widgets import (
+from tests.support.checkers.conversions import QUANTITY
+from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
     SET,

@@ -8,7 +8,7 @@ from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.fields import locate, subfields, whole
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator
 from crdkit.checkers.versions.tester.routes import write_errors
-from tests.checkers.widgets import array, boolean, integer, manifest, mapping, string, struct, version, widget
+from tests.support.checkers.widgets import array, boolean, integer, manifest, mapping, string, struct, version, widget
 
 SPEC = struct(
     {

@@ -6,7 +6,7 @@ import time
 import pytest
 
 import crdkit
-from tests.checkers.versions.tester.conversions import (
+from tests.support.checkers.conversions import (
     BROKEN,
     CORRECT,
     LOGIN,
@@ -19,7 +19,7 @@ from tests.checkers.versions.tester.conversions import (
     crd_with,
     seconds,
 )
-from tests.checkers.widgets import PRESERVE, array, integer, manifest, string, struct, version, widget
+from tests.support.checkers.widgets import PRESERVE, array, integer, manifest, string, struct, version, widget
 
 
 def found(report, severity=None):

@@ -1,4 +1,4 @@
-# The server's flags are in tests/compat/recorded.py.
+# The server's flags are in scripts/compat/recorded.py.
 cases:
 - name: discovery
   steps:

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.apiserver.registry.conftest import MERGE
-from tests.support.objects import pod_spec
+from tests.support.apiserver.objects import pod_spec
 
 
 async def enforce(objects, level, version="latest"):

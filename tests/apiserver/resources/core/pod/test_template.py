@@ -13,8 +13,8 @@ from crdkit.apimachinery.meta.version import SUPPORTED, V1_33, V1_34, V1_36, Kub
 from crdkit.apiserver.resources.core.pod.compute import pod_limits, pod_requests, qos_class
 from crdkit.apiserver.resources.core.pod.template import drop_disabled_template_fields, validate_template
 from crdkit.apiserver.resources.core.pod.warnings import pod_warnings
-from tests.apiserver.resources.core.pod.helpers import pod_spec
-from tests.apiserver.resources.helpers import create_errors, decoded
+from tests.support.apiserver.pods import pod_spec
+from tests.support.apiserver.resources import create_errors, decoded
 
 VALID_SPECS = yaml.safe_load(Path(__file__).with_name("valid_specs.yaml").read_text(encoding="utf-8"))
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.apiserver.resources.helpers import create_errors, decoded
+from tests.support.apiserver.resources import create_errors, decoded
 
 
 def test_container_defaults_come_from_the_maximum():

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.apiserver.registry.conftest import Api, Json
-from tests.apiserver.resources.core.service.client import create, patch
+from tests.support.apiserver.services import create, patch
 
 
 @pytest.mark.parametrize(

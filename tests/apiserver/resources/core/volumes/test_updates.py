@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
-from tests.apiserver.resources.helpers import update_errors
+from tests.support.apiserver.resources import update_errors
 
 
 def claim(size: str = "2Gi", phase: str = "Pending", **spec: str) -> JsonObject:

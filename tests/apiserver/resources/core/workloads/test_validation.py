@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.apiserver.resources.helpers import create_errors, update_errors
-from tests.apiserver.resources.workloads import pod_template, workload
+from tests.support.apiserver.resources import create_errors, update_errors
+from tests.support.apiserver.workloads import pod_template, workload
 
 
 @pytest.mark.parametrize("kind", ["DaemonSet", "Deployment", "ReplicaSet", "StatefulSet"])

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from tests.checkers.manifests.charts import Repository, application, chart
-from tests.checkers.manifests.repository import commit, config_map, deployed, deployment, git, load, outcome, write
+from tests.support.checkers.charts import Repository, application, chart
+from tests.support.checkers.repository import commit, config_map, deployed, deployment, git, load, outcome, write
 from tests.support.programs import needs_helm, needs_kustomize
 
 pytestmark = needs_helm

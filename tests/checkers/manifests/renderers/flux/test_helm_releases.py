@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from tests.checkers.manifests.charts import Repository, block, chart, flux_source, helm_release
-from tests.checkers.manifests.repository import config_map, deployed, flux, load, obj, outcome, stream, write
+from tests.support.checkers.charts import Repository, block, chart, flux_source, helm_release
+from tests.support.checkers.repository import config_map, deployed, flux, load, obj, outcome, stream, write
 from tests.support.programs import needs_helm, needs_kustomize
 
 pytestmark = needs_helm

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from crdkit.checkers.manifests.origin import PLAIN, Origin, Overlay, Substitution, Tool
-from tests.checkers.manifests.repository import (
+from tests.support.checkers.repository import (
     config_map,
     deployment,
     errors,

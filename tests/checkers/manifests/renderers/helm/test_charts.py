@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.checkers.manifests.charts import SERVICE, Repository, chart, flux_source, helm_release
-from tests.checkers.manifests.repository import commit, config_map, deployed, outcome, stream, write
+from tests.support.checkers.charts import SERVICE, Repository, chart, flux_source, helm_release
+from tests.support.checkers.repository import commit, config_map, deployed, outcome, stream, write
 from tests.support.programs import needs_helm
 
 pytestmark = needs_helm

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from tests.checkers.crontabs import make_crd
-from tests.checkers.manifests.charts import SERVICE, Repository, application, chart, helm_release
-from tests.checkers.manifests.repository import deployed, errors, load, obj, objects, outcome, stream, write
+from tests.support.checkers.charts import SERVICE, Repository, application, chart, helm_release
+from tests.support.checkers.crontabs import make_crd
+from tests.support.checkers.repository import deployed, errors, load, obj, objects, outcome, stream, write
 from tests.support.programs import needs_helm
 
 pytestmark = needs_helm

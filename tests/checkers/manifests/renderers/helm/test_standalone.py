@@ -12,8 +12,8 @@ from crdkit.checkers.manifests import loading
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.origin import Origin, Overlay, Substitution, Tool
-from tests.checkers.crontabs import make_crd
-from tests.checkers.manifests.repository import (
+from tests.support.checkers.crontabs import make_crd
+from tests.support.checkers.repository import (
     commit,
     config_map,
     errors,

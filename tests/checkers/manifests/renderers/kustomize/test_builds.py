@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from crdkit.checkers.manifests.origin import PLAIN, Origin, Overlay
-from tests.checkers.manifests.charts import Repository, chart
-from tests.checkers.manifests.repository import (
+from tests.support.checkers.charts import Repository, chart
+from tests.support.checkers.repository import (
     commit,
     config_map,
     errors,

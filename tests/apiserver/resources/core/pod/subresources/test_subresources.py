@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from tests.apiserver.registry.conftest import Api, ApiResponse
-from tests.apiserver.resources.core.pod.helpers import PODS, STRATEGIC, create, patch, pod_spec
+from tests.support.apiserver.pods import PODS, STRATEGIC, create, patch, pod_spec
 
 BUDGETS = {"of": ("policy", "v1", "poddisruptionbudgets"), "namespace": "default"}
 BINDING = {"metadata": {"name": "a"}, "target": {"name": "node"}}

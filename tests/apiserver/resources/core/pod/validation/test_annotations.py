@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.apiserver.resources.helpers import create_errors, update_errors
-from tests.support.objects import pod_spec
+from tests.support.apiserver.objects import pod_spec
+from tests.support.apiserver.resources import create_errors, update_errors
 
 APPARMOR = "container.apparmor.security.beta.kubernetes.io/"
 

@@ -1,0 +1,1 @@
+"""Records the responses of a real kube-apiserver, and replays them against crdkit."""

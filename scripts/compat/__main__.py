@@ -1,0 +1,34 @@
+"""Replay every case, and print a score for each area and version. Exit with 1 if a result is unexpected."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+
+from scripts.compat import recorded
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--area", help="comma-separated areas to replay")
+    parser.add_argument("--kube", choices=recorded.KUBE_VERSIONS, help="replay only this Kubernetes version")
+    options = parser.parse_args()
+    status = 0
+    for run in recorded.runs():
+        if (options.area and run.area not in options.area.split(",")) or options.kube not in (None, run.kube):
+            continue
+        skipped = set() if run.kubectl else run.kubectl_cases()
+        results = recorded.replay_with_retries(run, run.cases().keys() - skipped)
+        print(
+            f"{run.kube} {run.area:12} {sum(results.values()):5} of {len(run.cases()):5}"
+            + (f"  {len(skipped)} need kubectl {run.kubectl_version}" if skipped else ""),
+            flush=True,
+        )
+        for problem in recorded.unexpected(run, results):
+            print(f"  {problem}")
+            status = 1
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,166 @@
+"""Replay the kube-apiserver recordings against crdkit and compare the results with the known failures."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+import tempfile
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from scripts.compat.case_files import BASE_VERSION, CASES, Recordings, kubectl_keys, recordings_by_key
+from scripts.compat.known_failures import known_failures
+from tests.support import ROOT
+from tests.support.programs import KUBECTL_VERSIONS
+from tests.support.server_process import server_process
+
+TOKENS: Final = ROOT / "tests/compat/tokens.csv"
+KUBE_VERSIONS: Final = ("1.36", "1.35", "1.34", "1.33")
+"""The recorded versions, newest first."""
+KUBECTL_RETRIES: Final = 2
+WITH_CONTROLLERS: Final = ("controllers", "plugins")
+"""The areas recorded with kube-controller-manager running."""
+SERVER_FLAGS: Final = {
+    **{(kube, "protocol"): ("--api-audiences=https://localhost",) for kube in KUBE_VERSIONS},
+    ("1.34", "gates"): (
+        "--runtime-config=api/all=true",
+        "--feature-gates=MutatingAdmissionPolicy=true,HostnameOverride=true,EnvFiles=true,ContainerRestartRules=true",
+        "--feature-gates=ImageVolume=true,HPAConfigurableTolerance=true,RelaxedServiceNameValidation=true",
+        "--feature-gates=StrictIPCIDRValidation=true,MaxUnavailableStatefulSet=true,PodLevelResources=false",
+        "--feature-gates=DRAExtendedResource=true,DRADeviceTaints=true,DRAConsumableCapacity=true",
+        "--feature-gates=DRAPartitionableDevices=true,DRADeviceBindingConditions=true",
+    ),
+    ("1.34", "plugins"): ("--enable-admission-plugins=OwnerReferencesPermissionEnforcement",),
+    ("1.33", "gates"): (
+        "--runtime-config=api/all=true",
+        "--feature-gates=DynamicResourceAllocation=true,MutatingAdmissionPolicy=true,VolumeAttributesClass=true",
+    ),
+}
+"""The additional kube-apiserver flags with which an area was recorded, by version and area."""
+_NOT_RECORDED: Final = {
+    *((kube, "controllers") for kube in ("1.33", "1.35")),
+    *((kube, area) for kube in KUBE_VERSIONS for area in ("gates", "plugins") if (kube, area) not in SERVER_FLAGS),
+}
+_MISSING_APIS: Final = {("1.34", "controllers/migration")}
+"""Topics about an API that the version does not have."""
+
+
+@dataclass(frozen=True)
+class Run:
+    """One area, replayed for one Kubernetes version."""
+
+    kube: str
+    area: str
+
+    @property
+    def kubectl_version(self) -> str:
+        """The version of kubectl that made the recordings. Other versions word their output differently."""
+        return "1.33" if self.kube == "1.33" else "1.32"
+
+    @property
+    def kubectl(self) -> Path | None:
+        """That version of kubectl, if it is installed."""
+        return KUBECTL_VERSIONS.get(self.kubectl_version)
+
+    def cases(self) -> Recordings:
+        """Return the recordings of the cases that apply to this version, by keys such as ``values/numbers/float``."""
+        return {
+            key: by_version
+            for key, by_version in recordings_by_key(CASES, self.area).items()
+            if (self.kube in by_version or BASE_VERSION in by_version)
+            and (self.kube, self.area) not in _NOT_RECORDED
+            and (self.kube, key.rpartition("/")[0]) not in _MISSING_APIS
+        }
+
+    def kubectl_cases(self) -> set[str]:
+        """Return the keys of the cases that use kubectl."""
+        return self.cases().keys() & kubectl_keys(self.area)
+
+    def __str__(self) -> str:
+        return f"{self.kube}-{self.area}"
+
+
+def runs() -> list[Run]:
+    """Return a run for each recorded version and area."""
+    areas = sorted(path.name for path in CASES.iterdir() if path.is_dir())
+    return [Run(kube, area) for kube in KUBE_VERSIONS for area in areas if (kube, area) not in _NOT_RECORDED]
+
+
+def tested_cases(run: Run) -> set[str]:
+    """Return the keys of the cases that the test suite replays.
+
+    For the base version, these are all. Another version adds those that the base version does not pass, its own known
+    failures, and those whose responses differ from the next older or newer version's. That tests both sides of each
+    difference.
+    """
+    cases = run.cases()
+    if run.kube == BASE_VERSION:
+        return set(cases)
+    versions = [kube for kube in KUBE_VERSIONS if (kube, run.area) not in _NOT_RECORDED]
+    index = versions.index(run.kube)
+    neighbours = versions[max(index - 1, 0) : index + 2]
+    shared = cases.keys() & Run(BASE_VERSION, run.area).cases().keys()
+    repeated = {
+        key
+        for key in shared.difference(known_failures(BASE_VERSION), known_failures(run.kube))
+        if len({json.dumps(cases[key].get(kube, cases[key][BASE_VERSION])) for kube in neighbours}) == 1
+    }
+    return cases.keys() - repeated
+
+
+def replay(run: Run, cases: Collection[str]) -> dict[str, bool]:
+    """Replay cases on a new server, and return whether each matches its recording, by its key."""
+    if not cases:
+        return {}
+    options = ["--memory", "--kube-version", run.kube, "--token-file", str(TOKENS)]
+    # The recorded kube-controller-manager ran without its root CA publisher.
+    options.append("--no-publish-root-ca" if run.area in WITH_CONTROLLERS else "--no-controllers")
+    options += SERVER_FLAGS.get((run.kube, run.area), ())
+    with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options) as server:
+        command = [
+            sys.executable,
+            "-m",
+            "scripts.compat.replay_area",
+            server.url,
+            server.kubeconfig,
+            run.kube,
+            run.area,
+        ]
+        result = subprocess.run(
+            [*command, str(run.kubectl or "")],
+            input="\n".join(cases),
+            cwd=ROOT,
+            capture_output=True,
+            text=True,
+            timeout=900,
+            check=False,
+        )
+    assert result.returncode == 0, result.stderr[-4000:]
+    matches = json.loads(result.stdout)
+    return {case: matches.get(case, False) for case in cases}
+
+
+def replay_with_retries(run: Run, cases: Collection[str]) -> dict[str, bool]:
+    """Replay cases, and retry those that use kubectl and fail, since kubectl has timeouts of its own.
+
+    Retrying any other case could hide a race.
+    """
+    results = replay(run, cases)
+    retried = run.kubectl_cases() - known_failures(run.kube).keys()
+    for _ in range(KUBECTL_RETRIES):
+        results |= replay(run, {case for case in retried if results.get(case) is False})
+    return results
+
+
+def unexpected(run: Run, results: Mapping[str, bool]) -> list[str]:
+    """Describe each case that fails but is not a known failure, and each known failure that passes."""
+    known, problems = known_failures(run.kube), []
+    for case, matches in sorted(results.items()):
+        if not matches and case not in known:
+            problems.append(f"{case} differs from its recording")
+        elif matches and case in known and not known[case].depends_on_timing:
+            problems.append(f"{case} passes: remove it from known_failures.py")
+    return problems

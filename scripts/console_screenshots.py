@@ -1,0 +1,56 @@
+"""Regenerate docs/images/console-*.png from the demo: ``python -m scripts.console_screenshots``."""
+
+from __future__ import annotations
+
+from playwright.sync_api import Page, sync_playwright
+
+from tests.support import ROOT
+from tests.support.console.editors import retype
+from tests.support.console.ui_process import CHROMIUM, DEMO, UiProcess, ui_process
+
+OLD_OBJECT = """\
+apiVersion: demo.example.com/v1
+kind: Database
+metadata:
+  name: orders
+spec:
+  engine: postgres
+  storageGiB: 200
+"""
+OBJECT = OLD_OBJECT.replace("200", "100") + "  tier: production\n  replicas: 2\n  region: eu-west\n"
+
+
+def show_crds(page: Page, ui: UiProcess) -> None:
+    page.goto(ui.link)
+    page.get_by_role("treeitem", name="users").click()
+    page.get_by_role("meter").first.wait_for()
+
+
+def show_playground(page: Page, ui: UiProcess) -> None:
+    page.get_by_role("link", name="Try in playground").click()
+    page.get_by_label("Reject unknown fields").uncheck()
+    page.get_by_label("Test an update").check()
+    retype(page, "Old object", OLD_OBJECT)
+    retype(page, "Object", OBJECT)
+    page.get_by_text("not in the schema").click()
+
+
+def show_objects(page: Page, ui: UiProcess) -> None:
+    page.get_by_role("link", name="Objects", exact=True).click()
+    page.get_by_role("link", name="orders").click()
+    ui.run_demo_operator()
+    page.get_by_role("button", name="autoscaler").wait_for()
+
+
+def main() -> None:
+    with ui_process(DEMO) as ui, sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=CHROMIUM)
+        page = browser.new_page(viewport={"width": 1400, "height": 820}, device_scale_factor=1.5)
+        for name, show in {"crds": show_crds, "playground": show_playground, "objects": show_objects}.items():
+            show(page, ui)
+            page.mouse.move(0, 0)
+            page.screenshot(path=ROOT / f"docs/images/console-{name}.png")
+
+
+if __name__ == "__main__":
+    main()

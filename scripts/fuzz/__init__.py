@@ -1,0 +1,1 @@
+"""A mutation fuzzer for the API server, seeded with the recorded conversations."""

@@ -1,0 +1,384 @@
+"""Runs ``crdkit explore`` on the Kite operator, with short periods, since it has no timers."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import subprocess
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from tests.support import ROOT
+
+HURRIED = """
+from crdkit.cli.main import main
+from crdkit.explore import explorer
+from crdkit.explore.runs.setup import Timing
+from crdkit.explore.verdicts import waiting
+
+Timing.__new__.__defaults__ = Timing(edit_quiet=0.5, reference_quiet=0.5, busy=3, stagger=0)
+explorer.REFERENCE_RUNS = 2
+waiting._GRACE_SECONDS = 1
+main(prog_name="crdkit")
+"""
+CRDKIT = (sys.executable, "-c", HURRIED)
+KITE_OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("kite_operator.py")))
+LAMP_OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("lamp_operator.py")))
+PROGRAM = shlex.join(KITE_OPERATOR)
+RECORDINGS = ROOT / "tests/explore/recordings"
+CRD = """\
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: kites.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {plural: kites, kind: Kite}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    subresources: {status: {}}
+    schema:
+      openAPIV3Schema:
+        type: object
+        properties:
+          status: {type: object, x-kubernetes-preserve-unknown-fields: true}
+          spec:
+            type: object
+            required: [lines]
+            properties:
+              lines: {type: integer}
+              color: {type: string}
+              tail: {type: number}
+              annotations: {type: object, additionalProperties: {type: string}}
+              nodeSelector: {type: object, additionalProperties: {type: string}}
+"""
+_WITHOUT_STATUS = CRD.replace("    subresources: {status: {}}\n", "")
+_GROWING = 'required: [lines]\n            x-kubernetes-validations: [{rule: "self.lines > oldSelf.lines"}]'
+DEPLOYMENT = {
+    "apiVersion": "apps/v1",
+    "kind": "Deployment",
+    "metadata": {"name": "operator"},
+    "spec": {
+        "selector": {"matchLabels": {"app": "operator"}},
+        "template": {
+            "metadata": {"labels": {"app": "operator"}},
+            "spec": {"containers": [{"name": "main", "image": "operator:latest", "args": ["lease", "port"]}]},
+        },
+    },
+}
+_BINDING = {
+    "apiVersion": "rbac.authorization.k8s.io/v1",
+    "kind": "ClusterRoleBinding",
+    "metadata": {"name": "operator"},
+    "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
+    "subjects": [{"kind": "ServiceAccount", "name": "default", "namespace": "default"}],
+}
+_POLICY = """\
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: kites}
+spec:
+  matchConstraints:
+    resourceRules: [{apiGroups: [example.com], apiVersions: [v1], resources: [kites], operations: [UPDATE]}]
+  validations: [{expression: "EXPRESSION"}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: kites}
+spec: {policyName: kites, validationActions: [Deny]}
+"""
+_LAMP_FIELDS = """\
+            required: [color, keySecret]
+            properties:
+              color: {type: string}
+              keySecret: {type: string}
+"""
+FILES = {
+    "lamps.yaml": CRD.partition("            required:")[0].replace("kite", "lamp").replace("Kite", "Lamp")
+    + _LAMP_FIELDS,
+    "lamp.yaml": """\
+{apiVersion: v1, kind: Secret, metadata: {name: license}, stringData: {key: first}}
+---
+{apiVersion: example.com/v1, kind: Lamp, metadata: {name: desk}, spec: {color: red, keySecret: license}}
+""",
+    "immutable.yaml": _POLICY.replace("EXPRESSION", "object.spec == oldObject.spec"),
+    "no-updates.yaml": _POLICY.replace("EXPRESSION", "false"),
+    "crd.yaml": CRD,
+    "kite.yaml": "{apiVersion: example.com/v1, kind: Kite, metadata: {name: a}, spec: {lines: 1, color: red}}",
+    "scenario.yaml": "{setup: [crd.yaml], steps: [apply: kite.yaml]}",
+    "again.yaml": "{setup: [crd.yaml], steps: [apply: kite.yaml, delete: kite.yaml, apply: kite.yaml]}",
+    "old-crd.yaml": _WITHOUT_STATUS,
+    "growing-crd.yaml": _WITHOUT_STATUS.replace("required: [lines]", _GROWING),
+    "growing.yaml": "{setup: [growing-crd.yaml], steps: [apply: kite.yaml]}",
+    "install.yaml": "\n---\n".join([CRD, json.dumps(DEPLOYMENT), json.dumps(_BINDING)]),
+}
+LINES = "edits:Kite/a:set:spec.lines"
+_BOTH = "ConfigMap default/a and StatefulSet default/a"
+_STUCK = "the operator is stuck, since the server rejects its write to"
+
+
+class Case(NamedTuple):
+    """An exploration of the Kite operator with some ``bugs``, and its findings and the outcomes of its histories."""
+
+    bugs: str
+    only: str
+    findings: Sequence[str]
+    outcomes: str
+    arguments: Sequence[str] = ("scenario.yaml",)
+    operator: Sequence[str] = KITE_OPERATOR
+
+
+def lamp(bugs: str, only: str, outcomes: str, *findings: str) -> Case:
+    """Return an exploration of the Lamp operator, without a scenario."""
+    return Case(bugs, only, findings, outcomes, ["lamps.yaml", "lamp.yaml"], LAMP_OPERATOR)
+
+
+CASES = {
+    "correct": Case(
+        "", "edits drift:delete faults:kill", [], "edits: 4 passed, 1 inconclusive; drift: 2 passed; faults: 3 passed"
+    ),
+    "merges": Case(
+        "merges one-namespace",
+        "edits:Kite/a:set:spec.annotations",
+        [f"bug: An edit of spec.annotations cannot be undone in {_BOTH}"],
+        "edits: 1 failed",
+    ),
+    "ignores": Case(
+        "ignores",
+        "edits",
+        [f"bug: An edit of spec.annotations, spec.nodeSelector or spec.lines has no effect on {_BOTH}"],
+        "edits: 3 failed, 2 passed",
+    ),
+    "echoes": Case(
+        "ignores echoes", LINES, [f"bug: An edit of spec.lines has no effect on {_BOTH}"], "edits: 1 failed"
+    ),
+    "polls": Case("ignores polls", LINES, [f"bug: An edit of spec.lines has no effect on {_BOTH}"], "edits: 1 failed"),
+    "leftover": Case(
+        "leftover",
+        "edits:Kite/a:remove:spec.color",
+        ["bug: After an edit of spec.color, Service default/a is left behind"],
+        "edits: 1 failed",
+    ),
+    "regenerates": Case(
+        "regenerates",
+        LINES,
+        ["bug: After an edit of spec.lines, Secret default/a loses a generated value"],
+        "edits: 1 failed",
+    ),
+    "token": Case("token", LINES, [], "edits: 1 passed"),
+    "selector": Case(
+        "selector", LINES, [f"bug: After an edit of spec.lines, {_STUCK} StatefulSet default/a"], "edits: 1 failed"
+    ),
+    # Its Job is deleted as soon as it has finished, so the edit meets it only if it is kept running.
+    "job": Case(
+        "job",
+        LINES,
+        [f"bug: After an edit of spec.lines, {_STUCK} Job default/a"],
+        "edits: 1 failed, 1 passed",
+    ),
+    "immutable": Case(
+        "",
+        LINES,
+        [],
+        "edits: 1 passed (1 passed because the change was rejected)",
+        ["crd.yaml", "immutable.yaml", "kite.yaml"],
+    ),
+    # The rejection has nothing to do with the edit, so it proves nothing.
+    "no-updates": Case("", LINES, [], "edits: 1 inconclusive", ["crd.yaml", "no-updates.yaml", "kite.yaml"]),
+    "crashes": Case(
+        "crashes",
+        f"{LINES} edits:Kite/a:set:spec.color",
+        ["bug: After an edit of spec.lines, the operator crashes"],
+        "edits: 1 failed, 1 passed",
+    ),
+    "leaks": Case(
+        "leaks",
+        f"{LINES} edits:Kite/a:set:spec.color",
+        ["bug: After an edit of spec.lines is undone, Namespace leak is left behind"],
+        "edits: 1 failed, 1 passed",
+    ),
+    "loops": Case(
+        "loops",
+        LINES,
+        ["bug: After an edit of spec.lines, the operator never stops writing ConfigMap default/a"],
+        "edits: 1 failed",
+    ),
+    "refuses": Case("refuses", LINES, [], "edits: 1 inconclusive"),
+    "destroys": Case(
+        "destroys", LINES, ["bug: After an edit of spec.lines, StatefulSet default/a is missing"], "edits: 1 failed"
+    ),
+    "waits": Case(
+        "waits",
+        "edits:Kite/a:set:spec.nodeSelector",
+        ["bug: An edit of spec.nodeSelector cannot be undone in StatefulSet default/a"],
+        "edits: 1 failed",
+    ),
+    "old-generation": Case(
+        "old-generation",
+        LINES,
+        ["bug: After an edit of spec.lines, Kite.example.com default/a reports an outdated status"],
+        "edits: 1 failed",
+    ),
+    "no-drift": Case(
+        "no-drift",
+        "drift:delete",
+        [f"warning: The operator does not restore a deleted {_BOTH}"],
+        "drift: 2 failed",
+    ),
+    "cache": Case(
+        "cache",
+        "faults:lag:1:watch:configmaps",
+        ["bug: With a slow watch, ConfigMap default/a-* is created twice"],
+        "faults: 1 failed",
+    ),
+    "discovery": Case(
+        "discovery",
+        "faults:discovery",
+        ["bug: After a failed discovery request, ConfigMap default/a is missing"],
+        "faults: 1 failed",
+    ),
+    "rewind": Case(
+        "informer",
+        "faults:rewind",
+        ["bug: After a stale read, PersistentVolumeClaim default/a is deleted and created again"],
+        "faults: 1 failed",
+        ["again.yaml"],
+    ),
+    "upgrade-selector": Case(
+        "selector",
+        "upgrade",
+        [f"bug: After an upgrade, {_STUCK} StatefulSet default/a"],
+        "upgrade: 1 failed",
+        ["scenario.yaml", f"--against-program={PROGRAM}"],
+    ),
+    "upgrade-crd": Case(
+        "no-status",
+        "upgrade",
+        ["bug: After an upgrade, Kite.example.com default/a can no longer be used"],
+        "upgrade: 1 failed",
+        ["growing.yaml", f"--against-program={PROGRAM} no-status", "--against=old-crd.yaml"],
+    ),
+    "lamp-correct": lamp(
+        "",
+        "edits drift neighbors names",
+        "edits: 2 passed, 1 inconclusive; drift: 15 passed; neighbors: 7 passed; names: 4 passed",
+    ),
+    "lamp-leftover": lamp(
+        "leftover",
+        "reference drift:namespace",
+        "reference: 1 failed; drift: 1 passed",
+        "bug: Deleting the custom resource leaves ClusterRole lamp-default-desk behind",
+    ),
+    "lamp-takeover": lamp(
+        "takeover",
+        "neighbors:existing:ConfigMap",
+        "neighbors: 1 failed",
+        "warning: The operator overwrites or deletes a user's own ConfigMap default/desk-settings",
+    ),
+    "lamp-stale": lamp(
+        "stale",
+        "edits:Lamp/desk:set:spec.color",
+        "edits: 1 failed",
+        "bug: The pods of Deployment default/desk keep running with their old configuration",
+    ),
+    "lamp-shared-role": lamp(
+        "shared-role",
+        "neighbors:namespace",
+        "neighbors: 1 failed",
+        "bug: A second custom resource takes ClusterRole lamp-desk away from the first",
+    ),
+    "lamp-shared-config": lamp(
+        "shared-config",
+        "neighbors:name",
+        "neighbors: 1 failed",
+        "bug: Two custom resources share ConfigMap default/settings, so that one harms the other",
+    ),
+    "lamp-selector": lamp(
+        "selector",
+        "neighbors:name",
+        "neighbors: 1 failed",
+        "bug: The pods of another custom resource are selected by Service default/desk-web and Deployment default/desk",
+    ),
+    "lamp-names": lamp(
+        "any-name",
+        "names:Lamp/desk:dot",
+        "names: 1 failed",
+        "bug: Lamp resources do not work if their name has a dot",
+    ),
+    "lamp-namespace": lamp(
+        "farewell",
+        "drift:namespace",
+        "drift: 1 failed",
+        "bug: A namespace with a custom resource in it can never be deleted",
+    ),
+    "lamp-needs-key": lamp(
+        "needs-key",
+        "drift:namespace",
+        "drift: 1 failed",
+        "bug: A namespace with a custom resource in it can never be deleted",
+    ),
+    "lamp-dependency": lamp(
+        "reads-once",
+        "drift:late edits:Secret/license",
+        "edits: 1 failed; drift: 1 failed",
+        "bug: If a dependency is created after the custom resource, ConfigMap default/desk-settings is missing",
+        "warning: An edit of Secret default/license has no effect on Secret default/desk-key and Deployment default/desk",
+    ),
+    "lamp-wipes": lamp(
+        "wipes",
+        "drift:add",
+        "drift: 2 failed",
+        "warning: The operator removes another client's annotation or container from Deployment default/desk",
+    ),
+    "lamp-fights": lamp(
+        "fights",
+        "drift:inject",
+        "drift: 1 failed",
+        "bug: If a webhook injects a container, the operator never stops writing Deployment default/desk",
+    ),
+    "lamp-no-repair": lamp(
+        "no-repair",
+        "drift:change:ClusterRole",
+        "drift: 1 failed",
+        "warning: The operator does not repair a manual change to ClusterRole lamp-default-desk",
+    ),
+    # Its Lease never expires and its port is fixed. The new release changes the template of the Kite's pods.
+    "in-pod": Case(
+        "",
+        "upgrade faults:kill:1:patch:configmaps faults:down:1:patch:configmaps",
+        ["warning: An upgrade restarts the pods of StatefulSet default/a"],
+        "upgrade: 1 failed; faults: 2 passed",
+        [
+            "install.yaml",
+            "kite.yaml",
+            f"--exec=operator:*={PROGRAM} restarts",
+            f"--against-program=operator:*={PROGRAM}",
+        ],
+    ),
+}
+
+
+def run_explore(*arguments: str, directory: Path | None = None) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([*CRDKIT, "explore", *arguments], cwd=directory, capture_output=True, text=True, check=False)
+
+
+def write_files(directory: Path) -> None:
+    for name, content in FILES.items():
+        (directory / name).write_text(content)
+
+
+def record(case: Case, directory: Path) -> Path:
+    """Explore a case in an empty directory, and return the file with its traces."""
+    write_files(directory)
+    arguments = [*case.arguments, "--recovery-timeout=3s", "--save=traces.gz"]
+    arguments += [f"--only={selector}" for selector in case.only.split()]
+    if not any(argument.startswith("--exec") for argument in case.arguments):
+        arguments += ["--", *case.operator, *case.bugs.split()]
+    result = run_explore(*arguments, directory=directory)
+    assert (directory / "traces.gz").exists(), result.stderr
+    assert "internal error" not in result.stderr, result.stderr
+    return directory / "traces.gz"
