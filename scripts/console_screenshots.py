@@ -26,7 +26,7 @@ def show_crds(page: Page, ui: UiProcess) -> None:
     page.get_by_role("meter").first.wait_for()
 
 
-def show_playground(page: Page, ui: UiProcess) -> None:
+def show_playground(page: Page, _ui: UiProcess) -> None:
     page.get_by_role("link", name="Try in playground").click()
     page.get_by_label("Reject unknown fields").uncheck()
     page.get_by_label("Test an update").check()

@@ -51,7 +51,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
-    def log_message(self, *args) -> None:
+    def log_message(self, *args: object) -> None:
         if os.environ.get("WEBHOOK_LOG"):
             super().log_message(*args)
 
@@ -77,7 +77,7 @@ class WebhookServer(ThreadingHTTPServer):
         self.shutdown()
         self.server_close()
 
-    def handle_error(self, request, client_address) -> None:
+    def handle_error(self, request: object, client_address: object) -> None:
         if os.environ.get("WEBHOOK_LOG"):  # Many cases provoke failed handshakes and disconnects.
             super().handle_error(request, client_address)
 

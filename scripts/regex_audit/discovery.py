@@ -31,7 +31,8 @@ def discover(package: Path) -> list[Site]:
     original = re.compile
 
     def record(*args: Any, **kwargs: Any) -> re.Pattern[Any]:
-        caller, pattern = sys._getframe(1), original(*args, **kwargs)
+        caller = sys._getframe(1)  # noqa: SLF001 (a documented function)
+        pattern = original(*args, **kwargs)
         compiled[caller.f_globals["__name__"], caller.f_lineno].add(pattern)
         return pattern
 

@@ -20,7 +20,8 @@ from crdkit.apimachinery.meta.version import KubeVersion
 Result = dict[str, Any]
 _RULE_FIELDS = ("rule", "message", "messageExpression", "reason", "fieldPath", "optionalOldSelf")
 _PARTS = {
-    "compileError", "fieldPath", "maxCardinality", "maxCost", "messageExpressionError", "messageExpressionMaxCost", "usesOldSelf", "validate",
+    "compileError", "fieldPath", "maxCardinality", "maxCost", "messageExpressionError", "messageExpressionMaxCost",
+    "usesOldSelf", "validate",
 }  # fmt: skip
 _TYPE_NAME = re.compile(r"selfType\d+")
 

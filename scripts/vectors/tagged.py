@@ -35,7 +35,8 @@ from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, 
 
 Tagged = dict[str, Any]
 _NAMED = {
-    type_.name: type_ for type_ in (BOOL, BYTES, DOUBLE, DURATION, DYN, INT, NULL, OPTIONAL, STRING, TIMESTAMP, TYPE, UINT)
+    type_.name: type_
+    for type_ in (BOOL, BYTES, DOUBLE, DURATION, DYN, INT, NULL, OPTIONAL, STRING, TIMESTAMP, TYPE, UINT)
 } | {"null": NULL, "timestamp": TIMESTAMP, "duration": DURATION}  # fmt: skip
 
 

@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.version import V1_33
 from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.testing.server import Server
-from tests.apiserver.conftest import KITES, Client, kite, kite_crd
+from tests.support.apiserver.client import KITES, Client, kite, kite_crd
 
 
 @pytest.fixture(scope="module")

@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.testing.server import Server
-from tests.apiserver.conftest import KITES, Client
+from tests.support.apiserver.client import KITES, Client
 from tests.support.waiting import TIMEOUT
 
 

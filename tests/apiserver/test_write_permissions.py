@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
-from tests.apiserver.conftest import Client
+from tests.support.apiserver.client import Client
 
 RBAC = "rbac.authorization.k8s.io"
 ADMISSION = "admissionregistration.k8s.io"

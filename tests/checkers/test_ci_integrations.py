@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.cli.commands.test_manifest_commands import crdkit
 from tests.support.checkers.repository import write
+from tests.support.cli.commands import crdkit
 
 ROOT = Path(__file__).parents[2]
 

@@ -13,10 +13,9 @@ from click.testing import CliRunner
 
 from crdkit.apiserver.storage.errors import StorageError
 from crdkit.cli.main import main
-from tests.apiserver.storage.etcd.test_secured import write_certificates
-from tests.cli.commands.test_serve import get
 from tests.support.etcd import Etcd, needs_etcd
-from tests.support.server_process import ServerProcess, server_process
+from tests.support.server_process import ServerProcess, get, server_process
+from tests.support.storage.etcd_certificates import write_certificates
 
 
 def crdkit(*arguments: str) -> tuple[int, str]:

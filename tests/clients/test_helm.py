@@ -3,46 +3,18 @@
 from __future__ import annotations
 
 import json
-import os
-import subprocess
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
 import pytest
 
 from crdkit.testing import Server
+from tests.support.clients.helm import Helm
 from tests.support.programs import HELM_3, HELM_4
 
 CHART: Final = str(Path(__file__).with_name("chart"))
 KITE: Final = "/apis/example.com/v1/namespaces/default/kites/red"
 MERGE: Final = "application/merge-patch+json"
-
-
-@dataclass(frozen=True)
-class Helm:
-    """Runs helm in isolation from the user's configuration."""
-
-    program: Path
-    kubeconfig: str
-    home: Path
-
-    def run(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        directories = {f"HELM_{kind}_HOME": str(self.home / kind) for kind in ("CACHE", "CONFIG", "DATA")}
-        environment = {**os.environ, **directories, "KUBECONFIG": str(self.kubeconfig)}
-        return subprocess.run(
-            [str(self.program), *arguments], env=environment, capture_output=True, text=True, timeout=60, check=False
-        )
-
-    def __call__(self, *arguments: str) -> str:
-        result = self.run(*arguments)
-        assert result.returncode == 0, f"helm {' '.join(arguments)}: {result.stderr}"
-        return result.stdout
-
-    def fails(self, *arguments: str) -> str:
-        result = self.run(*arguments)
-        assert result.returncode != 0, f"helm {' '.join(arguments)} succeeded: {result.stdout}"
-        return result.stderr
 
 
 @pytest.fixture(params=[HELM_3, HELM_4])

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.clients.test_helm import Helm
+from tests.support.clients.helm import Helm
 from tests.support.programs import HELM_3, HELM_4, KUBECTL, needs_kubectl
 from tests.support.server_process import server_process
 from tests.support.waiting import TIMEOUT, wait_until

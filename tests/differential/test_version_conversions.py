@@ -7,9 +7,9 @@ import pytest
 import crdkit
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.checkers.versions.tester.problems import Rule, Verb, show
-from tests.differential.test_version_releases import Cluster
 from tests.support.checkers.conversions import BROKEN, QUESTIONABLE, by_spec
 from tests.support.conversion_webhook import conversion_webhook
+from tests.support.differential import Cluster
 
 CASES = BROKEN | QUESTIONABLE
 FAILURES = ("conversion-fails", "unparsable-value", "apply-fails", "metadata-required", "result-pruned")

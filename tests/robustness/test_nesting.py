@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from crdkit.testing.server import Server
-from tests.robustness.conftest import BOXES, CRDS, box, crd
+from tests.support.robustness import BOXES, CRDS, box, crd
 
 MERGE = "application/merge-patch+json"
 OPERATIONS = "application/json-patch+json"

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing.server import Server
-from tests.robustness.conftest import BOXES, box
+from tests.support.robustness import BOXES, box
 
 READERS = 40
 MEBIBYTE = 1024 * 1024

@@ -5,9 +5,12 @@ from __future__ import annotations
 import json
 import os
 import signal
+import ssl
 import subprocess
 import sys
 import tempfile
+import urllib.error
+import urllib.request
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -87,3 +90,18 @@ def server_process(
                 errors = log.read_text() if check_log else ""
                 print(errors, end="", file=sys.stderr)  # pytest shows this if the test fails
         assert "Traceback" not in errors, errors
+
+
+def get(
+    server: ServerProcess, path: str, *, ca_file: Path | None = None, token: str | None = None
+) -> tuple[int, bytes]:
+    context = ssl.create_default_context(cafile=ca_file) if ca_file else None
+    headers = {"Authorization": f"Bearer {token or server.token}"}
+    try:
+        with urllib.request.urlopen(
+            urllib.request.Request(server.url + path, headers=headers), context=context
+        ) as response:
+            return response.status, response.read()
+    except urllib.error.HTTPError as error:
+        with error:
+            return error.code, error.read()

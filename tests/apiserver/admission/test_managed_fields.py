@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.registry.conftest import MERGE, ApiResponse, kiln
+from tests.support.apiserver.admission import AdmissionApi
 from tests.support.apiserver.admission_doubles import add, patch
+from tests.support.apiserver.registry import MERGE, ApiResponse, kiln
 
 Json = Any
 APPLY = "application/apply-patch+yaml"

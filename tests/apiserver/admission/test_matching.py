@@ -9,9 +9,9 @@ import pytest
 
 from crdkit.apiserver.admission.attributes import EquivalentResource, GroupVersionKind, GroupVersionResource
 from crdkit.apiserver.admission.prefilter import MAX_SELECTOR_TERMS, Candidate
-from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.registry.conftest import MERGE
+from tests.support.apiserver.admission import AdmissionApi
 from tests.support.apiserver.admission_doubles import KILNS, add, allow, configuration, deny, patch, policy, webhook
+from tests.support.apiserver.registry import MERGE
 
 Json = Any
 

@@ -7,10 +7,10 @@ import pytest
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.patch import json_patch
 from crdkit.apiserver.registry import pipeline
-from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.registry.conftest import CRDS, JSON_PATCH, kiln
+from tests.support.apiserver.admission import AdmissionApi
 from tests.support.apiserver.admission_doubles import add, allow, binding, configuration, patch, policy, webhook
 from tests.support.apiserver.objects import pod_spec
+from tests.support.apiserver.registry import CRDS, JSON_PATCH, kiln
 from tests.support.threads import threads_of
 
 APPLY = {"type": "application/apply-patch+yaml", "query": "fieldManager=operator&force=true"}

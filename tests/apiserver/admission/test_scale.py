@@ -6,10 +6,9 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.admission.webhooks.test_review import ALL
-from tests.apiserver.registry.conftest import MERGE, ApiResponse
-from tests.support.apiserver.admission_doubles import Handler, add, allow, configuration, patch, webhook
+from tests.support.apiserver.admission import AdmissionApi
+from tests.support.apiserver.admission_doubles import ALL, Handler, add, allow, configuration, patch, webhook
+from tests.support.apiserver.registry import MERGE, ApiResponse
 
 Json = Any
 UNREGISTERED = (

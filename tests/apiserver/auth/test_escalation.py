@@ -12,7 +12,7 @@ from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.escalation import EscalationChecker
 from crdkit.apiserver.auth.rbac import RbacAuthorizer
 from crdkit.apiserver.auth.user import User
-from tests.apiserver.auth.conftest import RULE, RbacStore
+from tests.support.apiserver.rbac import RULE, RbacStore
 
 ALICE = User("alice", ("dev", "system:authenticated"))
 GROUP = "rbac.authorization.k8s.io"

@@ -13,7 +13,7 @@ from crdkit.apiserver.auth.authorization import AlwaysAllow
 from crdkit.apiserver.auth.impersonation import impersonate
 from crdkit.apiserver.auth.rbac import RbacAuthorizer
 from crdkit.apiserver.auth.user import User
-from tests.apiserver.auth.conftest import RbacStore
+from tests.support.apiserver.rbac import RbacStore
 
 ALICE = User("alice", ("dev", "system:authenticated"))
 LIST = RequestAttributes("list", "g", "kites", "ns")

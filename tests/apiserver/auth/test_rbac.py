@@ -12,7 +12,7 @@ from crdkit.apiserver.auth.rbac import RbacAuthorizer
 from crdkit.apiserver.auth.rule_resolver import RuleResolver
 from crdkit.apiserver.auth.rules import PolicyRule
 from crdkit.apiserver.auth.user import User
-from tests.apiserver.auth.conftest import RULE, RbacStore
+from tests.support.apiserver.rbac import RULE, RbacStore
 
 ALICE = User("alice", ("dev", "system:authenticated"))
 GET = RequestAttributes("get", "g", "kites", "ns", "a")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.controllers import crd_finalizer
-from tests.apiserver.registry.conftest import CRDS, MERGE, Api, kiln, running
+from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, running
 from tests.support.waiting import eventually
 
 

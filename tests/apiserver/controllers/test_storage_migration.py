@@ -23,8 +23,8 @@ from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.resources.storagemigration.storage_version_migration import is_true
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
-from tests.apiserver.registry.conftest import CRDS, MERGE, Api, kiln
 from tests.support.apiserver.conversion_doubles import FakeWebhook, conversion
+from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln
 from tests.support.waiting import eventually
 
 Json = Any

@@ -6,7 +6,7 @@ import json
 import select
 
 from crdkit.testing.server import Server
-from tests.apiserver.conftest import KITES, Client, kite
+from tests.support.apiserver.client import KITES, Client, kite
 
 
 def test_event_is_sent_before_the_response(http_server: Server) -> None:

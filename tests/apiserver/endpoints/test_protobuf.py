@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apimachinery.scheme.protobuf import envelope
-from tests.apiserver.conftest import KITES, Client
+from tests.support.apiserver.client import KITES, Client
 
 PROTOBUF = "application/vnd.kubernetes.protobuf"
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"

@@ -14,7 +14,7 @@ import pytest
 
 from crdkit.apiserver.http import listener, protocol
 from crdkit.testing.server import Server
-from tests.apiserver.conftest import Client
+from tests.support.apiserver.client import Client
 from tests.support.waiting import wait_until
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"

@@ -8,7 +8,7 @@ import random
 import pytest
 
 from crdkit.testing.server import Server
-from tests.apiserver.conftest import KITES, Client, kite
+from tests.support.apiserver.client import KITES, Client, kite
 from tests.support.waiting import wait_until
 
 

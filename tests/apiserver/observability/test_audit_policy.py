@@ -13,8 +13,8 @@ from crdkit.apiserver.endpoints.messages import MAX_BODY_BYTES, HttpResponse
 from crdkit.apiserver.observability.audit_log import AuditLog
 from crdkit.apiserver.observability.audit_policy import AuditPolicy
 from crdkit.apiserver.observability.version_usage import read_audit_log, summarize_usage
-from scripts.compat.recorded import HERE as COMPAT
-from tests.apiserver.observability.test_logs import get_request
+from scripts.compat.recorded import TOKENS
+from tests.support.apiserver.client import get_request
 from tests.support.server_process import server_process
 
 HERE = Path(__file__).parent
@@ -76,7 +76,7 @@ def read_events(log: Path) -> list[dict]:
 def test_events_match_those_of_kube_apiserver(tmp_path):
     log = tmp_path / "audit.log"
     options = [f"--audit-log-path={log}", f"--audit-policy-file={HERE / 'audit_policy.yaml'}"]
-    options += ["--memory", "--no-controllers", "--kube-version=1.34", f"--token-file={COMPAT / 'tokens.csv'}"]
+    options += ["--memory", "--no-controllers", "--kube-version=1.34", f"--token-file={TOKENS}"]
     with server_process(tmp_path, *options) as server:
         send_requests(server.url)
     assert read_events(log) == read_events(HERE / "audit_events.jsonl")

@@ -10,27 +10,16 @@ from pathlib import Path
 import pytest
 
 from crdkit.apiserver.auth.user import User
-from crdkit.apiserver.endpoints.messages import Headers, HttpRequest, HttpResponse
-from crdkit.apiserver.endpoints.request_info import parse
+from crdkit.apiserver.endpoints.messages import HttpResponse
 from crdkit.apiserver.observability.access_log import AccessLog
 from crdkit.apiserver.observability.audit_log import AuditLog
 from crdkit.apiserver.observability.log_writer import LogWriter, RotatingFile
 from crdkit.apiserver.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
-from crdkit.apiserver.registry.request import Query
 from crdkit.cli.main import main
-from tests.apiserver.conftest import KITES
+from tests.support.apiserver.client import KITES, get_request
 from tests.support.waiting import wait_until
 
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z")
-
-
-def get_request(
-    path: str = f"{KITES}/a", agent: bytes = b"kubectl/v1.36.0 (linux/amd64)", query: str = ""
-) -> HttpRequest:
-    request = HttpRequest("GET", path, Query.parse(query), Headers([(b"user-agent", agent)]), client_address="10.0.0.1")
-    request.audit_id, request.info = "1-2-3", parse("GET", path, request.query)
-    request.user = request.authenticated_user = User("alice", ("dev", "ops"), "7")
-    return request
 
 
 def test_access_log_format(capfdbinary: pytest.CaptureFixture[bytes]) -> None:

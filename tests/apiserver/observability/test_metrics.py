@@ -14,7 +14,7 @@ from crdkit.apiserver.endpoints.request_info import parse
 from crdkit.apiserver.observability.metrics import MAX_SERIES, SWEEP_EVERY, Metrics, RequestLabels
 from crdkit.apiserver.registry.request import Query
 from crdkit.testing.server import Server
-from tests.apiserver.conftest import KITES, Client, kite, kite_crd
+from tests.support.apiserver.client import KITES, Client, kite, kite_crd
 
 
 def http_request(

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36
-from tests.apiserver.registry.conftest import CRDS, GROUP, JSON_PATCH, MERGE, Api, ApiResponse, kiln, kiln_crd
+from tests.support.apiserver.registry import CRDS, GROUP, JSON_PATCH, MERGE, Api, ApiResponse, kiln, kiln_crd
 
 APPLY = "application/apply-patch+yaml"
 CONFIG_MAPS = ("", "v1", "configmaps")

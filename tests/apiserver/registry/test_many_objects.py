@@ -12,7 +12,7 @@ from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.storage.types import ABSENT
-from tests.apiserver.registry.conftest import MERGE, Api, kiln
+from tests.support.apiserver.registry import MERGE, Api, kiln
 
 FEW, MANY = 500, 10_000
 AT_ONCE, ROUNDS = 40, 7

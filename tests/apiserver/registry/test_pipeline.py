@@ -15,7 +15,7 @@ from crdkit.apiserver.resources.custom.codec import CustomCodec
 from crdkit.apiserver.resources.custom.resource import CustomResource
 from crdkit.apiserver.resources.custom.strategy import CustomStrategy
 from crdkit.apiserver.storage.types import ABSENT, Entry, Event, EventKind
-from tests.apiserver.registry.conftest import CRDS, GROUP, MERGE, Api, kiln, kiln_crd
+from tests.support.apiserver.registry import CRDS, GROUP, MERGE, Api, kiln, kiln_crd
 from tests.support.waiting import eventually
 
 APPLY = "application/apply-patch+yaml"

@@ -13,7 +13,7 @@ from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.resources.stored_values import StoredValueDecoder
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
-from tests.apiserver.registry.conftest import CRDS, MERGE, Api, kiln, kiln_crd
+from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, kiln_crd
 from tests.support.etcd import Etcd, needs_etcd
 from tests.support.waiting import eventually
 

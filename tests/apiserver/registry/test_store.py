@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.testing import AdmissionRequest, Rejected, Server
-from tests.apiserver.registry.conftest import kiln, kiln_crd
+from tests.support.apiserver.registry import kiln, kiln_crd
 
 CRD_NAME = "kilns.example.com"
 

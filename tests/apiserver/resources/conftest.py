@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.apiserver.registry.conftest import api, kube, registry
 from tests.support.apiserver.objects import Objects
+from tests.support.apiserver.registry import api, kube, registry
 
 __all__ = ["api", "kube", "registry"]
 

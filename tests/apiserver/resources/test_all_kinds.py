@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36, V1_37
-from tests.apiserver.registry.conftest import Api
+from tests.support.apiserver.registry import Api
 
 
 @pytest.mark.parametrize("kube", [V1_33, V1_36, V1_37])

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_35, V1_36, V1_37
-from tests.apiserver.registry.conftest import CRDS, MERGE, Api, Json, kiln, kiln_crd
+from tests.support.apiserver.registry import CRDS, MERGE, Api, Json, kiln, kiln_crd
 
 CRD_NAME = "kilns.example.com"
 on_1_37 = pytest.mark.parametrize("kube", [V1_37], ids=str)

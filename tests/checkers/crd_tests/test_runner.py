@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
-from tests.apiserver.registry.conftest import kiln_crd
+from tests.support.apiserver.registry import kiln_crd
 from tests.support.checkers.widgets import integer, manifest, struct, version
 
 ROOT = Path(__file__).parents[3]

@@ -8,8 +8,8 @@ import pytest
 
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.testing import Server
-from tests.cli.commands.test_manifest_commands import crdkit
 from tests.support.checkers.repository import commit, config_map, load, names, skipped, write
+from tests.support.cli.commands import crdkit
 
 
 @pytest.mark.parametrize(

@@ -5,34 +5,17 @@ from __future__ import annotations
 import base64
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing
-from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from crdkit.checkers.remote.client import Client
 from crdkit.checkers.remote.kubeconfig import load_context
-from tests.apiserver.http.test_client_certificates import REVIEWS, issue, name
+from tests.support.certificates import issue, name
+from tests.support.checkers.remote import Cluster, Json
 from tests.support.kubeconfigs import write_kubeconfig
 from tests.support.server_process import server_process
-
-Json = Any
-
-
-@dataclass(frozen=True)
-class Cluster:
-    """A running server. ``settings`` are those of a kubeconfig's cluster, and ``directory`` has the server's data."""
-
-    settings: dict[str, str]
-    token: str
-    directory: Path
-    client_ca_key: ec.EllipticCurvePrivateKey
-
-    def certificate(self, user: str) -> str:
-        """Return a client certificate and its key."""
-        return issue(self.directory, name("clients"), self.client_ca_key, name(user)).read_text()
 
 
 @pytest.fixture(scope="package")
@@ -55,12 +38,3 @@ def connect(cluster: Cluster, tmp_path: Path) -> Iterator[Callable[..., Client]]
             return stack.enter_context(closing(Client(load_context([path]))))
 
         yield connect
-
-
-def user_info(client: Client) -> Json:
-    review = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
-    return client.call("POST", REVIEWS, review)["status"]["userInfo"]
-
-
-def is_admin(client: Client) -> bool:
-    return "system:masters" in user_info(client)["groups"]

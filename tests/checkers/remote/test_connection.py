@@ -15,7 +15,7 @@ import pytest
 from crdkit.apiserver.http import certificates
 from crdkit.checkers.remote.client import ApiError, Client, Unreachable
 from crdkit.checkers.remote.kubeconfig import ConfigError
-from tests.checkers.remote.conftest import Cluster, is_admin, user_info
+from tests.support.checkers.remote import Cluster, is_admin, user_info
 
 INTERNAL = "https://api.internal.invalid:6443"
 """An address that only the proxy can reach."""

@@ -16,8 +16,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from crdkit.checkers.remote import credentials
 from crdkit.checkers.remote.client import ApiError, Unreachable
 from crdkit.checkers.remote.kubeconfig import ConfigError, load_context
-from tests.apiserver.http.test_client_certificates import issue, name
-from tests.checkers.remote.conftest import is_admin, user_info
+from tests.support.certificates import issue, name
+from tests.support.checkers.remote import is_admin, user_info
 from tests.support.kubeconfigs import write_kubeconfig
 
 Json = Any

@@ -15,10 +15,9 @@ from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
 from scripts.fuzz.mutations import mutate_json
 from scripts.public_crds import DIRECTORY
-from tests.checkers.validate.test_validator import inputs, messages
 from tests.support.checkers import repository
 from tests.support.checkers.crontabs import crontab, make_crd
-from tests.support.checkers.manifests import placed
+from tests.support.checkers.manifests import inputs, messages, placed
 from tests.support.requirements import Requirement
 
 INSTALLS = DIRECTORY.parent / "installs"

@@ -9,26 +9,13 @@ import pytest
 
 from crdkit.checkers.dry_run.cluster import Deployer, Method
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.origin import Tool
-from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
-from tests.support.checkers.manifests import placed
+from tests.support.checkers.manifests import inputs, messages, placed
 from tests.support.checkers.repository import obj
-
-
-def inputs(*values: Any, file: str = "a.yaml") -> list[Input]:
-    text = "---\n".join(value if isinstance(value, str) else json.dumps(value, indent=1) + "\n" for value in values)
-    return [Input(file, found) for found in documents.scan_bytes(text.encode(), file)]
-
-
-def messages(report: Report) -> list[tuple[str, str]]:
-    return [(str(finding.severity), finding.text) for finding in report.ordered()]
-
 
 OBJECT = """apiVersion: example.com/v1
 kind: CronTab

@@ -8,24 +8,14 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
-from crdkit.cli.main import main
 from crdkit.testing import Server
 from tests.support.checkers.widgets import SET, array, integer, manifest, string, struct, version, widget
+from tests.support.cli.diff import run, write
 
 OLD = manifest(version(struct({"size": integer(), "color": string(), "tags": array(string())})))
 NEW = manifest(version(struct({"size": integer(maximum=5), "tags": array(string(), **SET)})))
 RENAMED = manifest(version(struct({"size": integer()})), version(struct({"count": integer()}), "v2"))
-
-
-def run(command):
-    return CliRunner().invoke(main, command, catch_exceptions=False)
-
-
-def write(name, *objects):
-    Path(name).parent.mkdir(exist_ok=True)
-    Path(name).write_text("\n".join(map(json.dumps, objects)))
 
 
 @pytest.fixture(autouse=True)

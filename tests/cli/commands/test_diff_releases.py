@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.commands.test_diff import run
 from tests.support.checkers.repository import commit, write
 from tests.support.checkers.widgets import integer, manifest, string, struct, version
+from tests.support.cli.diff import run
 from tests.support.programs import needs_helm
 
 CHART = {"apiVersion": "v2", "name": "chart", "version": "1.0.0"}

@@ -10,14 +10,12 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
-from tests.cli.commands.test_inputs import validate
-from tests.cli.commands.test_manifest_commands import crdkit
-from tests.cli.commands.test_validate import url
 from tests.support.checkers.crontabs import crontab, make_crd
 from tests.support.checkers.repository import HOST_POD, commit, deployment, flux, namespace, obj, project, write
+from tests.support.cli.commands import crdkit, validate
 from tests.support.programs import needs_kustomize
 
-__all__ = ["project", "url"]
+__all__ = ["project"]
 
 CIPHERTEXT = "ENC[AES256_GCM,data:YQ==,iv:YQ==,tag:YQ==,type:str]"
 SOPS = {"mac": CIPHERTEXT, "version": "3.9.0"}

@@ -14,9 +14,9 @@ import pytest
 
 from crdkit.checkers.manifests import documents
 from crdkit.testing import ManifestError, Server
-from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
 from tests.support.checkers.crontabs import crontab, make_crd
 from tests.support.checkers.repository import HOST_POD, commit, namespace, needs_links, obj, project, stream, write
+from tests.support.cli.commands import TOO_LOW, crdkit, validate
 from tests.support.programs import needs_helm, needs_kustomize
 
 __all__ = ["project"]
@@ -32,14 +32,6 @@ KUBEBUILDER = {
     "config/default/kustomization.yaml": {"resources": ["../crd"], "namePrefix": "tabs-"},
     "config/samples/a.yaml": crontab(),
 }
-
-
-def validate(*arguments: str) -> dict[str, Any]:
-    """Return the JSON report, with the files that have errors and the reason for each unchecked file."""
-    result = crdkit("validate", *arguments, "-o", "json")
-    report: dict[str, Any] = json.loads(result.stdout)
-    errors = [finding["file"] for finding in report["findings"] if finding["severity"] == "error"]
-    return report | {"errors": errors, "reasons": {entry["file"]: entry["reason"] for entry in report["unchecked"]}}
 
 
 def test_every_file_is_used_or_skipped_with_a_reason() -> None:

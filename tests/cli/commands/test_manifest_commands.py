@@ -9,18 +9,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner, Result
 
 from crdkit.cli import reporting
-from crdkit.cli.main import main
-from tests.checkers.versions.upgrade.test_manifests import NEW, OLD
 from tests.support.checkers.crontabs import crontab, make_crd, version
-
-TOO_LOW = "spec.replicas: Invalid value: 0: spec.replicas in body should be greater than or equal to 1"
-
-
-def crdkit(*arguments: str | Path, stdin: str | None = None) -> Result:
-    return CliRunner().invoke(main, [str(argument) for argument in arguments], input=stdin, catch_exceptions=False)
+from tests.support.checkers.v1beta1 import NEW, OLD
+from tests.support.cli.commands import TOO_LOW, crdkit
 
 
 def write(file: Path, objects: Sequence[object]) -> Path:

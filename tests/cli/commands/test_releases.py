@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
-from tests.cli.commands.test_manifest_commands import crdkit
 from tests.support.checkers.charts import SERVICE, application, block, chart, flux_source, helm_release
 from tests.support.checkers.crontabs import crontab, make_crd, version
 from tests.support.checkers.repository import commit, config_map, deployment, flux, git, obj, project, stream, write
+from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_helm, needs_kustomize
 
 __all__ = ["project"]

@@ -18,23 +18,8 @@ from pathlib import Path
 import pytest
 
 from crdkit.apiserver.http import certificates
-from tests.support.server_process import ServerProcess, server_process
+from tests.support.server_process import get, server_process
 from tests.support.waiting import TIMEOUT
-
-
-def get(
-    server: ServerProcess, path: str, *, ca_file: Path | None = None, token: str | None = None
-) -> tuple[int, bytes]:
-    context = ssl.create_default_context(cafile=ca_file) if ca_file else None
-    headers = {"Authorization": f"Bearer {token or server.token}"}
-    try:
-        with urllib.request.urlopen(
-            urllib.request.Request(server.url + path, headers=headers), context=context
-        ) as response:
-            return response.status, response.read()
-    except urllib.error.HTTPError as error:
-        with error:
-            return error.code, error.read()
 
 
 def test_serves_tls_and_writes_a_private_kubeconfig(tmp_path: Path) -> None:

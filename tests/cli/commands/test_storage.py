@@ -9,7 +9,7 @@ import urllib.request
 
 import pytest
 
-from tests.apiserver.conftest import KITES, kite, kite_crd
+from tests.support.apiserver.client import KITES, kite, kite_crd
 from tests.support.server_process import server_process
 from tests.support.waiting import TIMEOUT
 

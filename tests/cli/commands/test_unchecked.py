@@ -12,10 +12,10 @@ import pytest
 
 from crdkit.checkers.manifests.renderers.helm import template
 from crdkit.checkers.report.unchecked import Reason
-from tests.cli.commands.test_manifest_commands import crdkit
 from tests.support.checkers.charts import application, chart, flux_source, helm_release
 from tests.support.checkers.crontabs import crontab, make_crd, version
 from tests.support.checkers.repository import config_map, flux, git, obj, project, stream, write
+from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_helm, needs_kustomize
 
 __all__ = ["project"]

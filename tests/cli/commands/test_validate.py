@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 import json
-import threading
-from collections.abc import Iterator
-from http.server import HTTPServer, SimpleHTTPRequestHandler
 from pathlib import Path
 
 import pytest
 
 from crdkit.checkers.manifests import documents
 from crdkit.testing import Server
-from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
 from tests.support.checkers.crontabs import crontab, make_crd
 from tests.support.checkers.repository import write
+from tests.support.cli.commands import TOO_LOW, crdkit
 from tests.support.programs import needs_helm, needs_kustomize
 
 BAD = f"bad.yaml:9: error: CronTab default/a: {TOO_LOW}\n"
@@ -42,14 +39,6 @@ CHART = {
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     write({"crds/crd.yaml": make_crd(), "bad.yaml": crontab(replicas=0)})
-
-
-@pytest.fixture
-def url() -> Iterator[str]:
-    with HTTPServer(("127.0.0.1", 0), SimpleHTTPRequestHandler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
-        yield f"http://127.0.0.1:{server.server_port}"
-        server.shutdown()
 
 
 def test_checking_nothing_fails() -> None:

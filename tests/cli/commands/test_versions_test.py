@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.commands.test_diff import run, write
 from tests.support.checkers.conversions import BROKEN, LOGIN, QUESTIONABLE, SIZE, WEBHOOK, ZONED, by_spec, crd_with
 from tests.support.checkers.widgets import integer, struct, widget
+from tests.support.cli.diff import run, write
 from tests.support.conversion_webhook import conversion_webhook
 
 parse_duration = QUESTIONABLE["parses a duration"].function

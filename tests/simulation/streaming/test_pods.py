@@ -10,8 +10,8 @@ import pytest
 
 from crdkit.simulation.streaming.spdy import DICTIONARY
 from crdkit.testing import Server
-from tests.apiserver.conftest import Client
 from tests.simulation.conftest import annotate, cluster, simulating_server, start
+from tests.support.apiserver.client import Client
 
 __all__ = ["cluster", "simulating_server"]
 

@@ -131,3 +131,6 @@ def binding(kind: str = "Validating", name: str = "b", of: str = "p", **spec: Js
         "metadata": {"name": name},
         "spec": {"policyName": of, **actions, **spec},
     }
+
+
+ALL = {**KILNS, "resources": ["kilns", "kilns/*"]}

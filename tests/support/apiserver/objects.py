@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.apiserver.resources.registry import Registry
-from tests.apiserver.registry.conftest import MERGE, Api, ApiResponse, Json
+from tests.support.apiserver.registry import MERGE, Api, ApiResponse, Json
 
 
 def pod_spec(container: Json = None, **spec: Json) -> Json:

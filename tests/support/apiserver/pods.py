@@ -5,7 +5,7 @@ from __future__ import annotations
 import yaml
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from tests.apiserver.registry.conftest import Api, ApiResponse
+from tests.support.apiserver.registry import Api, ApiResponse
 
 PODS = {"of": ("", "v1", "pods"), "namespace": "default"}
 STRATEGIC = "application/strategic-merge-patch+json"

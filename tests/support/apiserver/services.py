@@ -11,7 +11,7 @@ from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import LocalDriver, SharedDriver
-from tests.apiserver.registry.conftest import MERGE, Api, ApiResponse, Json
+from tests.support.apiserver.registry import MERGE, Api, ApiResponse, Json
 
 SERVICES = {"of": ("", "v1", "services"), "namespace": "default"}
 

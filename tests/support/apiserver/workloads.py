@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from tests.apiserver.registry.conftest import MERGE, Api, ApiResponse
+from tests.support.apiserver.registry import MERGE, Api, ApiResponse
 
 
 def pod_template(**spec: Json) -> JsonObject:

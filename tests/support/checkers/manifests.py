@@ -10,6 +10,7 @@ from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.origin import Origin, Overlay
+from crdkit.checkers.report.findings import Report
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.plan import Plan, Step
 from tests.support.checkers.repository import obj
@@ -45,3 +46,12 @@ def policy(*validations: dict[str, str], **spec: Any) -> list[dict[str, Any]]:
         obj("ValidatingAdmissionPolicy", "p", ADMISSION, spec=spec),
         obj("ValidatingAdmissionPolicyBinding", "p", ADMISSION, spec=binding),
     ]
+
+
+def inputs(*values: Any, file: str = "a.yaml") -> list[Input]:
+    text = "---\n".join(value if isinstance(value, str) else json.dumps(value, indent=1) + "\n" for value in values)
+    return [Input(file, found) for found in documents.scan_bytes(text.encode(), file)]
+
+
+def messages(report: Report) -> list[tuple[str, str]]:
+    return [(str(finding.severity), finding.text) for finding in report.ordered()]

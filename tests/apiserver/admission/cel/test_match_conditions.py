@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.apiserver.admission.conftest import AdmissionApi
+from tests.support.apiserver.admission import AdmissionApi
 from tests.support.apiserver.admission_doubles import allow, deny
 
 

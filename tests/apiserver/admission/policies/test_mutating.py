@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.admission.conftest import AdmissionApi
+from tests.support.apiserver.admission import AdmissionApi
 from tests.support.apiserver.admission_doubles import add, binding, configuration, mutating, patch, trace, webhook
 
 Json = Any

@@ -13,9 +13,9 @@ from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.auth.authorization import Decision
 from crdkit.apiserver.auth.user import ANONYMOUS
 from crdkit.apiserver.registry.request import Request
-from tests.apiserver.admission.conftest import AdmissionApi, admission_api, version
-from tests.apiserver.registry.conftest import MERGE, kiln
+from tests.support.apiserver.admission import AdmissionApi, admission_api, version
 from tests.support.apiserver.admission_doubles import KILNS, binding, policy
+from tests.support.apiserver.registry import MERGE, kiln
 
 Json = Any
 DENIED = "ValidatingAdmissionPolicy 'p' with binding 'b' denied request: "

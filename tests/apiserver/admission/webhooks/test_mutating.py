@@ -9,9 +9,9 @@ import pytest
 from crdkit.apimachinery.meta.offload import SMALL_JSON
 from crdkit.apimachinery.patch import json_patch
 from crdkit.apiserver.admission.webhooks import review
-from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.registry.conftest import MERGE, kiln
+from tests.support.apiserver.admission import AdmissionApi
 from tests.support.apiserver.admission_doubles import add, allow, configuration, patch, trace, webhook
+from tests.support.apiserver.registry import MERGE, kiln
 from tests.support.threads import threads_of
 
 Json = Any

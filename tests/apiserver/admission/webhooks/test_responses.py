@@ -10,9 +10,9 @@ import pytest
 
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.webhooks.caller import CallFailed
-from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.registry.conftest import kiln
+from tests.support.apiserver.admission import AdmissionApi
 from tests.support.apiserver.admission_doubles import Handler, add, allow, configuration, deny, patch, respond, webhook
+from tests.support.apiserver.registry import kiln
 
 Json = Any
 DENIED = 'admission webhook "check.example.com" denied the request'

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from tests.apiserver.admission.conftest import AdmissionApi
-from tests.apiserver.registry.conftest import MERGE, kiln
-from tests.support.apiserver.admission_doubles import KILNS, add, allow, configuration, patch, respond, webhook
+from tests.support.apiserver.admission import AdmissionApi
+from tests.support.apiserver.admission_doubles import ALL, add, allow, configuration, patch, respond, webhook
+from tests.support.apiserver.registry import MERGE, kiln
 
-ALL = {**KILNS, "resources": ["kilns", "kilns/*"]}
 KIND = {"group": "example.com", "version": "v1", "kind": "Kiln"}
 RESOURCE = {"group": "example.com", "version": "v1", "resource": "kilns"}
 

@@ -15,7 +15,7 @@ from jwt.utils import base64url_encode
 from crdkit.apiserver.auth.service_accounts.key_source import KeySource
 from crdkit.apiserver.auth.service_accounts.keys import generate_key
 from crdkit.apiserver.auth.service_accounts.tokens import InvalidToken, ServiceAccountTokens
-from tests.apiserver.registry.conftest import Api, Json, api, kube, registry
+from tests.support.apiserver.registry import Api, Json, api, kube, registry
 
 __all__ = ["api", "kube", "registry"]
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.registry.conftest import MERGE, Api, ApiResponse, kiln
+from tests.support.apiserver.registry import MERGE, Api, ApiResponse, kiln
 
 APPLY = "application/apply-patch+yaml"
 EMBEDDED: Any = {"type": "object", "x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True}

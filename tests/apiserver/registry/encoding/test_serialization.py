@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_36
-from tests.apiserver.registry.conftest import GROUP, JSON_PATCH, MERGE, Api, kiln, two_running
+from tests.support.apiserver.registry import GROUP, JSON_PATCH, MERGE, Api, kiln, two_running
 
 Json = Any
 KEY = f"/registry/{GROUP}/kilns/default/a"

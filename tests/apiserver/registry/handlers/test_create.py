@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
-from tests.apiserver.registry.conftest import CRDS, GROUP, Api, kiln, kiln_crd
+from tests.support.apiserver.registry import CRDS, GROUP, Api, kiln, kiln_crd
 
 
 async def test_sets_system_fields(api: Api) -> None:

@@ -15,7 +15,8 @@ from crdkit.apiserver.registry.encoding.serialization import ListItems
 from crdkit.apiserver.registry.handlers import listing
 from crdkit.apiserver.registry.responses import list_cache
 from crdkit.apiserver.registry.responses.list_cache import MAX_BYTES
-from tests.apiserver.registry.conftest import MERGE, Api, Registry, kiln
+from crdkit.apiserver.resources.registry import Registry
+from tests.support.apiserver.registry import MERGE, Api, kiln
 from tests.support.threads import threads_of
 
 

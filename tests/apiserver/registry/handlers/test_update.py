@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33
-from tests.apiserver.registry.conftest import GROUP, JSON_PATCH, MERGE, Api, ApiResponse, kiln
+from tests.support.apiserver.registry import GROUP, JSON_PATCH, MERGE, Api, ApiResponse, kiln
 
 
 async def test_update_requires_current_resource_version(api: Api) -> None:

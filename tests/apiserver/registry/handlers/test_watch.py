@@ -7,7 +7,8 @@ import asyncio
 import pytest
 
 from crdkit.apiserver.registry.handlers import watch as watching
-from tests.apiserver.registry.conftest import CRDS, GROUP, MERGE, Api, Json, Registry, kiln
+from crdkit.apiserver.resources.registry import Registry
+from tests.support.apiserver.registry import CRDS, GROUP, MERGE, Api, Json, kiln
 from tests.support.waiting import eventually
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.registry.responses import cache_sweeper
-from tests.apiserver.registry.conftest import Api, kiln, running
+from tests.support.apiserver.registry import Api, kiln, running
 from tests.support.waiting import eventually
 
 

@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from tests.apiserver.registry.conftest import kiln
 from tests.support.apiserver.objects import CLAIM_SPEC, pod_spec
+from tests.support.apiserver.registry import kiln
 
 
 async def create_quota(objects, hard, name="a", **spec):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.apiserver.registry.conftest import MERGE, Api
+from tests.support.apiserver.registry import MERGE, Api
 
 CLAIMS = {"of": ("", "v1", "persistentvolumeclaims"), "namespace": "default"}
 

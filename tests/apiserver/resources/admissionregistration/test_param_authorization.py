@@ -18,7 +18,7 @@ from crdkit.apiserver.resources.admissionregistration.param_authorization import
     authorize_param_ref,
 )
 from crdkit.apiserver.resources.registry import Registry
-from tests.apiserver.registry.conftest import Api
+from tests.support.apiserver.registry import Api
 
 ALICE = User("alice", ("dev", "system:authenticated"), "alice-uid", {"b": ("2",), "a": ("1", "x")})
 PRINTED = "&{alice alice-uid [dev system:authenticated] map[a:[1 x] b:[2]]}"

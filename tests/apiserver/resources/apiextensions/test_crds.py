@@ -17,7 +17,7 @@ from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.storage.types import Event, EventKind
-from tests.apiserver.registry.conftest import CRDS, GROUP, JSON_PATCH, MERGE, Api, kiln, kiln_crd
+from tests.support.apiserver.registry import CRDS, GROUP, JSON_PATCH, MERGE, Api, kiln, kiln_crd
 
 APPLY = "application/apply-patch+yaml"
 STRATEGIC = "application/strategic-merge-patch+json"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.apiserver.registry.conftest import Api
+from tests.support.apiserver.registry import Api
 
 
 async def test_a_local_api_service_is_available_at_once(api: Api) -> None:

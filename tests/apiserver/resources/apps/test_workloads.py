@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import V1_33, V1_34, V1_36
-from tests.apiserver.registry.conftest import Api
+from tests.support.apiserver.registry import Api
 from tests.support.apiserver.resources import create_errors, update_errors
 from tests.support.apiserver.workloads import ObjectClient, pod_template, workload
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_36, V1_37, KubeVersion
-from tests.apiserver.registry.conftest import Api
 from tests.support.apiserver.objects import Objects
+from tests.support.apiserver.registry import Api
 from tests.support.apiserver.resources import create_errors
 from tests.support.apiserver.workloads import ObjectClient
 

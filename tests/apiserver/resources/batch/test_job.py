@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import V1_34, V1_36, V1_37
-from tests.apiserver.registry.conftest import Api
+from tests.support.apiserver.registry import Api
 from tests.support.apiserver.workloads import ObjectClient, job, pod_template
 
 

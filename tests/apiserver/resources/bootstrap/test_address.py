@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from crdkit.apiserver.resources.bootstrap.address import publish_address
 from crdkit.testing import Server
-from tests.apiserver.registry.conftest import Api
+from tests.support.apiserver.registry import Api
 
 
 def test_endpoints_hold_the_address_of_the_server(apiserver: Server) -> None:

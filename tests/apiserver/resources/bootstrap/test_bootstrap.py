@@ -10,7 +10,7 @@ from crdkit.apiserver.resources.bootstrap.client_ca import publish_client_ca
 from crdkit.apiserver.resources.bootstrap.objects import bootstrap_objects
 from crdkit.apiserver.resources.bootstrap.seeding import seed
 from crdkit.apiserver.resources.registry import Registry
-from tests.apiserver.registry.conftest import MERGE, Api
+from tests.support.apiserver.registry import MERGE, Api
 
 CLUSTER_ROLES = ("rbac.authorization.k8s.io", "v1", "clusterroles")
 

@@ -7,7 +7,7 @@ from typing import Final
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
-from tests.apiserver.registry.conftest import MERGE, Api
+from tests.support.apiserver.registry import MERGE, Api
 
 PLAIN_NAME: Final = "name is neither a standard finalizer name nor is it fully qualified"
 CORE_KINDS: Final = (

@@ -6,8 +6,8 @@ import pytest
 
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.version import V1_34
-from tests.apiserver.registry.conftest import MERGE
 from tests.support.apiserver.objects import Objects, pod_spec
+from tests.support.apiserver.registry import MERGE
 
 APPLY = {"type": "application/apply-patch+yaml", "query": "fieldManager=operator"}
 EMPTY_BUNDLE = {"url": "https://example.com", "caBundle": ""}

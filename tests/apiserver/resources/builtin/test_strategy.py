@@ -20,7 +20,7 @@ from crdkit.apiserver.resources.builtin import resource
 from crdkit.apiserver.resources.builtin.resource import BuiltinResource
 from crdkit.apiserver.resources.builtin.strategies import strategy_class
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy
-from tests.apiserver.registry.conftest import Api, running
+from tests.support.apiserver.registry import Api, running
 
 DEPLOYMENTS = {"of": ("apps", "v1", "deployments"), "namespace": "default"}
 PODS = {"of": ("", "v1", "pods"), "namespace": "default"}

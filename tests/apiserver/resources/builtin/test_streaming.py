@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.apiserver.registry.conftest import Api
+from tests.support.apiserver.registry import Api
 
 PODS = {"of": ("", "v1", "pods"), "namespace": "default"}
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.registry.conftest import MERGE, Api
+from tests.support.apiserver.registry import MERGE, Api
 
 CONFIG_MAPS = ("", "v1", "configmaps")
 SECRETS = ("", "v1", "secrets")

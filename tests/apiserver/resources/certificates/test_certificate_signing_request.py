@@ -7,7 +7,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from tests.apiserver.registry.conftest import MERGE
+from tests.support.apiserver.registry import MERGE
 from tests.support.apiserver.resources import create_errors
 
 KIND = "CertificateSigningRequest"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.apiserver.registry.conftest import Api
+from tests.support.apiserver.registry import Api
 
 
 async def test_component_statuses_are_computed(api: Api) -> None:

@@ -18,8 +18,8 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.webhooks import transport
 from crdkit.apiserver.webhooks.client import HttpCaller
-from tests.apiserver.registry.conftest import CRDS, MERGE, Api, kiln, kiln_crd
 from tests.support.apiserver.conversion_doubles import FakeWebhook, conversion, review_response
+from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, kiln_crd
 from tests.support.apiserver.webhook_servers import (
     CertificateAuthority,
     ReceivedRequest,

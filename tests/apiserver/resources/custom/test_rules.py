@@ -10,7 +10,7 @@ import pytest
 
 from crdkit.apiextensions.schema.rules.rule_set import SchemaRules
 from crdkit.apiserver.registry import context
-from tests.apiserver.registry.conftest import CRDS, MERGE, Api, kiln, kiln_crd
+from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, kiln_crd
 from tests.support.waiting import TIMEOUT, eventually
 
 Json = Any

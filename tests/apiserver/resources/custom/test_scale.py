@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.registry.conftest import MERGE, Api, kiln
+from tests.support.apiserver.registry import MERGE, Api, kiln
 
 PATHS = {"specReplicasPath": ".spec.pots", "statusReplicasPath": ".status.pots", "labelSelectorPath": ".status.chooser"}
 

@@ -15,7 +15,7 @@ from crdkit.apiserver.controllers.manager import CRDControllers
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.sqlite import SqliteDriver
-from tests.apiserver.registry.conftest import CRDS, MERGE, Api, kiln
+from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln
 
 Json = Any
 KEY = "/registry/example.com/kilns/default/a"

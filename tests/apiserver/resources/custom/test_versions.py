@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.apiserver.registry.conftest import CRDS, GROUP, MERGE, Api, kiln
+from tests.support.apiserver.registry import CRDS, GROUP, MERGE, Api, kiln
 
 
 def version(name: str, *, storage: bool = False, **properties: Any) -> dict[str, Any]:

@@ -8,8 +8,8 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
-from tests.apiserver.registry.conftest import Api
 from tests.support.apiserver.objects import Objects
+from tests.support.apiserver.registry import Api
 from tests.support.apiserver.resources import create_errors, decoded, resource_of, update_errors
 
 KIND = "events.k8s.io/v1/Event"

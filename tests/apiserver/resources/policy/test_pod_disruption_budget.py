@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.apiserver.registry.conftest import Api
+from tests.support.apiserver.registry import Api
 from tests.support.apiserver.resources import create_errors
 from tests.support.apiserver.workloads import ObjectClient
 

@@ -7,8 +7,8 @@ from hypothesis import HealthCheck, settings
 
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.types import Driver
-from tests.apiserver.storage.test_model import StoreMachine
 from tests.support.etcd import Etcd, needs_etcd
+from tests.support.storage.model import StoreMachine
 
 pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(60)]
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.checkers.diff.release.test_crds import STATUS, schema_verdict, verdict
-from tests.checkers.diff.release.test_versions import changes
+from tests.support.checkers.schema_changes import STATUS, schema_verdict, verdict
+from tests.support.checkers.version_changes import changes
 from tests.support.checkers.widgets import array, boolean, integer, manifest, mapping, string, struct, version
 
 KINDS = ["a", "b", "c", "d", "e", "f"]

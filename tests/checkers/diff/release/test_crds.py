@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 import crdkit
-from crdkit.checkers.diff.changes import Verdict
 from crdkit.checkers.diff.release.crds import diff_crds, diff_versions
 from scripts import public_crds
+from tests.support.checkers.schema_changes import STATUS, schema_verdict, verdict
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
@@ -31,26 +31,6 @@ PAIR = struct(AB, required=["a", "b"])
 EITHER = [{"required": ["a"]}, {"required": ["b"]}]
 EMBEDDED = {"x-kubernetes-embedded-resource": True}
 PAIRS = public_crds.DIRECTORY.parent / "crd-pairs"
-
-
-def verdict(old_source, new_source):
-    old, new = crdkit.load(old_source), crdkit.load(new_source)
-    changes = diff_crds(old, new)
-    for change in changes:
-        if change.version:
-            assert (change.verdict == "breaking") == bool(change.proof)
-        if proof := change.proof:
-            before, after = (
-                crd.admit(proof.example, proof.old_object, subresource=proof.subresource, field_validation="Strict")
-                for crd in (old, new)
-            )
-            assert before.accepted
-            assert after.object != before.object
-    return Verdict.worst(change.verdict for change in changes)
-
-
-def schema_verdict(old, new):
-    return verdict(manifest(version(old)), manifest(version(new)))
 
 
 @pytest.mark.parametrize(
@@ -158,7 +138,6 @@ def test_schema_changes(old, new, expected):
 
 
 WITH_STATUS = struct({"spec": struct(A), "status": struct(A)})
-STATUS = {"status": {}}
 SCALE = {"scale": {"specReplicasPath": ".spec.a", "statusReplicasPath": ".status.a"}}
 WEBHOOK = {
     "strategy": "Webhook",

@@ -4,30 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-import crdkit
-from crdkit.checkers.diff.release.crds import diff_crds
+from tests.support.checkers.version_changes import SCALE, SELECTOR, STATUS, changes, described, webhook
 from tests.support.checkers.widgets import array, integer, manifest, mapping, string, struct, version
 
 A = {"a": integer()}
 AB = {"a": integer(), "b": integer()}
 V1, V2 = "spec.versions[v1]", "spec.versions[v2]"
-STATUS = {"status": {}}
-SCALE = {"specReplicasPath": ".spec.a", "statusReplicasPath": ".status.a"}
-SELECTOR = {"labelSelectorPath": ".spec.b"}
 UNSERVED = version(name="v2", served=False)
-
-
-def changes(old, new, **options):
-    return diff_crds(crdkit.load(old), crdkit.load(new), **options)
-
-
-def described(old, new, **options):
-    return [f"{it.label} {it.path}: {it.message}" for it in changes(old, new, **options)]
-
-
-def webhook(*versions, **client):
-    settings = {"conversionReviewVersions": ["v1"], "clientConfig": {"url": "https://example.com", **client}}
-    return manifest(*versions, conversion={"strategy": "Webhook", "webhook": settings})
 
 
 def scaled(**paths):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.checkers.diff.release.test_versions import changes
+from tests.support.checkers.version_changes import changes
 from tests.support.checkers.widgets import array, boolean, integer, keyed, manifest, string, struct, version
 
 ATOMIC = {"x-kubernetes-map-type": "atomic"}

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.apiserver.registry.conftest import MERGE
 from tests.support.apiserver.objects import pod_spec
+from tests.support.apiserver.registry import MERGE
 
 
 async def enforce(objects, level, version="latest"):

@@ -9,9 +9,9 @@ import pytest
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.version import V1_33, V1_34
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
-from tests.apiserver.registry.conftest import MERGE, Api
 from tests.support.apiserver.objects import Objects
 from tests.support.apiserver.pods import PODS, create, patch, pod_spec
+from tests.support.apiserver.registry import MERGE, Api
 
 
 async def delete(api: Api, **options: Json) -> Json:

@@ -11,7 +11,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apiserver.storage.errors import Unavailable
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.storage.types import Conflict
-from tests.apiserver.registry.conftest import Api, Json
+from tests.support.apiserver.registry import Api, Json
 from tests.support.apiserver.services import SERVICES, create, patch, serving
 
 FIXED = {"type": "NodePort", "clusterIP": "10.0.0.9", "ports": [{"port": 80, "nodePort": 30009}]}

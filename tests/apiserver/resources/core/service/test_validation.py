@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.apiserver.registry.conftest import Api, Json
+from tests.support.apiserver.registry import Api, Json
 from tests.support.apiserver.services import create, patch
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from tests.apiserver.registry.conftest import Api, ApiResponse
 from tests.support.apiserver.pods import PODS, STRATEGIC, create, patch, pod_spec
+from tests.support.apiserver.registry import Api, ApiResponse
 
 BUDGETS = {"of": ("policy", "v1", "poddisruptionbudgets"), "namespace": "default"}
 BINDING = {"metadata": {"name": "a"}, "target": {"name": "node"}}

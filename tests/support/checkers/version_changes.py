@@ -1,0 +1,24 @@
+"""Changes to the versions and subresources of a CRD."""
+
+from __future__ import annotations
+
+import crdkit
+from crdkit.checkers.diff.release.crds import diff_crds
+from tests.support.checkers.widgets import manifest
+
+STATUS = {"status": {}}
+SCALE = {"specReplicasPath": ".spec.a", "statusReplicasPath": ".status.a"}
+SELECTOR = {"labelSelectorPath": ".spec.b"}
+
+
+def changes(old, new, **options):
+    return diff_crds(crdkit.load(old), crdkit.load(new), **options)
+
+
+def described(old, new, **options):
+    return [f"{it.label} {it.path}: {it.message}" for it in changes(old, new, **options)]
+
+
+def webhook(*versions, **client):
+    settings = {"conversionReviewVersions": ["v1"], "clientConfig": {"url": "https://example.com", **client}}
+    return manifest(*versions, conversion={"strategy": "Webhook", "webhook": settings})
