@@ -106,6 +106,9 @@ def test_a_file_with_an_object_that_is_not_checked_fails_on_request(layout: list
         {"README.md": "# Usage\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
         {"README.md.gotmpl": "{{ .Name }}\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
         {"README.tpl": f"Usage of {{{{ .Name }}}}:\n\n```yaml\n{POD}---\n{POD}---\n{POD}```\n"},
+        {"page.md": f"---\nkind: tutorial\n---\nRun this:\n\n```yaml\n{POD}```\n"},
+        {"PROJECT": "apiVersion: tool/v1\nkind: Project\nlayout: a", "a.go": f"package a\nconst pod = `\n{POD}`"},
+        {"catalog.yaml": [obj("Kustomization", "a", "kustomize.config.k8s.io/v1beta1")]},
         {"c/Chart.yaml": "name: c\ntype: library", "c/templates/_helpers.tpl": PARTIAL},
         {"patch.yaml": [{"op": "add", "path": "/a", "value": config_map("b")}], "b.yaml": [{"kind": "User"}]},
         {".gitignore": ".venv", ".venv/a.py": 'body = {"apiVersion": "v1", "kind": "Pod"}'},
@@ -143,7 +146,9 @@ def test_a_large_manifest_that_is_not_read_fails_on_request(file: str) -> None:
         ("c/files/_pod.tpl", PARTIAL),
         ("c/templates/pod.tpl", PARTIAL),
         ("app.prod.tmpl", "# A comment\n---\n{{ if .a }}\n" + POD + "{{ end }}"),
-        ("pod.in", POD + "spec: @SPEC@"),
+        ("pod.sed", "# A comment\n---\n" + POD + "spec: @SPEC@"),
+        ("pod.j2", '{% set labels = {"a": "b"} %}\n' + POD),
+        ("pod.tftpl", "%{ if a }\n" + POD + "%{ endif }"),
         ("list.yaml", [config_map("b")]),
         ("list.json", json.dumps([config_map("b")])),
         ("list.txt", json.dumps([config_map("b")])),
@@ -161,6 +166,15 @@ def test_a_template_that_helm_ignores_fails_on_request() -> None:
     assert unchecked_files() == []
     write({"c/.helmignore": "pod.*"})
     assert unchecked_files() == ["c/templates/pod.yaml"]
+
+
+def test_a_helmignore_outside_the_checkout_is_not_read() -> None:
+    write({"patterns": "pod.*", "repository/a.yaml": config_map("a")})
+    with chdir("repository"):
+        write({"c/Chart.yaml": "name: c\ntype: library", "c/templates/pod.yaml": PARTIAL})
+        commit()
+        Path("c/.helmignore").symlink_to("../../patterns")
+        assert unchecked_files() == []
 
 
 @pytest.mark.parametrize(

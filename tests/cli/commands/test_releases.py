@@ -490,6 +490,7 @@ def test_a_kustomization_cannot_wait_for_its_own_child(parent: Any, child: Any, 
         ({"clusters": {}}, "apps/ {{- .name -}} /", ""),
         ({"clusters": {}}, "apps/webb-{{values.env}}", "apps/webb-*"),
         ({"clusters": {}}, "apps/w{{values.rest}}/base", ""),
+        ({"clusters": {}}, "envs/prod-{{values.region}}", ""),
         ({"clusters": {}}, "apps/web {{- .values.rest }}", ""),
         (
             {"matrix": {"generators": [{"clusters": {}}, {"list": {"elements": [{"a": "db"}]}}]}},
@@ -502,7 +503,7 @@ def test_a_kustomization_cannot_wait_for_its_own_child(parent: Any, child: Any, 
 def test_a_wrong_path_in_an_application_set(generator: object, path: str, warning: str) -> None:
     spec = {"generators": [generator], "template": application(path)}
     write({"set.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec=spec), "apps/web/a.yaml": SETTINGS})
-    write({"clusters/eu/prod/apps/a.yaml": config_map("other")})
+    write({"clusters/eu/prod/apps/a.yaml": config_map("other"), "envs/prod-eu/main.jsonnet": "{}"})
     status, output = run(".", "--fail-on=warning")
     assert (status, warning in output) == (bool(warning), True)
 

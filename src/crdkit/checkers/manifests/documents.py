@@ -51,10 +51,6 @@ class DocumentSyntaxError(DocumentError):
     """A document is neither valid YAML nor valid JSON."""
 
 
-class ObjectListError(DocumentError):
-    """A document is a bare list of Kubernetes objects, which only tools such as Ansible accept."""
-
-
 @record(frozen=False)
 class DuplicateKey:
     """A key that appears twice in the same YAML or JSON mapping, with the error message and line number to report."""
@@ -289,17 +285,11 @@ def _yaml_duplicate(message: str, first_line: int) -> DuplicateKey:
     return DuplicateKey(match["key"], match["message"], first_line + int(match["line"]) - 1)
 
 
-def _is_complete(value: Json) -> bool:
-    return type(value) is dict and value.keys() >= {"apiVersion", "kind", "metadata"}
-
-
 def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateKey]) -> Iterator[Document]:
     """Yield the Kubernetes object in a parsed document, or each item if it is a List. Raises `DocumentError`."""
     if type(value) is not dict:
         msg = f"not an object, but {'a list' if type(value) is list else 'a single value'}"  # It may be a secret.
-        has_objects = type(value) is list and any(map(_is_complete, value))
-        error_class = ObjectListError if has_objects else DocumentError
-        raise error_class(msg, source.first_line + fields.line_of(source.node, ""))
+        raise DocumentError(msg, source.first_line + fields.line_of(source.node, ""))
     items = value.get("items")
     if value.get("kind") == "List" and value.get("items", ()) is None:
         return

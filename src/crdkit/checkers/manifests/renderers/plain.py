@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Collection, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import cache
 from itertools import chain, takewhile
@@ -13,6 +14,7 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.gocompat.yaml import YamlError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import SUPPORTED
@@ -28,10 +30,10 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
-_MAX_OTHER_BYTES: Final = 8 << 20
-"""The size up to which a file that is not named like a manifest is searched for objects."""
-_FIRST_FIELD: Final = re.compile(rb"""(?:#.*+|\{[{%#][^}]*+\}++|[-\s[{"'])*+(?:apiVersion|kind|metadata)["']?:""")
-"""The start of an object, after any comments, separators and actions of a template."""
+_MAX_SEARCHED_BYTES: Final = 8 << 20
+_SUFFIXES: Final = (*files.SUFFIXES, ".erb", ".gotmpl", ".in", ".j2", ".jinja", ".template", ".tftpl", ".tmpl", ".tpl")
+"""The suffixes of manifests and of their templates."""
+_FIRST_FIELD: Final = re.compile(rb"""(?:#.*+|[-\s[{"])*+(?:apiVersion|kind)"?:""")
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
 
@@ -107,7 +109,13 @@ def has_manifests(tree: Tree, path: Path) -> bool:
 
 
 def _has_object_list(tree: Tree, path: Path) -> bool:
-    return any(isinstance(document, documents.ObjectListError) for _, document in tree.read(path))
+    """Return whether a file has a bare list of objects, which only tools such as Ansible accept."""
+    items = []
+    for text, _ in documents.split(tree.content(path)):
+        with suppress(YamlError):  # A malformed document is not a list.
+            if b"apiVersion" in text and isinstance(value := documents.read_yaml(text)[0], list):
+                items += value
+    return any(isinstance(item, dict) and "metadata" in item and is_manifest(item) for item in items)
 
 
 def has_objects(tree: Tree, path: Path) -> bool:
@@ -138,20 +146,21 @@ def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
 
 
 def _is_unread_manifest(tree: Tree, path: Path) -> bool:
-    """Return whether a file has objects. Unless it is named or begins like a manifest, it must be well formed."""
-    is_named_so = any(suffix.lower() in files.SUFFIXES for suffix in path.suffixes)
+    """Return whether a file has objects or templates of them, and does not only quote them as a README does."""
+    has_suffix = any(suffix.lower() in _SUFFIXES for suffix in path.suffixes)
     if path.is_symlink() and not files.Checkout.around(path.parent).contains(path):
-        return is_named_so or path.is_dir()  # The target must not be read, so it may have any content.
+        return has_suffix or path.is_dir()  # The target must not be read, so it may have any content.
     if not files.is_file(path) or not os.access(path, os.R_OK):
         return False
     with path.open("rb") as file:
-        looks_so = is_named_so or bool(_FIRST_FIELD.match(documents.to_utf8(file.read(1 << 16))))
-    if path.stat().st_size > (documents.MAX_BYTES if looks_so else _MAX_OTHER_BYTES):
-        return looks_so
-    if b"apiVersion" not in tree.content(path):
+        before_code_blocks = documents.to_utf8(file.read(_MAX_SEARCHED_BYTES)).partition(b"\n```")[0]
+    if b"apiVersion" not in before_code_blocks:
         return False
-    is_document = looks_so or len(tree.objects(path)) == len(tree.read(path))
-    return is_document and (has_manifests(tree, path) or _has_object_list(tree, path))
+    looks_like_manifest = has_suffix or bool(_FIRST_FIELD.match(before_code_blocks))
+    if path.stat().st_size > _MAX_SEARCHED_BYTES:
+        return looks_like_manifest
+    is_well_formed = len(tree.objects(path)) == len(tree.read(path))
+    return (looks_like_manifest or is_well_formed) and (has_manifests(tree, path) or _has_object_list(tree, path))
 
 
 def is_manifest(value: JsonObject) -> bool:

@@ -69,7 +69,7 @@ class Repository:
             raise NoInput(f"the path {path} leads out of the repository")
         candidates = roots(self._tree, self._file)
         for root in candidates:
-            if os.path.exists(root / path) or ("*" in path and directories(self._tree, self._file, path)):  # noqa: PTH110
+            if os.path.exists(root / path) or ("*" in path and glob.glob(path, root_dir=root)):  # noqa: PTH110, PTH207
                 self._tree.scope(self._file).checkout.check(root / path)
                 return root, files.real(root / path)
         if "${" in path:

@@ -177,9 +177,10 @@ class Chart:
         from pathspec import GitIgnoreSpec  # noqa: PLC0415 (most runs have no charts)
 
         ignore_file = self.directory / ".helmignore"
-        text = self._tree.content(ignore_file).decode(errors="replace") if ignore_file.is_file() else ""
+        is_readable = self.checkout.contains(ignore_file) and ignore_file.is_file()
+        text = self._tree.content(ignore_file).decode(errors="replace") if is_readable else ""
         # Helm gets the file too, and applies the patterns whose meaning differs from git's.
-        patterns = [line for line in text.splitlines() if set(line).isdisjoint("!\\[")]
+        patterns = [line.strip() for line in text.splitlines() if set(line).isdisjoint("!\\[")]
         return GitIgnoreSpec.from_lines([*patterns, *_ALWAYS_IGNORED]).match_file
 
     def own_files(self, prefix: str) -> Iterator[tuple[str, bytes]]:
