@@ -36,22 +36,27 @@ class Applier:
 
         Other objects keep what operators have done to them, unless their CRD has changed.
         """
-        contents = [json.encode(it.value) if isinstance(it, Document) else b"" for _, it in inputs]
+        contents = [json.encode(document.value) if isinstance(document, Document) else b"" for _, document in inputs]
         is_new = [content not in self._applied for content in contents]
         crds = {
-            n: defined_kind(it.value)
-            for n, (_, it) in enumerate(inputs)
-            if isinstance(it, Document) and is_crd(it.value)
+            n: defined_kind(document.value)
+            for n, (_, document) in enumerate(inputs)
+            if isinstance(document, Document) and is_crd(document.value)
         }
         changed_kinds = {kind for number, kind in crds.items() if is_new[number]}
         numbers = [  # Validation needs all CRDs, and applying one again changes nothing.
             number
-            for number, (_, it) in enumerate(inputs)
-            if is_new[number] or number in crds or (isinstance(it, Document) and group_kind(it.value) in changed_kinds)
+            for number, (_, document) in enumerate(inputs)
+            if is_new[number]
+            or number in crds
+            or (isinstance(document, Document) and group_kind(document.value) in changed_kinds)
         ]
         selected = [inputs[number] for number in numbers]
         report = await self._apply(selected)
-        self._applied = set(contents) - {b"", *(contents[numbers[it.subject.number]] for it in report.findings)}
+        self._applied = set(contents) - {
+            b"",
+            *(contents[numbers[finding.subject.number]] for finding in report.findings),
+        }
         return report, selected
 
     async def _apply(self, inputs: Sequence[Input]) -> Report:

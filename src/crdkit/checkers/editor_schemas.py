@@ -58,7 +58,9 @@ def _convert(source: JsonObject, *, allows_null: bool = False, is_branch: bool =
         schema[exclusive if source.get(exclusive) else bound] = source[bound]
     if source.get("pattern") and not _ONLY_IN_RE2.search(source["pattern"]):
         schema["pattern"] = source["pattern"]
-    if rules := [f"Rule: {it.get('message') or it['rule']}" for it in source.get("x-kubernetes-validations") or ()]:
+    if rules := [
+        f"Rule: {rule.get('message') or rule['rule']}" for rule in source.get("x-kubernetes-validations") or ()
+    ]:
         schema["description"] = "\n\n".join(filter(None, (schema.get("description"), *rules)))
     if isinstance(items := source.get("items"), dict):
         inherited = {key: True for key in ["x-kubernetes-preserve-unknown-fields"] if source.get(key)}
@@ -68,7 +70,7 @@ def _convert(source: JsonObject, *, allows_null: bool = False, is_branch: bool =
         schema["type"] = ["integer", "string"]
     elif _has_exact_junctors(source):
         for keyword in filter(source.get, _JUNCTORS):
-            branches = [_convert(it, is_branch=True) for it in _branches(source, keyword)]
+            branches = [_convert(branch, is_branch=True) for branch in _branches(source, keyword)]
             schema[keyword] = branches[0] if keyword == "not" else branches
     if allows_null or source.get("nullable"):
         if types := schema.get("type"):
@@ -111,7 +113,7 @@ def _has_exact_junctors(source: JsonObject, node: JsonObject | None = None) -> b
     Leaving out a keyword inside ``oneOf`` or ``not`` could reject valid objects.
     """
     declared = (node := node or source).get("properties") or {}
-    for branch in (it for keyword in _JUNCTORS for it in _branches(source, keyword)):
+    for branch in (item for keyword in _JUNCTORS for item in _branches(source, keyword)):
         if (
             branch.keys() - {*_SAME_KEYWORDS, *_JUNCTORS, "required", "properties"}
             or any(child.keys() - set(_SAME_KEYWORDS) for child in (branch.get("properties") or {}).values())

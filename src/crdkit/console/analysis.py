@@ -44,10 +44,14 @@ class Analysis:
         With ``strict``, they make the CRD invalid. Otherwise they are only warnings.
         """
         # If the CRD was accepted, any error that is not from a lint rule is about an unknown field.
-        unknown = [each for each in self.findings if self.crd and each.severity is Severity.ERROR and not each.rule]
+        unknown = [
+            finding for finding in self.findings if self.crd and finding.severity is Severity.ERROR and not finding.rule
+        ]
         if strict:
             return replace(self, crd=None) if unknown else self
-        findings = [replace(each, severity=Severity.WARNING) if each in unknown else each for each in self.findings]
+        findings = [
+            replace(finding, severity=Severity.WARNING) if finding in unknown else finding for finding in self.findings
+        ]
         return replace(self, findings=findings)
 
     def as_json(self) -> JsonObject:

@@ -55,7 +55,8 @@ class Gap(NamedTuple):
 
 def _has_hard_spread(pod: JsonObject) -> bool:
     return any(
-        each["whenUnsatisfiable"] == "DoNotSchedule" for each in pod["spec"].get("topologySpreadConstraints", ())
+        constraint["whenUnsatisfiable"] == "DoNotSchedule"
+        for constraint in pod["spec"].get("topologySpreadConstraints", ())
     )
 
 
@@ -74,12 +75,14 @@ def _has_restart_rules(pod: JsonObject) -> bool:
 def _needs_node_setup(pod: JsonObject) -> bool:
     spec = pod["spec"]
     contexts = [
-        each.get("securityContext", {}) for each in (spec, *spec.get("initContainers", ()), *spec["containers"])
+        part.get("securityContext", {}) for part in (spec, *spec.get("initContainers", ()), *spec["containers"])
     ]
-    profiles = (each.get(name, {}) for each in contexts for name in ("seccompProfile", "appArmorProfile"))
+    profiles = (context.get(name, {}) for context in contexts for name in ("seccompProfile", "appArmorProfile"))
     return (
         any("localhostProfile" in profile for profile in profiles)
-        or any(not _SAFE_SYSCTL.fullmatch(each["name"].replace("/", ".")) for each in contexts[0].get("sysctls", ()))
+        or any(
+            not _SAFE_SYSCTL.fullmatch(sysctl["name"].replace("/", ".")) for sysctl in contexts[0].get("sysctls", ())
+        )
         or any("csi" in volume for volume in spec.get("volumes", ()))
     )
 
@@ -189,7 +192,7 @@ GAPS: Final = (
         "IPv6",
         "pods have only IPv4 endpoints",
         (SERVICE,),
-        lambda each: "IPv6" in each["spec"].get("ipFamilies", ()) and "selector" in each["spec"],
+        lambda service: "IPv6" in service["spec"].get("ipFamilies", ()) and "selector" in service["spec"],
     ),
     Gap("Topology-aware routing", "endpoints get no hints", (SERVICE,), _has_hints),
     Gap("An ingress controller", "the Ingress gets no address", (find_kind("networking.k8s.io/v1", "Ingress"),), bool),
@@ -198,25 +201,25 @@ GAPS: Final = (
         "Provisioning by a selector",
         "the claim gets a volume, which a CSI driver would not create",
         (CLAIM,),
-        lambda each: "selector" in each["spec"] and PROVISIONER in annotations_of(each),
+        lambda claim: "selector" in claim["spec"] and PROVISIONER in annotations_of(claim),
     ),
     Gap(
         "Populating a volume",
         "the claim is bound whether or not its source exists",
         (CLAIM,),
-        lambda each: "dataSourceRef" in each["spec"],
+        lambda claim: "dataSourceRef" in claim["spec"],
     ),
     Gap(
         "Applying a VolumeAttributesClass",
         "the claim's status never shows it",
         (CLAIM,),
-        lambda each: each["spec"].get("volumeAttributesClassName"),
+        lambda claim: claim["spec"].get("volumeAttributesClassName"),
     ),
     Gap(
         "Recycling a volume",
         "it stays Released",
         (VOLUME,),
-        lambda each: each["spec"]["persistentVolumeReclaimPolicy"] == "Recycle",
+        lambda volume: volume["spec"]["persistentVolumeReclaimPolicy"] == "Recycle",
     ),
     Gap(
         "Signing a certificate",

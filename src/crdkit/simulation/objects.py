@@ -179,13 +179,13 @@ def with_condition(status: JsonObject, name: str, value: bool | str, now: float,
     old = condition_of(status, name)
     since = old.get("lastTransitionTime") if old.get("status") == str(value) else timestamp_of(now)
     new = {"type": name, "status": str(value), "lastTransitionTime": since, **fields}
-    conditions = [new if each is old else each for each in status.get("conditions", ())]
+    conditions = [new if entry is old else entry for entry in status.get("conditions", ())]
     return status | {"conditions": conditions if old else [*conditions, new]}
 
 
 def without_condition(status: JsonObject, name: str) -> JsonObject:
     """Return a copy of a status without a condition."""
-    return status | {"conditions": [each for each in status.get("conditions", ()) if each["type"] != name]}
+    return status | {"conditions": [entry for entry in status.get("conditions", ()) if entry["type"] != name]}
 
 
 # Pods

@@ -36,8 +36,8 @@ def node_selector_matches(selector: JsonObject | None, node: JsonObject) -> bool
     fields = {"metadata.name": name_of(node)}
     return selector is None or any(
         bool(term)
-        and all(_requirement_matches(each, labels_of(node)) for each in term.get("matchExpressions", ()))
-        and all(_requirement_matches(each, fields) for each in term.get("matchFields", ()))
+        and all(_requirement_matches(requirement, labels_of(node)) for requirement in term.get("matchExpressions", ()))
+        and all(_requirement_matches(requirement, fields) for requirement in term.get("matchFields", ()))
         for term in selector["nodeSelectorTerms"]
     )
 
@@ -69,7 +69,9 @@ def tolerates(toleration: JsonObject, taint: JsonObject) -> bool:
 def untolerated(spec: JsonObject, taints: Iterable[JsonObject], *effects: str) -> JsonObject | None:
     """Return the first taint with one of ``effects`` that a pod's spec does not tolerate, or None."""
     for taint in taints:
-        if taint["effect"] in effects and not any(tolerates(each, taint) for each in spec.get("tolerations", ())):
+        if taint["effect"] in effects and not any(
+            tolerates(toleration, taint) for toleration in spec.get("tolerations", ())
+        ):
             return taint
     return None
 
@@ -97,7 +99,7 @@ def occupies_node(pod: JsonObject) -> bool:
 def host_ports(pod: JsonObject) -> Iterator[JsonObject]:
     """Yield the ports that the containers and sidecars of a pod take on its Node."""
     containers = (*filter(is_sidecar, pod["spec"].get("initContainers", ())), *pod["spec"]["containers"])
-    return (port for each in containers for port in each.get("ports", ()) if port.get("hostPort"))
+    return (port for container in containers for port in container.get("ports", ()) if port.get("hostPort"))
 
 
 def ports_collide(first: JsonObject, second: JsonObject) -> bool:
@@ -109,11 +111,13 @@ def ports_collide(first: JsonObject, second: JsonObject) -> bool:
 
 def allowed_nodes(storage_class: JsonObject) -> JsonObject | None:
     """Return the allowedTopologies of a StorageClass as a NodeSelector, or None if it allows every Node."""
-    topologies = [each.get("matchLabelExpressions") for each in storage_class.get("allowedTopologies", [{}])]
+    topologies = [topology.get("matchLabelExpressions") for topology in storage_class.get("allowedTopologies", [{}])]
     if not all(topologies):
         return None
     return {
-        "nodeSelectorTerms": [{"matchExpressions": [it | {"operator": "In"} for it in each]} for each in topologies]
+        "nodeSelectorTerms": [
+            {"matchExpressions": [label | {"operator": "In"} for label in labels]} for labels in topologies
+        ]
     }
 
 

@@ -124,7 +124,7 @@ class Reconciler(Controller):
         """Reconcile the objects that ``affected`` returns for an object of ``kind``, before and after it changes."""
 
         def on_change(*versions: JsonObject | None) -> None:
-            self.queue.add(*(self.key_of(obj) for each in versions if each for obj in affected(each) if obj))
+            self.queue.add(*(self.key_of(obj) for version in versions if version for obj in affected(version) if obj))
 
         self.informers[kind].handlers.append(on_change)
 
@@ -246,4 +246,6 @@ def compact(value: Json) -> Json:
 
 
 def _other_owners(child: JsonObject, owner: JsonObject) -> list[JsonObject]:
-    return [each for each in child["metadata"].get("ownerReferences", ()) if each["uid"] != uid_of(owner)]
+    return [
+        reference for reference in child["metadata"].get("ownerReferences", ()) if reference["uid"] != uid_of(owner)
+    ]

@@ -212,8 +212,10 @@ class Simulation:
         """Return a line for each rule that no pod has matched. ``shared`` selects the rules of the checkpoint."""
         self.script.note_matches(pods := self.cluster().kubelet.objects.all())
         unmatched = ((sort, rule) for sort, rule in self.script.rules() if not rule.has_matched)
-        lines = (f"no pod matched the {sort} rule for {it.matcher}" for sort, it in unmatched if it.is_shared == shared)
-        images = sorted({it["image"] for pod in pods for it in pod["spec"]["containers"]})
+        lines = (
+            f"no pod matched the {sort} rule for {rule.matcher}" for sort, rule in unmatched if rule.is_shared == shared
+        )
+        images = sorted({container["image"] for pod in pods for container in pod["spec"]["containers"]})
         hint = f"; pods have the images {', '.join(images[:8])}" if images else ""
         return [line + hint * ("--exec" in line) for line in dict.fromkeys(lines)]
 

@@ -56,7 +56,7 @@ class Monitor:
 
         def take() -> tuple[list[tuple[str, bytes]], list[RecordedRequest], bool]:
             changes, self._changes = self._changes, []
-            requests = [each for each in self._backend.recorder.recent if not each.in_process]
+            requests = [request for request in self._backend.recorder.recent if not request.in_process]
             self._backend.recorder.clear()
             has_work = any(controller.queue.is_busy for controller in self._simulation.cluster().controllers)
             return changes, requests, has_work or bool(self._backend.in_flight)

@@ -57,7 +57,9 @@ class RecordingClient(Client):
         seen, last_write = 0, time.monotonic()
         criteria: Match = {"verb": "write", **match}
         for _ in waiting.attempts(quiet + (self.timeout if timeout is None else timeout)):
-            writes = [each for each in self.requests(**criteria) if "kind" in match or each.info.resource != "leases"]
+            writes = [
+                request for request in self.requests(**criteria) if "kind" in match or request.info.resource != "leases"
+            ]
             if len(writes) != seen:
                 seen, last_write = len(writes), time.monotonic()
             elif time.monotonic() - last_write >= quiet:

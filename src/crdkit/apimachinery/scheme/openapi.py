@@ -64,7 +64,9 @@ def openapi_schema(openapi_name: str, kube: KubeVersion) -> JsonObject:
     if api_version := go_type.options.get("apiVersion"):
         kind = name.rpartition(".")[2]
         api_versions = registered_api_versions(kube) if kind == "DeleteOptions" else [api_version]
-        schema["x-kubernetes-group-version-kind"] = [group_version_kind(each, kind) for each in api_versions]
+        schema["x-kubernetes-group-version-kind"] = [
+            group_version_kind(api_version, kind) for api_version in api_versions
+        ]
     return schema | _extensions(go_type.options)
 
 

@@ -77,7 +77,7 @@ def _flipped_gates(settings: dict[str, bool], kube: KubeVersion) -> frozenset[st
     }
     values |= settings
     for name, gate in gates.items():
-        if values[name] and (missing := " ".join(each for each in gate.requires if not values.get(each, True))):
+        if values[name] and (missing := " ".join(other for other in gate.requires if not values.get(other, True))):
             raise ValueError(f"{name} is enabled, but depends on features that are disabled: [{missing}]")
     return frozenset(name for name, on in values.items() if on != gates[name].default)
 

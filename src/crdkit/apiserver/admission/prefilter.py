@@ -122,7 +122,7 @@ def any_selects(
 
 def _candidate(*criteria: JsonObject) -> Candidate:
     def selectors(field: str) -> list[JsonObject]:
-        return [each[field] for each in criteria if _count_terms(each.get(field) or {})]
+        return [criterion[field] for criterion in criteria if _count_terms(criterion.get(field) or {})]
 
     return Candidate(selectors("namespaceSelector"), selectors("objectSelector"))
 
@@ -130,4 +130,6 @@ def _candidate(*criteria: JsonObject) -> Candidate:
 def _count_terms(selector: JsonObject) -> int:
     """Measure how much work matching a label selector takes, by counting its labels, expressions and their values."""
     expressions = selector.get("matchExpressions") or ()
-    return len(selector.get("matchLabels") or ()) + sum(1 + len(each.get("values") or ()) for each in expressions)
+    return len(selector.get("matchLabels") or ()) + sum(
+        1 + len(expression.get("values") or ()) for expression in expressions
+    )

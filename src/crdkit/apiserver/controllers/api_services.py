@@ -73,7 +73,7 @@ class APIServiceController(Controller):
         spec = json.decode(entry.value)["spec"]
         if spec["type"] != "ClusterIP":
             return NOT_PROXIED
-        port_name = next((each.get("name", "") for each in spec.get("ports") or () if each["port"] == port), None)
+        port_name = next((entry.get("name", "") for entry in spec.get("ports") or () if entry["port"] == port), None)
         if port_name is None:
             return _unavailable("ServicePortError", f"{subject} is not listening on port {port}")
         kind = _SLICE if self.registry.kube.has(Feature.API_SERVICE_ENDPOINT_SLICES) else _ENDPOINTS

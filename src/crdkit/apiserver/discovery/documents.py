@@ -90,7 +90,7 @@ def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool, stale: Contai
         versions = [
             {
                 "version": name,
-                "resources": [_aggregate(each, group, name) for each in resources],
+                "resources": [_aggregate(resource, group, name) for resource in resources],
                 "freshness": "Current",
             }
             if resources
@@ -108,8 +108,12 @@ def _aggregate(resource: APIResource, group: str, version: str) -> JsonObject:
         group = version = ""
     kind = {"group": group, "version": version, "kind": resource.kind}
     subresources = [
-        {"subresource": each.name, "responseKind": kind | _subresource_kind(resource, each), "verbs": list(each.verbs)}
-        for each in resource.subresources
+        {
+            "subresource": subresource.name,
+            "responseKind": kind | _subresource_kind(resource, subresource),
+            "verbs": list(subresource.verbs),
+        }
+        for subresource in resource.subresources
     ]
     return {
         "resource": resource.plural,

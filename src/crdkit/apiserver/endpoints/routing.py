@@ -126,5 +126,5 @@ def _verbs_at(kind: BuiltinKind, info: RequestInfo, segments: list[str]) -> froz
         verbs = _COLLECTION_VERBS.intersection(() if info.named_in_path else kind.verbs)
         return verbs & _LIST_VERBS or verbs
     if info.subresource:
-        return frozenset(verb for each in kind.subresources if each.name == info.subresource for verb in each.verbs)
+        return frozenset(verb for entry in kind.subresources if entry.name == info.subresource for verb in entry.verbs)
     return (_OBJECT_VERBS if info.named_in_path else _COLLECTION_VERBS).intersection(kind.verbs)

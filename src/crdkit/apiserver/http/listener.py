@@ -171,7 +171,7 @@ class Listener:
         """
         self._timer = self._loop.call_later(SWEEP_INTERVAL, self._sweep)
         self._state.default_headers = [(b"date", formatdate(usegmt=True).encode())]
-        for connection in [each for each in self._connections if each.timed_out(WRITE_TIMEOUT)]:
+        for connection in [client for client in self._connections if client.timed_out(WRITE_TIMEOUT)]:
             self._abort(connection)
         self._loop.add_reader(self._socket.fileno(), self._accept)
 

@@ -245,7 +245,7 @@ class HttpProtocol(HttpToolsProtocol):
         same Content-Length or Transfer-Encoding, which leaves it expecting the body.
         """
         framing = [
-            b"%b: %b\r\n" % each for each in self.headers if each[0] in (b"content-length", b"transfer-encoding")
+            b"%b: %b\r\n" % header for header in self.headers if header[0] in (b"content-length", b"transfer-encoding")
         ]
         self.parser = httptools.HttpRequestParser(self)
         self._replaying = True

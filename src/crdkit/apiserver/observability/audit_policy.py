@@ -84,9 +84,11 @@ def _rule_problem(rule: JsonObject) -> str:
         return "rules cannot apply to both regular resources and non-resource URLs"
     if any(url != "*" and (not url.startswith("/") or "*" in url[:-1]) for url in urls):
         return "a non-resource URL must begin with '/', and may have '*' only at its end"
-    if any(each.get("resourceNames") and not each.get("resources") for each in resources):
+    if any(entry.get("resourceNames") and not entry.get("resources") for entry in resources):
         return "using resourceNames requires at least one resource"
-    if any(each.get("group") not in (None, "", "*") and names.dns1123_subdomain(each["group"]) for each in resources):
+    if any(
+        entry.get("group") not in (None, "", "*") and names.dns1123_subdomain(entry["group"]) for entry in resources
+    ):
         return "an API group must be a DNS subdomain"
     return ""
 
@@ -103,7 +105,7 @@ def _matches(rule: JsonObject, user: User | None, request: RequestAttributes) ->
     if urls := rule.get("nonResourceURLs"):
         return not request.is_resource and matches_url(urls, request.path)
     resources = rule.get("resources")
-    return not resources or (request.is_resource and any(_matches_resource(each, request) for each in resources))
+    return not resources or (request.is_resource and any(_matches_resource(entry, request) for entry in resources))
 
 
 def _matches_resource(selector: JsonObject, request: RequestAttributes) -> bool:

@@ -94,7 +94,9 @@ def conversion_metrics(series: Mapping[CallLabels, Histogram]) -> Iterator[Metri
 def _histogram(prefix: str, summary: str, labels: Sequence[str], grouped: _Grouped, buckets: Sequence[float]) -> Metric:
     family = HistogramMetricFamily(f"{prefix}_duration_seconds", summary, labels=labels)
     for values, histograms in grouped.items():
-        family.add_metric(values, list(cumulative(histograms, buckets)), sum(each.seconds for each in histograms))
+        family.add_metric(
+            values, list(cumulative(histograms, buckets)), sum(histogram.seconds for histogram in histograms)
+        )
     return family
 
 

@@ -183,9 +183,9 @@ def _unfold_int_or_string(result: JsonObject) -> None:
     if _is_int_or_string(any_of) or (all_of and _is_int_or_string(all_of[0].get("anyOf"))):
         return
     if any_of is None:
-        result["anyOf"] = [dict(each) for each in _INTEGER_OR_STRING]
+        result["anyOf"] = [dict(branch) for branch in _INTEGER_OR_STRING]
     else:
-        result["allOf"] = [{"anyOf": [dict(each) for each in _INTEGER_OR_STRING]}, *all_of]
+        result["allOf"] = [{"anyOf": [dict(branch) for branch in _INTEGER_OR_STRING]}, *all_of]
 
 
 def _is_int_or_string(any_of: Json) -> bool:

@@ -100,7 +100,9 @@ def build_routes(kinds: Iterable[BuiltinKind], versions: Iterable[CRDVersion], k
 def referenced_schemas(routes: Iterable[Route]) -> set[str]:
     """Return the names of the request and response schemas of the routes."""
     operations = [operation for route in routes for operation in route.operations]
-    return {each.response_schema for each in operations} | {each.body.schema for each in operations if each.body}
+    return {operation.response_schema for operation in operations} | {
+        operation.body.schema for operation in operations if operation.body
+    }
 
 
 def camel_case(name: str, *, capitalize: bool = False) -> str:
@@ -158,7 +160,9 @@ class _Resource:
         }
         shared = set.intersection(*map(set, parameters.values()))
         operations = [
-            self._operation(action, path, target, [each for each in parameters[action] if each not in shared])
+            self._operation(
+                action, path, target, [parameter for parameter in parameters[action] if parameter not in shared]
+            )
             for action in actions
         ]
         yield Route(path, operations, sorted(shared))
@@ -217,7 +221,7 @@ def _builtin_resource(kind: BuiltinKind) -> _Resource:
         plural=kind.plural,
         namespaced=kind.namespaced,
         verbs=kind.verbs,
-        subresources=[each for each in kind.subresources if each.name not in STREAMING_SUBRESOURCES],
+        subresources=[entry for entry in kind.subresources if entry.name not in STREAMING_SUBRESOURCES],
         schema=kind.openapi_name,
         list_schema=f"{kind.openapi_name}List",
         builtin=True,

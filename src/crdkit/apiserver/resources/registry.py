@@ -157,7 +157,7 @@ class Registry:
     def resolve_kind(self, api_version: str, kind: str) -> ResourceInfo | None:
         """Describe the resource for a kind, or return None. As in client-go, the kind may be in lower case."""
         if kind.islower():
-            served = (*(each.kind for each in self._kinds), *(crd.names.kind for crd in self.crds.served()))
+            served = (*(builtin.kind for builtin in self._kinds), *(crd.names.kind for crd in self.crds.served()))
             kind = next((name for name in served if name.lower() == kind), kind)
         resource = self.find_kind(api_version, kind)
         return resource.info if resource else None

@@ -137,12 +137,14 @@ class FaultInjector:
     async def __call__(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
         """Pass a request on to ``call_next``, applying a fault if one matches. Track watches for `end_watches`."""
         matching = await self._matching(request) if self.faults and not request.in_process else []
-        fault = next((each for each in matching if each.active and each.seen + 1 >= each.nth), None)
-        for each in matching:
-            each.seen += not each.changes_only
+        fault = next(
+            (candidate for candidate in matching if candidate.active and candidate.seen + 1 >= candidate.nth), None
+        )
+        for candidate in matching:
+            candidate.seen += not candidate.changes_only
         response = await (call_next(request) if fault is None else _inject(fault, call_next, request))
-        for each in matching:
-            each.seen += each.changes_only and request.changed
+        for candidate in matching:
+            candidate.seen += candidate.changes_only and request.changed
         if isinstance(response.body, WatchStream):
             response.body.lag = fault.lag if fault else 0
             self._watches[response.body] = request.info, request.user.name

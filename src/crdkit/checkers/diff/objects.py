@@ -118,7 +118,9 @@ def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | No
     # The storage version and nullable also drop values, without reporting them as unknown fields.
     dropped = [loss.path for loss in find_losses(before[-1].object, after[-1].object) if loss.removed]
     pruned = sorted({*after[0].unknown_fields, *dropped})
-    stale = sorted(it for it in entry_versions(document.value) if old.stored.version(it) and not new.stored.version(it))
+    stale = sorted(
+        name for name in entry_versions(document.value) if old.stored.version(name) and not new.stored.version(name)
+    )
     unconverted = _unconverted_versions(document.value, old, new)
     affected = AffectedObject(source, old.kind, name, errors, pruned, updatable, stale, unconverted)
     return affected if errors or pruned or stale or unconverted else None

@@ -67,7 +67,7 @@ class Revision:
                 first = self.documents.setdefault(name, document)
                 self.copies.setdefault(name, []).append(document)
                 if not deep_equal(_without_webhook_address(first.value), _without_webhook_address(document.value)):
-                    places = [it.origin.label or it.file for it in (first, document)]
+                    places = [item.origin.label or item.file for item in (first, document)]
                     raise NoInput(f"{' and '.join(places)} define {name} differently")
             case _:
                 raise NoInput(f"{document.file}:{document.line()}: the CRD has no name")

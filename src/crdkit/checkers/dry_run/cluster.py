@@ -208,7 +208,11 @@ class TargetCluster:
     async def restore_stored_versions(self, crd: JsonObject) -> None:
         """Give a stored CRD the ``storedVersions`` of its manifest, which a create has dropped."""
         versions, resource = items_at(crd, "status", "storedVersions"), self._registry.crd_resource
-        if versions and all(isinstance(it, str) for it in versions) and (entry := self._stored(resource, crd)):
+        if (
+            versions
+            and all(isinstance(version, str) for version in versions)
+            and (entry := self._stored(resource, crd))
+        ):
             stored = json.decode(entry.value)
             stored["status"]["storedVersions"] = versions
             await self._registry.cache.put(entry.key, json.encode(stored), expected=entry.revision)

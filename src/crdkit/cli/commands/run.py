@@ -117,7 +117,9 @@ def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
     if manifests.warnings or not manifests.inputs:
         reporting.fail("the input is incomplete" if manifests.warnings else "the input contains no objects")
     return [
-        it for it in manifests.distinct() if not isinstance(it.document, Document) or is_installed(it.document.value)
+        item
+        for item in manifests.distinct()
+        if not isinstance(item.document, Document) or is_installed(item.document.value)
     ]
 
 

@@ -161,10 +161,10 @@ class _Injector(Reconciler):
         config: JsonObject = {"metadata": {name: obj["metadata"][name] for name in ("name", "resourceVersion")}}
         injected = {"clientConfig": {"caBundle": (bundle := self._bundle(obj))}}
         if webhooks := obj.get("webhooks", ()):
-            config["webhooks"] = [{"name": each["name"]} | injected for each in webhooks]
+            config["webhooks"] = [{"name": webhook["name"]} | injected for webhook in webhooks]
         elif string_at(obj, "spec", "conversion", "strategy") == "Webhook":
             webhooks, config["spec"] = [obj["spec"]["conversion"]["webhook"]], {"conversion": {"webhook": injected}}
-        if bundle and any(each["clientConfig"].get("caBundle") != bundle for each in webhooks):
+        if bundle and any(webhook["clientConfig"].get("caBundle") != bundle for webhook in webhooks):
             await self.client.apply(self.kind, config, self.user(obj), self.component)
 
     def _bundle(self, obj: JsonObject) -> str:

@@ -27,7 +27,9 @@ def load_ca(data: JsonObject) -> tuple[_Key, list[x509.Certificate]]:
     own, root, pem = (b64decode(data.get(name) or "") for name in ("tls.crt", "ca.crt", "tls.key"))
     chain = [*dict.fromkeys(x509.load_pem_x509_certificates(own + b"\n" + root))]
     key = None if b"ENCRYPTED" in pem else load_pem_private_key(pem, None, unsafe_skip_rsa_key_validation=True)
-    is_ca = any(isinstance(each.value, x509.BasicConstraints) and each.value.ca for each in chain[0].extensions)
+    is_ca = any(
+        isinstance(extension.value, x509.BasicConstraints) and extension.value.ca for extension in chain[0].extensions
+    )
     if not (is_ca and isinstance(key, _Key) and key.public_key() == chain[0].public_key()):
         raise ValueError("certificate is not a CA, or does not match the private key")
     return key, chain
@@ -60,9 +62,9 @@ def issue(spec: JsonObject, ca: JsonObject | None) -> dict[str, str]:
     if names:
         builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=not subject)
     leaf = builder.sign(signer, None if isinstance(signer, ed25519.Ed25519PrivateKey) else hashes.SHA256())
-    served = [leaf, *(each for each in chain if each.issuer != each.subject)]
+    served = [leaf, *(member for member in chain if member.issuer != member.subject)]
     files = {"tls.key": key.private_bytes(Encoding.PEM, key_format, NoEncryption())}
-    files["tls.crt"] = b"".join(each.public_bytes(Encoding.PEM) for each in served)
+    files["tls.crt"] = b"".join(member.public_bytes(Encoding.PEM) for member in served)
     files["ca.crt"] = [leaf, *chain][-1].public_bytes(Encoding.PEM)
     return {name: b64encode(content).decode() for name, content in files.items()}
 

@@ -60,9 +60,11 @@ def run_times(cron_job: JsonObject, now: float) -> tuple[float | None, float]:
     else:
         today = datetime.fromtimestamp(now, zone).date()
         past = (_times_on(schedule, today - timedelta(days), zone) for days in range(_SEARCH_DAYS))
-        latest = next(filter(None, (max((each for each in day if each <= now), default=0) for day in past)), last)
-        future = (each for days in range(_SEARCH_DAYS) for each in _times_on(schedule, today + timedelta(days), zone))
-        upcoming = next((each for each in future if each > now), float("inf"))
+        latest = next(filter(None, (max((moment for moment in day if moment <= now), default=0) for day in past)), last)
+        future = (
+            moment for days in range(_SEARCH_DAYS) for moment in _times_on(schedule, today + timedelta(days), zone)
+        )
+        upcoming = next((moment for moment in future if moment > now), float("inf"))
     is_due = latest > last and int(now) - latest <= spec.get("startingDeadlineSeconds", float("inf"))
     return latest if is_due else None, upcoming
 

@@ -49,7 +49,7 @@ def pod_template(daemon_set: JsonObject) -> JsonObject:
     template = daemon_set["spec"]["template"]
     effects = _TOLERATED | ({"network-unavailable": "NoSchedule"} if template["spec"].get("hostNetwork") else {})
     added = [{"key": f"node.kubernetes.io/{key}", "operator": "Exists", "effect": effects[key]} for key in effects]
-    own = [each for each in template["spec"].get("tolerations", ()) if _without_seconds(each) not in added]
+    own = [entry for entry in template["spec"].get("tolerations", ()) if _without_seconds(entry) not in added]
     return with_spec(template, tolerations=own + added)
 
 
@@ -209,5 +209,5 @@ class DaemonSetController(RevisionController):
         await self.create_pods(obj, (build_pod(obj, node, revision) for node in plan.create))
         hashes = {revision, *(labels_of(pod).get(REVISION_LABEL) for pod in pods)}
         history = self.informers[REVISION].controlled_by(obj)
-        in_use = {name_of(each) for each in history if labels_of(each).get(REVISION_LABEL, "") in hashes}
+        in_use = {name_of(revision) for revision in history if labels_of(revision).get(REVISION_LABEL, "") in hashes}
         await self.truncate_history(obj, in_use)

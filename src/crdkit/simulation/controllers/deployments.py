@@ -95,7 +95,7 @@ class DeploymentController(Reconciler):
 
     @override
     async def sync_object(self, obj: JsonObject) -> None:
-        await self.claim(obj, REPLICA_SET, lambda each: selects(obj["spec"]["selector"], each))
+        await self.claim(obj, REPLICA_SET, lambda replica_set: selects(obj["spec"]["selector"], replica_set))
         before = self._rollout(obj)
         name = name_of(new_replica_set(before)) if before.new is None else ""
         if name and not is_deleted(obj) and self.informers[REPLICA_SET].get(namespace_of(obj), name):
@@ -116,7 +116,9 @@ class DeploymentController(Reconciler):
         elif rollout.deployment["spec"].get("paused") or rollout.was_scaled():
             await self._resize(rollout, rollout.scale())
         elif rollout.is_recreate and any(map(self._has_pods, rollout.old)):
-            await self._resize(rollout, [(each, 0) for each in rollout.old if each["spec"]["replicas"]])
+            await self._resize(
+                rollout, [(replica_set, 0) for replica_set in rollout.old if replica_set["spec"]["replicas"]]
+            )
         elif new is None:
             created = await self.create(REPLICA_SET, new_replica_set(rollout))
             self._report_scaling(rollout, created, 0, created["spec"]["replicas"])

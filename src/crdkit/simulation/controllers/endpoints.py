@@ -68,7 +68,7 @@ def _ports(service: JsonObject, pod: JsonObject) -> Iterator[JsonObject]:
     declared = [port for container in containers for port in container.get("ports", ())]
     for port in service["spec"].get("ports", ()):
         wanted = port["targetPort"], port["protocol"]
-        numbers = (each["containerPort"] for each in declared if (each.get("name"), each["protocol"]) == wanted)
+        numbers = (entry["containerPort"] for entry in declared if (entry.get("name"), entry["protocol"]) == wanted)
         if isinstance(number := next(numbers, port["targetPort"]), int):
             fields = {name: port[name] for name in ("protocol", "appProtocol") if name in port}
             yield {"name": port.get("name", ""), "port": number, **fields}
@@ -142,12 +142,12 @@ class _SliceController(Reconciler):
 
     @override
     def setup(self) -> None:
-        self.watch(ENDPOINT_SLICE, lambda each: [self.informers.controller(each, (self.kind,))])
+        self.watch(ENDPOINT_SLICE, lambda endpoint_slice: [self.informers.controller(endpoint_slice, (self.kind,))])
 
     async def publish(self, owner: JsonObject, labels: dict[str, str], slices: Sequence[JsonObject]) -> None:
         """Create, update and delete the EndpointSlices of a Service or Endpoints so that they are ``slices``."""
         owned = self.informers[ENDPOINT_SLICE].controlled_by(owner)
-        existing = {name_of(each): each for each in owned if labels_of(each).get(_MANAGED_BY) == self.manager}
+        existing = {name_of(obj): obj for obj in owned if labels_of(obj).get(_MANAGED_BY) == self.manager}
         labels = labels | {SERVICE_NAME_LABEL: name_of(owner), _MANAGED_BY: self.manager}
         prefix = f"{name_of(owner)}-"
         for number, content in enumerate(slices):
@@ -167,7 +167,7 @@ def slices_of(endpoints: Iterable[Endpoint]) -> list[JsonObject]:
         {
             "addressType": _family(group[0]),
             "ports": group[0].ports,
-            "endpoints": [each.fields for each in group[start : start + _SLICE_SIZE]],
+            "endpoints": [endpoint.fields for endpoint in group[start : start + _SLICE_SIZE]],
         }
         for group in _by_ports(endpoints)
         for start in range(0, len(group), _SLICE_SIZE)
@@ -179,7 +179,11 @@ def _watch_pods(controller: Reconciler) -> None:
 
     def services(pod: JsonObject) -> list[JsonObject]:
         candidates = controller.objects.in_namespace(namespace_of(pod)) if "podIP" in pod["status"] else ()
-        return [each for each in candidates if _selector(each) and _selector(each).items() <= labels_of(pod).items()]
+        return [
+            service
+            for service in candidates
+            if _selector(service) and _selector(service).items() <= labels_of(pod).items()
+        ]
 
     controller.watch(POD, services)
 
@@ -187,7 +191,7 @@ def _watch_pods(controller: Reconciler) -> None:
 def _current_endpoints(controller: Reconciler, service: JsonObject) -> list[Endpoint]:
     pods = controller.informers[POD].in_namespace(namespace_of(service))
     endpoints = endpoints_of(service, pods, controller.informers[NODE])
-    return [each for each in endpoints if _family(each) in service["spec"].get("ipFamilies", ["IPv4"])]
+    return [endpoint for endpoint in endpoints if _family(endpoint) in service["spec"].get("ipFamilies", ["IPv4"])]
 
 
 class EndpointSliceController(_SliceController):
@@ -243,7 +247,7 @@ class EndpointsController(Reconciler):
     @override
     def setup(self) -> None:
         _watch_pods(self)
-        self.watch(ENDPOINTS, lambda each: [self.objects.get(namespace_of(each), name_of(each))])
+        self.watch(ENDPOINTS, lambda endpoints: [self.objects.get(namespace_of(endpoints), name_of(endpoints))])
 
     @override
     async def sync_absent(self, key: str) -> None:

@@ -55,7 +55,7 @@ def back_off(failures: int) -> int:
 
 def finish_time(pod: JsonObject) -> float:
     """Return when a pod's last container stopped, or else when the pod was deleted or created."""
-    states = (each["state"].get("terminated", {}) for each in _container_statuses(pod))
+    states = (status["state"].get("terminated", {}) for status in _container_statuses(pod))
     metadata = pod["metadata"]
     deleted = seconds_of(metadata.get("deletionTimestamp")) - metadata.get("deletionGracePeriodSeconds", 0)
     finished = max((seconds_of(state.get("finishedAt")) for state in states), default=0)
@@ -95,12 +95,12 @@ class Indexes:
 
     def update(self, ranges: Iterable[range]) -> None:
         """Add ranges of indexes."""
-        pending, self._ranges = sorted([*self._ranges, *ranges], key=lambda each: each.start), []
-        for each in filter(None, (range(each.start, min(each.stop, self._end)) for each in pending)):
-            if self._ranges and each.start <= (last := self._ranges[-1]).stop:
-                self._ranges[-1] = range(last.start, max(last.stop, each.stop))
+        pending, self._ranges = sorted([*self._ranges, *ranges], key=lambda span: span.start), []
+        for span in filter(None, (range(span.start, min(span.stop, self._end)) for span in pending)):
+            if self._ranges and span.start <= (last := self._ranges[-1]).stop:
+                self._ranges[-1] = range(last.start, max(last.stop, span.stop))
             else:
-                self._ranges.append(each)
+                self._ranges.append(span)
 
     def union(self, other: Indexes) -> Indexes:
         """Return the indexes that are in either set."""
@@ -111,22 +111,22 @@ class Indexes:
     def missing(self) -> Iterator[int]:
         """Yield the indexes that are not in the set, in increasing order."""
         start = 0
-        for each in self._ranges:
-            yield from range(start, each.start)
-            start = each.stop
+        for span in self._ranges:
+            yield from range(start, span.start)
+            start = span.stop
         yield from range(start, self._end)
 
     def __contains__(self, index: int) -> bool:
-        return any(index in each for each in self._ranges)
+        return any(index in span for span in self._ranges)
 
     def __len__(self) -> int:
         return sum(map(len, self._ranges))
 
     def __str__(self) -> str:
-        separators = ("," if len(each) == 2 else "-" for each in self._ranges)
+        separators = ("," if len(span) == 2 else "-" for span in self._ranges)
         spans = (
-            f"{each[0]}{mark}{each[-1]}" if each[1:] else str(each[0])
-            for each, mark in zip(self._ranges, separators, strict=True)
+            f"{span[0]}{mark}{span[-1]}" if span[1:] else str(span[0])
+            for span, mark in zip(self._ranges, separators, strict=True)
         )
         return ",".join(spans)
 
@@ -235,7 +235,7 @@ class JobProgress:
     def _failure(self) -> tuple[str, str, str] | None:
         spec, failed_indexes = self._spec, len(self._failed_indexes)
         running = (pod for pod in self._pods if not is_finished(pod))
-        restarts = sum(each.get("restartCount", 0) for pod in running for each in _container_statuses(pod))
+        restarts = sum(status.get("restartCount", 0) for pod in running for status in _container_statuses(pod))
         counts_restarts = spec["template"]["spec"]["restartPolicy"] == "OnFailure"
         failures = (
             (self._fatal_failure, "PodFailurePolicy", self._fatal_failure),

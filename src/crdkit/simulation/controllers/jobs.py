@@ -73,7 +73,7 @@ def build_pod(job: JsonObject, index: int, previous: JsonObject | None) -> JsonO
 
 def _with_index(container: JsonObject) -> JsonObject:
     variables = container.get("env", [])
-    is_set = any(each["name"] == _INDEX_VARIABLE["name"] for each in variables)
+    is_set = any(variable["name"] == _INDEX_VARIABLE["name"] for variable in variables)
     return container if is_set else container | {"env": [*variables, _INDEX_VARIABLE]}
 
 

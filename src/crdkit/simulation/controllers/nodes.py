@@ -62,7 +62,7 @@ def tolerated_seconds(pod: JsonObject, taints: Sequence[JsonObject]) -> float:
     """Return for how long a pod may stay on a Node with some taints, which is infinity if it need not leave."""
     seconds = float("inf")
     for taint in (taint for taint in taints if taint["effect"] == "NoExecute"):
-        toleration = next((each for each in pod["spec"].get("tolerations", ()) if tolerates(each, taint)), None)
+        toleration = next((entry for entry in pod["spec"].get("tolerations", ()) if tolerates(entry, taint)), None)
         seconds = min(seconds, toleration.get("tolerationSeconds", seconds) if toleration else 0)
     return seconds
 

@@ -50,7 +50,7 @@ def deletion_order(pods: Sequence[JsonObject]) -> list[JsonObject]:
             integer(annotations_of(pod).get("controller.kubernetes.io/pod-deletion-cost")),
             -neighbors[pod["spec"].get("nodeName")],
             -seconds_of(find_condition(pod, "Ready").get("lastTransitionTime")) if is_ready(pod) else 0,
-            -max((each.get("restartCount", 0) for each in statuses), default=0),
+            -max((status.get("restartCount", 0) for status in statuses), default=0),
             -seconds_of(pod["metadata"]["creationTimestamp"]),
         )
 

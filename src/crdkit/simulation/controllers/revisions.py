@@ -32,7 +32,10 @@ def template_of(revision: JsonObject) -> JsonObject:
 
 def expired(owner: JsonObject, revisions: Sequence[JsonObject], in_use: Collection[str]) -> list[JsonObject]:
     """Return the ControllerRevisions beyond revisionHistoryLimit. Those whose names are ``in_use`` do not count."""
-    unused = sorted((each for each in revisions if name_of(each) not in in_use), key=lambda each: each["revision"])
+    unused = sorted(
+        (revision for revision in revisions if name_of(revision) not in in_use),
+        key=lambda revision: revision["revision"],
+    )
     return unused[: max(len(unused) - owner["spec"]["revisionHistoryLimit"], 0)]
 
 
@@ -44,15 +47,17 @@ class RevisionController(Reconciler):
     async def latest_revision(self, owner: JsonObject) -> JsonObject:
         """Return the ControllerRevision of an object's current template, after making it the newest or creating it."""
         template = owner["spec"]["template"]
-        revisions = await self.claim(owner, REVISION, lambda each: selects(owner["spec"]["selector"], each))
-        highest = max((each["revision"] for each in revisions), default=0)
+        revisions = await self.claim(owner, REVISION, lambda revision: selects(owner["spec"]["selector"], revision))
+        highest = max((revision["revision"] for revision in revisions), default=0)
         for collisions in range(len(self.informers[REVISION].in_namespace(namespace_of(owner))) + 1):
             suffix = digest([template, collisions])
             name = f"{name_of(owner)[:242]}-{suffix}"
-            equal = [each for each in revisions if name_of(each) == name or template_of(each) == template]
+            equal = [
+                revision for revision in revisions if name_of(revision) == name or template_of(revision) == template
+            ]
             if equal or self.informers[REVISION].get(namespace_of(owner), name) is None:
                 break
-        if latest := max(equal, key=lambda each: each["revision"], default=None):
+        if latest := max(equal, key=lambda revision: revision["revision"], default=None):
             is_newest = latest["revision"] == highest
             return latest if is_newest else await self.update(REVISION, latest | {"revision": highest + 1})
         labels = labels_of(with_labels(template, {self.hash_label: suffix}))

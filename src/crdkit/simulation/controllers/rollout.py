@@ -60,9 +60,11 @@ class Rollout:
 
     def __init__(self, deployment: JsonObject, replica_sets: Sequence[JsonObject], template_hash: str) -> None:
         self.deployment, self._spec = deployment, deployment["spec"]
-        self.all = sorted(replica_sets, key=lambda each: (creation_order(each)[0], revision_of(each)))
-        self.new = next((each for each in self.all if self._is_current(each, template_hash)), None)
-        self.old = [each for each in self.all if each is not self.new]
+        self.all = sorted(
+            replica_sets, key=lambda replica_set: (creation_order(replica_set)[0], revision_of(replica_set))
+        )
+        self.new = next((replica_set for replica_set in self.all if self._is_current(replica_set, template_hash)), None)
+        self.old = [replica_set for replica_set in self.all if replica_set is not self.new]
         self.replicas: int = self._spec["replicas"]
         self.is_recreate = self._spec["strategy"]["type"] == "Recreate"
         self.max_surge = self.max_unavailable = 0
@@ -87,28 +89,34 @@ class Rollout:
 
     def was_scaled(self) -> bool:
         """Return whether the Deployment's replicas have changed since its ReplicaSets were last scaled."""
-        recorded = (annotations_of(each).get(DESIRED_REPLICAS) for each in self.all if _size(each))
+        recorded = (annotations_of(replica_set).get(DESIRED_REPLICAS) for replica_set in self.all if _size(replica_set))
         return any(integer(desired, self.replicas) != self.replicas for desired in recorded)
 
     def scale(self) -> Sizes:
         """Divide the Deployment's replicas among its ReplicaSets, without advancing the rollout."""
-        active = [each for each in self.all if _size(each)]
+        active = [replica_set for replica_set in self.all if _size(replica_set)]
         if len(active) <= 1:
-            return [(each, self.replicas) for each in active or ([self.new] if self.new else self.all[-1:])]
+            return [
+                (replica_set, self.replicas) for replica_set in active or ([self.new] if self.new else self.all[-1:])
+            ]
         if self.new and _size(self.new) == _available(self.new) == self.replicas:
-            return [(each, self.replicas if each is self.new else 0) for each in active]
+            return [(replica_set, self.replicas if replica_set is self.new else 0) for replica_set in active]
         if self.is_recreate:
-            return [(each, _size(each)) for each in active]
+            return [(replica_set, _size(replica_set)) for replica_set in active]
         allowed = self.replicas + self.max_surge if self.replicas else 0
         left = allowed - sum(map(_size, active))
         sizes: Sizes = []
         # Larger ones go first. Among equals, newer ones grow first and older ones shrink first.
-        for each in sorted(reversed(active) if left > 0 else active, key=_size, reverse=True):
-            before = integer(annotations_of(each).get(MAX_REPLICAS)) or self.deployment["status"].get("replicas")
-            share = (2 * _size(each) * allowed + before) // (2 * before) - _size(each) if before and left else 0
+        for replica_set in sorted(reversed(active) if left > 0 else active, key=_size, reverse=True):
+            before = integer(annotations_of(replica_set).get(MAX_REPLICAS)) or self.deployment["status"].get("replicas")
+            share = (
+                (2 * _size(replica_set) * allowed + before) // (2 * before) - _size(replica_set)
+                if before and left
+                else 0
+            )
             share = min(share, left) if left > 0 else max(share, left)
             left -= share
-            sizes.append((each, _size(each) + share))
+            sizes.append((replica_set, _size(replica_set) + share))
         return [(sizes[0][0], max(sizes[0][1] + left, 0)), *sizes[1:]]
 
     def new_size(self) -> int:
@@ -126,22 +134,22 @@ class Rollout:
         unhealthy_budget = sum(map(_size, self.old)) + _available(self.new) - minimum
         healthy_budget = sum(map(_available, self.all)) - minimum
         sizes: Sizes = []
-        for each in self.old if unhealthy_budget > 0 else ():
-            unhealthy = min(unhealthy_budget, _size(each) - _available(each))
-            healthy = min(max(healthy_budget, 0), _size(each) - unhealthy)
+        for replica_set in self.old if unhealthy_budget > 0 else ():
+            unhealthy = min(unhealthy_budget, _size(replica_set) - _available(replica_set))
+            healthy = min(max(healthy_budget, 0), _size(replica_set) - unhealthy)
             unhealthy_budget, healthy_budget = unhealthy_budget - unhealthy, healthy_budget - healthy
             if unhealthy or healthy:
-                sizes.append((each, _size(each) - unhealthy - healthy))
+                sizes.append((replica_set, _size(replica_set) - unhealthy - healthy))
         return sizes
 
     def expired(self) -> list[JsonObject]:
         """Return the old ReplicaSets that exceed revisionHistoryLimit and have no pods."""
-        kept = sorted((each for each in self.old if not is_deleted(each)), key=revision_of)
+        kept = sorted((replica_set for replica_set in self.old if not is_deleted(replica_set)), key=revision_of)
         return [
-            each
-            for each in kept[: max(len(kept) - self._spec["revisionHistoryLimit"], 0)]
-            if not _size(each) + each["status"].get("replicas", 0)
-            and each["status"].get("observedGeneration", 0) >= each["metadata"]["generation"]
+            replica_set
+            for replica_set in kept[: max(len(kept) - self._spec["revisionHistoryLimit"], 0)]
+            if not _size(replica_set) + replica_set["status"].get("replicas", 0)
+            and replica_set["status"].get("observedGeneration", 0) >= replica_set["metadata"]["generation"]
         ]
 
     # Status
@@ -149,7 +157,7 @@ class Rollout:
     def counts(self, now: float) -> JsonObject:
         """Return the Deployment's status with its counters and its conditions, except Progressing, up to date."""
         names = ("replicas", "readyReplicas", "availableReplicas", "terminatingReplicas")
-        totals = {name: sum(each["status"].get(name, 0) for each in self.all) for name in names}
+        totals = {name: sum(replica_set["status"].get(name, 0) for replica_set in self.all) for name in names}
         status: JsonObject = self.deployment["status"] | totals
         status["observedGeneration"] = self.deployment["metadata"]["generation"]
         status["updatedReplicas"] = self.new["status"].get("replicas", 0) if self.new else 0
@@ -159,8 +167,8 @@ class Rollout:
         else:
             available = False, "MinimumReplicasUnavailable", "Deployment does not have minimum availability."
         status = _set(status, "Available", *available, now)
-        for each in filter(None, [self.new, *self.old]):
-            if failure := condition_of(each["status"], "ReplicaFailure"):
+        for replica_set in filter(None, [self.new, *self.old]):
+            if failure := condition_of(replica_set["status"], "ReplicaFailure"):
                 return _set(status, "ReplicaFailure", True, failure.get("reason", ""), failure.get("message", ""), now)
         return without_condition(status, "ReplicaFailure")
 

@@ -82,9 +82,11 @@ def next_changes(stateful_set: JsonObject, pods: Mapping[int, JsonObject], lates
     else:  # An unavailable pod may go only if all pods before it are available.
         is_blocked = bool(surplus) and not is_available(surplus[0]) and not all(map(is_available, surplus[1:]))
         considered = [] if is_blocked else surplus[:1]
-    doomed = [pods[each] for each in considered if each in pods and (each not in wanted or is_finished(pods[each]))]
+    doomed = [
+        pods[index] for index in considered if index in pods and (index not in wanted or is_finished(pods[index]))
+    ]
     changes = PodChanges(
-        [each for each in considered if each not in pods], [pod for pod in doomed if not is_deleted(pod)]
+        [index for index in considered if index not in pods], [pod for pod in doomed if not is_deleted(pod)]
     )
     is_waiting = spec["podManagementPolicy"] != "Parallel" and (considered or surplus)
     if any(changes) or is_waiting or spec["updateStrategy"]["type"] == "OnDelete":
@@ -124,7 +126,9 @@ def build_claims(stateful_set: JsonObject, ordinal: int) -> Iterator[JsonObject]
             "labels": labels_of(template) | stateful_set["spec"]["selector"].get("matchLabels", {}),
             "annotations": annotations_of(template),
         }
-        inherited = {key: it for key, it in template["metadata"].items() if key in ("ownerReferences", "finalizers")}
+        inherited = {
+            key: value for key, value in template["metadata"].items() if key in ("ownerReferences", "finalizers")
+        }
         yield {"metadata": metadata | inherited, "spec": template["spec"]}
 
 
@@ -132,8 +136,8 @@ def claim_owners(stateful_set: JsonObject, pod: JsonObject, claim: JsonObject) -
     """Return the owner references that make the garbage collector apply the retention policy to a pod's claim."""
     policy = stateful_set["spec"].get("persistentVolumeClaimRetentionPolicy", {})
     existing: list[JsonObject] = claim["metadata"].get("ownerReferences", [])
-    others = [each for each in existing if each["uid"] not in (uid_of(stateful_set), uid_of(pod))]
-    if any(each.get("controller") for each in others):
+    others = [reference for reference in existing if reference["uid"] not in (uid_of(stateful_set), uid_of(pod))]
+    if any(reference.get("controller") for reference in others):
         return others
     if policy.get("whenScaled") == "Delete" and ordinal_of(stateful_set, pod) not in ordinals(stateful_set):
         return [*others, controller_reference(pod)]
@@ -186,8 +190,8 @@ class StatefulSetController(RevisionController):
             changes = next_changes(obj, {ordinal_of(obj, pod): pod for pod in pods}, name_of(latest), self.clock.now())
             await self.delete_pods(obj, changes.delete)
             if await self._prepare_claims(obj, changes.create[:BATCH]):
-                revisions = ((each, current if each < first_updated(obj) else latest) for each in changes.create)
-                await self.create_pods(obj, (build_pod(obj, *each) for each in revisions))
+                revisions = ((index, current if index < first_updated(obj) else latest) for index in changes.create)
+                await self.create_pods(obj, (build_pod(obj, *pair) for pair in revisions))
         finally:
             now, pods = self.clock.now(), self.informers[POD].controlled_by(obj)
             self.wake_at(obj, next_available(pods, obj["spec"].get("minReadySeconds", 0), now))

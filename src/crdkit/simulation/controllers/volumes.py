@@ -113,8 +113,10 @@ class ClaimController(Reconciler):
         storage_class = self.informers[STORAGE_CLASS].get("", name or "")
         is_delayed = storage_class is not None and storage_class["volumeBindingMode"] == "WaitForFirstConsumer"
         named = volumes.indexed("claim", namespace_of(claim), name_of(claim))
-        reserved = (each for each in named if is_reserved_for(each, claim))
-        volume = next((each for each in reserved if not volume_mismatch(each, claim, any_class=True)), None)
+        reserved = (candidate for candidate in named if is_reserved_for(candidate, claim))
+        volume = next(
+            (candidate for candidate in reserved if not volume_mismatch(candidate, claim, any_class=True)), None
+        )
         defaults = filter(is_default_storage_class, self.informers[STORAGE_CLASS].all())
         if volume := volume or (None if is_delayed else best_volume(claim, volumes.indexed("claim", "", ""))):
             await self._bind(claim, volume)

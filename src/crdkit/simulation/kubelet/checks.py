@@ -46,7 +46,7 @@ def mount_fault(spec: JsonObject, volume: str, claim: JsonObject) -> str:
     """Return why the containers in a pod's spec cannot use the volume of a claim, or an empty string if they can."""
     mode = claim["spec"]["volumeMode"]
     field = "volumeMounts" if mode == "Block" else "volumeDevices"
-    is_misused = any(each["name"] == volume for container in _containers(spec) for each in container.get(field, ()))
+    is_misused = any(entry["name"] == volume for container in _containers(spec) for entry in container.get(field, ()))
     return f"volume {volume} has volumeMode {mode}, but is specified in {field}" if is_misused else ""
 
 

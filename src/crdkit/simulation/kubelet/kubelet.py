@@ -393,7 +393,7 @@ class PodKubelet(Machine):
 
     def _host_addresses(self, pod: JsonObject) -> list[str]:
         node = self.informers[NODE].get("", pod["spec"]["nodeName"]) or {"status": {}}
-        return [each["address"] for each in node["status"].get("addresses", ()) if each["type"] == "InternalIP"]
+        return [entry["address"] for entry in node["status"].get("addresses", ()) if entry["type"] == "InternalIP"]
 
     def addresses_of(self, pod: JsonObject, *, is_up: bool) -> JsonObject:
         """Return the addresses to add to the status of a pod: those of its Node, and its own once it ``is_up``."""
@@ -401,7 +401,7 @@ class PodKubelet(Machine):
         if is_up and "podIP" not in pod["status"]:
             addresses["pod"] = [self.address_for(pod)]
         fields = ({f"{name}IP": ips[0], f"{name}IPs": [{"ip": ips[0]}]} for name, ips in addresses.items() if ips)
-        return {name: value for each in fields for name, value in each.items()}
+        return {name: value for mapping in fields for name, value in mapping.items()}
 
     def _report(self, pod: JsonObject, container: Container, state: State) -> None:
         name, reason, message = container.name, state.details.get("reason"), state.details.get("message")

@@ -107,7 +107,7 @@ def containers_of(pod: JsonObject) -> Iterator[Container]:
     policy = pod["spec"]["restartPolicy"]
     policies = {"regular": policy, "init": policy.replace("Always", "OnFailure")}
     for field, role in zip(_FIELDS, ("init", "regular", "ephemeral"), strict=True):
-        statuses = {each["name"]: each for each in pod["status"].get(f"{field}Statuses", ())}
+        statuses = {entry["name"]: entry for entry in pod["status"].get(f"{field}Statuses", ())}
         for spec in pod["spec"].get(f"{field}s", ()):
             status, own = statuses.get(spec["name"], {}), "sidecar" if role == "init" and is_sidecar(spec) else role
             name, details = next(iter(status.get("state", {}).items()), ("waiting", {}))
@@ -210,7 +210,9 @@ def next_states(
     """
     containers, states = list(containers_of(pod)), {}
     is_ending, is_initializing = is_deleted(pod) or deadline(pod, now) <= now, False
-    helpers = [each for each in containers if each.role in ("sidecar", "ephemeral") and each.state.has_run]
+    helpers = [
+        container for container in containers if container.role in ("sidecar", "ephemeral") and container.state.has_run
+    ]
     for container in containers:
         state = container.state
         is_done = state.name == "terminated" and (is_ending or not container.restarts_after(state.details["exitCode"]))
@@ -226,7 +228,9 @@ def next_states(
             state = run(container)
         states[container.name] = state
         is_initializing |= not _lets_others_start(container, state)
-    main = [(each.role, states[each.name]) for each in containers if each.role in ("init", "regular")]
+    main = [
+        (container.role, states[container.name]) for container in containers if container.role in ("init", "regular")
+    ]
     is_over = all(state.name == "terminated" for _, state in main)
     is_over |= not is_ending and any(state.details.get("exitCode") for role, state in main if role == "init")
     for helper in helpers:  # These outlast the others.
@@ -253,13 +257,13 @@ def status_of(pod: JsonObject, phase: str, states: dict[str, State], now: float)
         }
     containers = {container.name: container for container in containers_of(pod)}
     for field in _FIELDS:
-        previous = {each["name"]: each for each in pod["status"].get(f"{field}Statuses", ())}
+        previous = {entry["name"]: entry for entry in pod["status"].get(f"{field}Statuses", ())}
         status[f"{field}Statuses"] = [
             {"imageID": ""} | previous.get(name, {}) | _container_status(pod, containers[name], states[name])
-            for name in (each["name"] for each in pod["spec"].get(f"{field}s", ()))
+            for name in (container["name"] for container in pod["spec"].get(f"{field}s", ()))
         ]
-    is_initialized = all(_lets_others_start(each, states[name]) for name, each in containers.items())
-    is_initialized |= any(states[each["name"]].has_run for each in pod["spec"]["containers"])
+    is_initialized = all(_lets_others_start(container, states[name]) for name, container in containers.items())
+    is_initialized |= any(states[container["name"]].has_run for container in pod["spec"]["containers"])
     return _with_conditions(pod, status, now, is_initialized=is_initialized)
 
 
@@ -284,7 +288,7 @@ def _container_status(pod: JsonObject, container: Container, state: State) -> Js
 def _with_conditions(pod: JsonObject, status: JsonObject, now: float, *, is_initialized: bool) -> JsonObject:
     phase, spec = status["phase"], pod["spec"]
     stopped = {"Succeeded": "PodCompleted", "Failed": "PodFailed"}.get(phase, "ContainersNotReady")
-    containers_ready = all(each["ready"] for each in (*status["initContainerStatuses"], *status["containerStatuses"]))
+    containers_ready = all(entry["ready"] for entry in (*status["initContainerStatuses"], *status["containerStatuses"]))
     gates_open = all(is_true(status, gate["conditionType"]) for gate in spec.get("readinessGates", ()))
     reasons = {
         "PodReadyToStartContainers": None if "podIP" in status and phase in ("Pending", "Running") else "",

@@ -40,8 +40,8 @@ class PodMatcher:
             and fnmatchcase(name_of(pod), self.pod or "*")
             and (self.labels or {}).items() <= labels_of(pod).items()
             and any(
-                self.container in (None, each["name"]) and fnmatchcase(each.get("image", ""), self.image or "*")
-                for each in ([container] if container else pod["spec"]["containers"])
+                self.container in (None, target["name"]) and fnmatchcase(target.get("image", ""), self.image or "*")
+                for target in ([container] if container else pod["spec"]["containers"])
             )
         )
 
@@ -153,7 +153,9 @@ class Script:
         for pod in pods:
             containers = list(containers_of(pod))
             for _, rule in self.rules():
-                rule.has_matched = rule.has_matched or any(rule.matcher.matches(pod, it.spec) for it in containers)
+                rule.has_matched = rule.has_matched or any(
+                    rule.matcher.matches(pod, container.spec) for container in containers
+                )
 
     def copy_from(self, other: Script) -> None:
         """Replace the rules with those of another script, apart from the programs."""

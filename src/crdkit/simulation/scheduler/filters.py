@@ -179,7 +179,10 @@ class Filters:
         for claim in (claim for claim in self._claims if "volumeName" not in claim["spec"]):
             taken = [volume for _, volume in bindings]
             volumes = self._informers[VOLUME].indexed("claim", "", "")
-            volume = best_volume(claim, (each for each in volumes if each not in taken and _is_accessible(each, node)))
+            volume = best_volume(
+                claim,
+                (candidate for candidate in volumes if candidate not in taken and _is_accessible(candidate, node)),
+            )
             if volume is None and not _can_provision(self._class_of(claim), node):
                 return None
             bindings.append((claim, volume))
@@ -191,8 +194,8 @@ class Filters:
         return any(
             SELECTED_NODE in annotations_of(claim)
             or any(
-                uid_of(claim) == each["spec"]["claimRef"].get("uid")
-                for each in volumes.indexed("claim", namespace_of(claim), name_of(claim))
+                uid_of(claim) == candidate["spec"]["claimRef"].get("uid")
+                for candidate in volumes.indexed("claim", namespace_of(claim), name_of(claim))
             )
             for claim in self._claims
             if "volumeName" not in claim["spec"]

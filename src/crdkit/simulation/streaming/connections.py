@@ -84,7 +84,9 @@ async def _run(command: Command, channels: Mapping[str, Channel]) -> None:
 async def _exec_over_websocket(socket: WebSocket, tunnel: Tunnel, wanted: Sequence[str], command: Command) -> None:
     await socket.accept(tunnel)
     channels = socket.channels(len(_EXEC_CHANNELS))
-    named = {name: each for name, each in zip(_EXEC_CHANNELS, channels, strict=True) if name in (*wanted, "error")}
+    named = {
+        name: channel for name, channel in zip(_EXEC_CHANNELS, channels, strict=True) if name in (*wanted, "error")
+    }
     for name, channel in zip(_EXEC_CHANNELS, channels, strict=True):
         if name != "stdin" or name not in wanted:
             channel.stop_reading()

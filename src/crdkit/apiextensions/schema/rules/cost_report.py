@@ -186,7 +186,11 @@ class _Estimator:
         """
         plain = self.simplest(candidates, evaluation_limit)
         least = plain.max_value if plain else 0
-        strings = [it for it in candidates if it.bounds[0].keyword == "maxLength" and it.bounds[0].current is None]
+        strings = [
+            option
+            for option in candidates
+            if option.bounds[0].keyword == "maxLength" and option.bounds[0].current is None
+        ]
         if not strings or least >= ASSUMED_LENGTH:
             return plain
         bounds = tuple(candidate.bounds[0] for candidate in strings)
@@ -196,7 +200,7 @@ class _Estimator:
         for candidate in strings:
             view = _with_limit(view, candidate.path or (), ASSUMED_LENGTH)
         limited = replace(self, view=view, types=RuleTypes(to_cel_schema(view, self.kube)))
-        rest = limited.simplest([it for it in candidates if it not in strings], evaluation_limit)
+        rest = limited.simplest([option for option in candidates if option not in strings], evaluation_limit)
         return replace(rest, strings=bounds) if rest and rest.max_value > least else plain
 
     def simplest(self, candidates: Sequence[_Candidate], evaluation_limit: int) -> Suggestion | None:

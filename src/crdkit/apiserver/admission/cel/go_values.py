@@ -155,7 +155,7 @@ def _format_duration(nanos: int) -> str:
     """Format a duration as Go does, for example ``1m30s``."""
     sign, rest = "-" if nanos < 0 else "", abs(nanos)
     if 0 < rest < 10**9:
-        unit, size = next(each for each in (("ms", 10**6), ("µs", 10**3), ("ns", 1)) if rest >= each[1])
+        unit, size = next(pair for pair in (("ms", 10**6), ("µs", 10**3), ("ns", 1)) if rest >= pair[1])
         return f"{sign}{_fraction(rest, size)}{unit}"
     formatted = sign
     for unit, size in _UNITS:

@@ -185,18 +185,19 @@ def _union(schemas: Sequence[JsonObject]) -> JsonObject:
     """Return a schema with the fields of all ``schemas``, which is ``dyn`` wherever they leave a value's type open."""
     first = schemas[0]
     if any(
-        each.get("type") != first.get("type") or each.get("x-kubernetes-preserve-unknown-fields") for each in schemas
+        schema.get("type") != first.get("type") or schema.get("x-kubernetes-preserve-unknown-fields")
+        for schema in schemas
     ):
         return _DYN
     if first.get("type") in ("string", "integer", "boolean"):
         return {"type": first["type"]}  # Timestamps and bytes are strings at run time.
     for key in ("items", "additionalProperties"):
-        if all(isinstance(each.get(key), dict) for each in schemas):
-            return {"type": first["type"], key: _union([each[key] for each in schemas])}
-    if not all(each.get("properties") and not each.get("additionalProperties") for each in schemas):
+        if all(isinstance(schema.get(key), dict) for schema in schemas):
+            return {"type": first["type"], key: _union([schema[key] for schema in schemas])}
+    if not all(schema.get("properties") and not schema.get("additionalProperties") for schema in schemas):
         return _DYN
     fields: dict[str, list[JsonObject]] = {}
-    for each in schemas:
-        for name, child in each["properties"].items():
+    for schema in schemas:
+        for name, child in schema["properties"].items():
             fields.setdefault(name, []).append(child)
     return {"type": "object", "properties": {name: _union(children) for name, children in fields.items()}}

@@ -36,7 +36,7 @@ async def reject_connection(store: Store, endpoint: Endpoint, request: Request) 
 
 def _check_container(spec: JsonObject, pod: str, container: str | None) -> None:
     fields = ("initContainers", "containers", "ephemeralContainers")
-    choices = [each["name"] for field in fields for each in spec.get(field) or ()]
+    choices = [container["name"] for field in fields for container in spec.get(field) or ()]
     if container and container not in choices:
         raise bad_request(f"container {container} is not valid for pod {pod}")
     if not container and len(spec["containers"]) > 1:

@@ -103,7 +103,8 @@ def _set_condition_times(new: JsonObject, old: JsonObject) -> None:
     """
     now = time.now()
     previous = {
-        (each["type"], each["status"]): each["lastTransitionTime"] for each in old["status"].get("conditions", ())
+        (condition["type"], condition["status"]): condition["lastTransitionTime"]
+        for condition in old["status"].get("conditions", ())
     }
     for condition in new["status"].get("conditions", ()):
         condition["lastUpdateTime"] = condition["lastUpdateTime"] or now

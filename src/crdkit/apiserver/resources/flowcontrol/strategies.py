@@ -38,7 +38,7 @@ def _spec_cell(path: str) -> Cell:
 
 def _dangling_cell(obj: JsonObject) -> Json:
     conditions = obj["status"].get("conditions", ())
-    return next((each.get("status", "") for each in conditions if each.get("type") == "Dangling"), "?")
+    return next((entry.get("status", "") for entry in conditions if entry.get("type") == "Dangling"), "?")
 
 
 class FlowSchemaStrategy(_FlowControlStrategy):

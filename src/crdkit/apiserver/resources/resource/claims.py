@@ -79,7 +79,7 @@ def validate_status(type_name: str, new: JsonObject, old: JsonObject, kube: Kube
         if "allocation" not in status:
             yield errors.forbidden(STATUS / "reservedFor", "may not be specified when `allocated` is not set")
         elif "deletionTimestamp" in new["metadata"] and any(
-            it not in stored.get("reservedFor", ()) for it in consumers
+            consumer not in stored.get("reservedFor", ()) for consumer in consumers
         ):
             detail = "new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set"
             yield errors.forbidden(STATUS / "reservedFor", detail)

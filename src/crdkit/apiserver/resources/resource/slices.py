@@ -73,22 +73,22 @@ def _validate_node_selection(spec: JsonObject, path: FieldPath, scope: Scope) ->
 
 def _validate_counters_in_one_slice(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     """Validate the counters of releases in which devices consume those of their own slice."""
-    shared = {each["name"]: each.get("counters", {}) for each in spec.get("sharedCounters", ())}
+    shared = {entry["name"]: entry.get("counters", {}) for entry in spec.get("sharedCounters", ())}
     if (total := sum(map(len, shared.values()))) > 32:
         yield errors.invalid(path / "sharedCounters", total, "the total number of shared counters must not exceed 32")
     total = 0
     for device, device_path in items(spec, "devices", path):
         consumed = items(device, "consumesCounters", device_path)
-        total += (count := sum(len(each.get("counters", ())) for each, _ in consumed))
+        total += (count := sum(len(entry.get("counters", ())) for entry, _ in consumed))
         if count > 32:
             yield errors.invalid(device_path, count, "the total number of counters must not exceed 32")
-        for each, each_path in consumed:
+        for consumption, consumption_path in consumed:
             detail = "must reference a counter%s defined in the ResourceSlice sharedCounters"
-            if (name := each["counterSet"]) not in shared:
-                yield errors.invalid(each_path / "counterSet", name, detail % "Set")
+            if (name := consumption["counterSet"]) not in shared:
+                yield errors.invalid(consumption_path / "counterSet", name, detail % "Set")
                 continue
-            for counter in sorted(each.get("counters", {}).keys() - shared[name].keys()):
-                yield errors.invalid(each_path / "counters", counter, detail % "")
+            for counter in sorted(consumption.get("counters", {}).keys() - shared[name].keys()):
+                yield errors.invalid(consumption_path / "counters", counter, detail % "")
     if total > 1024:
         yield errors.invalid(path / "devices", total, "the total number of counters in devices must not exceed 1024")
 

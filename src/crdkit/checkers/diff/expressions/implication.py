@@ -220,7 +220,9 @@ class _Case:
         node = self._declared(key[1]) if key[0] == "representative" and value in self._literals else None
         # With optionalOldSelf, an update may set a value that a create cannot.
         return bool(
-            node and not any(it.get("optionalOldSelf") for it in node.schema.validations) and not node.accepts(value)
+            node
+            and not any(rule.get("optionalOldSelf") for rule in node.schema.validations)
+            and not node.accepts(value)
         )
 
     def _assume(self, term: Term, options: Sequence[Any]) -> Any:

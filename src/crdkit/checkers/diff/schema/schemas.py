@@ -79,7 +79,9 @@ class _Comparison:
     def _was_immutable(self) -> bool:
         """Return whether an old rule of a parent, such as ``self == oldSelf``, kept this field from changing."""
         for depth, ancestor in enumerate(self.old_ancestors):
-            rules = {parse_term(it["rule"]) for it in ancestor.schema.validations if not it.get("optionalOldSelf")}
+            rules = {
+                parse_term(rule["rule"]) for rule in ancestor.schema.validations if not rule.get("optionalOldSelf")
+            }
             value: Term = SELF
             previous: Term = OLD_SELF
             for step in (*self.path[depth:], None):
@@ -269,7 +271,7 @@ class _Comparison:
 def _with_common_rules(old: Node, new: Node) -> Node:
     """Return the old schema of a field without the CEL rules that the new one drops."""
     kept = {parse_term(rule["rule"]) for rule in new.schema.validations}
-    return old.replace(validations=tuple(it for it in old.schema.validations if parse_term(it["rule"]) in kept))
+    return old.replace(validations=tuple(rule for rule in old.schema.validations if parse_term(rule["rule"]) in kept))
 
 
 def _copy_keyword(target: Structural, source: Structural, path: SchemaPath, keyword: str) -> Structural:

@@ -62,7 +62,7 @@ def _served_versions(paths: tuple[str, ...], reading: ReadOptions) -> list[CRDVe
         manifests = inputs.load(paths, reading, progress)
     reporting.warn_about(manifests)
     crds = {}
-    for document in (it for it in parsed(manifests.distinct()) if is_crd(it.value)):
+    for document in (item for item in parsed(manifests.distinct()) if is_crd(item.value)):
         try:
             crd = CRD.from_manifest(without_metadata(document.value, "resourceVersion"), reading.kube)
         except InvalidCRD as error:
