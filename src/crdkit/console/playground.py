@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document, DocumentError
+from crdkit.checkers.manifests.fields import Steps, field_path
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 from crdkit.checkers.report.formats import finding_json
 from crdkit.checkers.validate.results import parse_finding, result_findings
 from crdkit.console.analysis import parse_one
-
-_Path: TypeAlias = tuple[str | int, ...]
 
 # The front end shows a finding in the editor that its file names.
 _OBJECT: Final = Subject("object", 0)
@@ -95,12 +94,12 @@ def _mutations(crd: CRD, document: Document, result: ValidationResult, subresour
     final = result.object or decoded
     submitted, kept = dict(_walk(document.value)), dict(_walk(final))
     defaulted = [
-        {"path": list(path), "field": _format_path(path), "value": value}
+        {"path": list(path), "field": field_path(path), "value": value}
         for path, value in _walk(decoded)
         if submitted.get(path) is None and submitted.get(path[:-1]) is not None
         if value is not None and kept.get(path) == value
     ]
-    pruned = {_format_path(path): value for path, value in submitted.items() if path not in kept and path[:-1] in kept}
+    pruned = {field_path(path): value for path, value in submitted.items() if path not in kept and path[:-1] in kept}
     unknown = set(result.unknown_fields)
     return {
         "object": final,
@@ -126,7 +125,7 @@ def _reason(field: str, value: Json, unknown_fields: set[str], subresource: str)
     return "ignored by this write" if is_status and not subresource else "not in the storage version"
 
 
-def _walk(value: Json, path: _Path = ()) -> Iterator[tuple[_Path, Json]]:
+def _walk(value: Json, path: Steps = ()) -> Iterator[tuple[Steps, Json]]:
     """Yield a value and all values inside it, each with its path."""
     yield path, value
     if isinstance(value, dict):
@@ -135,7 +134,3 @@ def _walk(value: Json, path: _Path = ()) -> Iterator[tuple[_Path, Json]]:
     elif isinstance(value, list):
         for index, child in enumerate(value):
             yield from _walk(child, (*path, index))
-
-
-def _format_path(path: _Path) -> str:
-    return "".join(f"[{step}]" if isinstance(step, int) else f".{step}" for step in path).removeprefix(".")

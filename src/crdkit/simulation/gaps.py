@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import BuiltinKind, find_kind
 from crdkit.simulation.objects import (
@@ -25,7 +26,6 @@ from crdkit.simulation.objects import (
     annotations_of,
     condition_of,
     controller_of,
-    is_true,
 )
 from crdkit.simulation.placement import PROVISIONER
 from crdkit.simulation.reconciler import Environment, Reconciler
@@ -110,7 +110,7 @@ def _has_hints(service: JsonObject) -> bool:
 
 
 def _is_for_cluster_signer(request: JsonObject) -> bool:
-    return request["spec"]["signerName"].startswith("kubernetes.io/") and is_true(request["status"], "Approved")
+    return request["spec"]["signerName"].startswith("kubernetes.io/") and is_true(request, "Approved")
 
 
 # The kubelet reports these, which depend on more than one object.

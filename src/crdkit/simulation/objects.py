@@ -12,11 +12,12 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.conditions import find_condition, is_true
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.scheme.kinds import find_kind
 from crdkit.apiserver.controllers.events import reference
-from crdkit.apiserver.resources.core.pod.conditions import find_condition, is_finished
+from crdkit.apiserver.resources.core.pod.conditions import is_finished
 
 POD: Final = find_kind("v1", "Pod")
 NODE: Final = find_kind("v1", "Node")
@@ -169,11 +170,6 @@ def condition_of(status: JsonObject, name: str) -> JsonObject:
     return find_condition({"status": status}, name)
 
 
-def is_true(status: JsonObject, name: str) -> bool:
-    """Return whether a status has a condition, and that condition is true."""
-    return condition_of(status, name).get("status") == "True"
-
-
 def with_condition(status: JsonObject, name: str, value: bool | str, now: float, **fields: Json) -> JsonObject:
     """Return a copy of a status with a condition added or replaced. Its transition time changes with its value."""
     old = condition_of(status, name)
@@ -198,7 +194,7 @@ def is_active(pod: JsonObject) -> bool:
 
 def is_ready(pod: JsonObject) -> bool:
     """Return whether a pod has the condition Ready."""
-    return is_true(pod["status"], "Ready")
+    return is_true(pod, "Ready")
 
 
 def available_at(pod: JsonObject, min_ready_seconds: int) -> float:

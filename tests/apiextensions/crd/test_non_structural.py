@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.apiextensions.crd.conditions import Condition, find
+from crdkit.apiextensions.crd.conditions import Condition
 from crdkit.apiextensions.crd.status import next_status
+from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.version import V1_36
 from tests.support.apiextensions.widgets import NOW, stored, update_errors, version, widget
 
@@ -36,7 +37,7 @@ def legacy(schema):
 )
 def test_the_condition_is_set_once(schema, status, reason, message):
     crd = next_status(legacy(schema), [], NOW, V1_36)
-    assert Condition.of(find(crd, "NonStructuralSchema")) == ("NonStructuralSchema", status, reason, message)
+    assert Condition.of(find_condition(crd, "NonStructuralSchema")) == ("NonStructuralSchema", status, reason, message)
     assert next_status(crd, [], NOW, V1_36) is None
 
 

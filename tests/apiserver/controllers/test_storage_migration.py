@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.version import V1_35, V1_36, V1_37, KubeVersion
 from crdkit.apimachinery.scheme.runtime_config import configure, parse_runtime_config
 from crdkit.apiserver.controllers.manager import CRDControllers
@@ -20,7 +21,6 @@ from crdkit.apiserver.controllers.storage_migration import (
 )
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.resources.registry import Registry
-from crdkit.apiserver.resources.storagemigration.storage_version_migration import is_true
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from tests.support.apiserver.conversion_doubles import FakeWebhook, conversion

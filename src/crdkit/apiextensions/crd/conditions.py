@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.types import JsonObject
 
 
@@ -21,22 +22,10 @@ class Condition(NamedTuple):
         return cls(entry["type"], entry["status"], entry.get("reason", ""), entry.get("message", ""))
 
 
-def find(obj: JsonObject, type_: str) -> JsonObject | None:
-    """Return the entry of ``status.conditions`` with the given type."""
-    entries = (obj.get("status") or {}).get("conditions") or ()
-    return next((entry for entry in entries if entry["type"] == type_), None)
-
-
-def is_true(obj: JsonObject, type_: str) -> bool:
-    """Return whether the condition of the given type exists and has the status True."""
-    entry = find(obj, type_)
-    return entry is not None and entry["status"] == "True"
-
-
 def has_condition(obj: JsonObject, condition: Condition) -> bool:
     """Return whether an object has a condition with the same type, status, reason and message."""
-    entry = find(obj, condition.type)
-    return entry is not None and Condition.of(entry) == condition
+    entry = find_condition(obj, condition.type)
+    return bool(entry) and Condition.of(entry) == condition
 
 
 def with_conditions(obj: JsonObject, *conditions: Condition, now: str) -> JsonObject:
@@ -46,11 +35,11 @@ def with_conditions(obj: JsonObject, *conditions: Condition, now: str) -> JsonOb
     """
     entries = list(obj["status"].get("conditions") or ())
     for condition in conditions:
-        old = find(obj, condition.type)
-        if old is None:
-            entries.append(_entry(condition, {}, now))
-        else:
+        old = find_condition(obj, condition.type)
+        if old:
             entries[entries.index(old)] = _entry(condition, old, now)
+        else:
+            entries.append(_entry(condition, {}, now))
     return {**obj, "status": {**obj["status"], "conditions": entries}}
 
 

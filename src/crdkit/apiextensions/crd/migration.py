@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.apiextensions.crd.conditions import Condition, find, with_conditions
+from crdkit.apiextensions.crd.conditions import Condition, with_conditions
 from crdkit.apiextensions.crd.defaulting import storage_versions
+from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.types import JsonObject
 
 _TYPE: Final = "StorageMigrating"
@@ -23,8 +24,8 @@ def begin(crd: JsonObject, migration: str, now: str) -> JsonObject:
 
 def start_generation(crd: JsonObject) -> int | None:
     """Return the CRD generation at which the running migration started, or None if none is running."""
-    condition = find(crd, _TYPE)
-    return condition.get("observedGeneration") if condition is not None and condition["status"] == "True" else None
+    condition = find_condition(crd, _TYPE)
+    return condition.get("observedGeneration") if condition.get("status") == "True" else None
 
 
 def finish(crd: JsonObject, now: str, *, succeeded: bool, started_at_generation: int | None) -> JsonObject:
@@ -45,7 +46,7 @@ def finish(crd: JsonObject, now: str, *, succeeded: bool, started_at_generation:
 
 def _set_observed_generation(crd: JsonObject) -> JsonObject:
     """Record the CRD's current generation in its StorageMigrating condition, in place, and return the CRD."""
-    condition = find(crd, _TYPE)
-    assert condition is not None
+    condition = find_condition(crd, _TYPE)
+    assert condition
     condition["observedGeneration"] = crd["metadata"].get("generation", 0)
     return crd

@@ -5,8 +5,9 @@ from __future__ import annotations
 from functools import cached_property
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from crdkit.apiextensions.crd import conditions, versions
+from crdkit.apiextensions.crd import versions
 from crdkit.apiextensions.crd.schemas import version_schema
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -180,13 +181,13 @@ class CRD:
         """The names in ``status.acceptedNames``, which URL routing and discovery use."""
         self.spec_names = Names.of(self.spec.get("names") or {})
         """The names requested in ``spec.names``, which may not have been accepted yet."""
-        self.established = conditions.is_true(raw, "Established")
+        self.established = is_true(raw, "Established")
         """Whether the CRD is established, so that discovery lists its resource."""
-        self.names_accepted = conditions.is_true(raw, "NamesAccepted")
+        self.names_accepted = is_true(raw, "NamesAccepted")
         """Whether the NamesAccepted condition is true: no other CRD in the group uses this CRD's names."""
         self.served = self.established or self.names_accepted
         """Whether the CRD's API endpoints are active, which requires the Established or NamesAccepted condition."""
-        self.terminating = conditions.is_true(raw, "Terminating")
+        self.terminating = is_true(raw, "Terminating")
         """Whether the CRD is being deleted, so that no custom resources may be created."""
         self.conversion: JsonObject = self.spec.get("conversion") or {"strategy": "None"}
         """The conversion strategy and its webhook, if any."""

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from crdkit.apiextensions.crd.conditions import Condition, find, has_condition, is_true, with_conditions
+from crdkit.apiextensions.crd.conditions import Condition, has_condition, with_conditions
 from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.conditions import find_condition, is_true
 from crdkit.apimachinery.meta.errors import join_messages
 from crdkit.apimachinery.meta.types import JsonObject
 
@@ -75,5 +76,5 @@ def _established(crd: JsonObject, names_accepted: Condition) -> Condition:
     """
     if names_accepted.status == "True" and not is_true(crd, "Established"):
         return _INSTALLING
-    entry = find(crd, "Established")
-    return _NOT_ACCEPTED if entry is None else Condition.of(entry)
+    entry = find_condition(crd, "Established")
+    return Condition.of(entry) if entry else _NOT_ACCEPTED

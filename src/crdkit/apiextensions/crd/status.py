@@ -11,8 +11,9 @@ from typing import Final
 
 from crdkit.apiextensions.crd.approval import approval_condition
 from crdkit.apiextensions.crd.ca_bundle import has_valid_ca_bundle
-from crdkit.apiextensions.crd.conditions import Condition, find, has_condition, is_true, with_conditions
+from crdkit.apiextensions.crd.conditions import Condition, has_condition, with_conditions
 from crdkit.apiextensions.crd.names import accept_names
+from crdkit.apimachinery.meta.conditions import find_condition, is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 
@@ -53,7 +54,7 @@ def _update_non_structural(crd: JsonObject, now: str, kube: KubeVersion) -> Json
     from crdkit.apiextensions.crd.non_structural import NON_STRUCTURAL, non_structural_condition  # noqa: PLC0415 (start-up time)
 
     condition = non_structural_condition(crd, kube)
-    if condition is None and find(crd, NON_STRUCTURAL) is not None:
+    if condition is None and find_condition(crd, NON_STRUCTURAL):
         remaining = [entry for entry in crd["status"]["conditions"] if entry["type"] != NON_STRUCTURAL]
         return {**crd, "status": {**crd["status"], "conditions": remaining}}
     return _set_condition(crd, condition, now)

@@ -6,10 +6,11 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.apiextensions.crd.conditions import Condition, find, with_conditions
+from crdkit.apiextensions.crd.conditions import Condition, with_conditions
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
@@ -55,7 +56,8 @@ class APIServiceController(Controller):
         if (entry := self.cache.get(self.prefix + key)) is None:
             return
         obj = await self.registry.resource_of(API_SERVICE).read(entry)
-        service, old = obj["spec"].get("service"), find(obj, "Available") or {}
+        service = obj["spec"].get("service")
+        old = find_condition(obj, "Available")
         condition = await self._availability(service) if service else Condition.of(LOCAL_CONDITION)
         # Servers that share an etcd must not keep overwriting each other's result.
         accepted = (condition.reason, *(_PROBE_REASONS if condition is NOT_PROXIED else ()))

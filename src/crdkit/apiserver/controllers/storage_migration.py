@@ -13,9 +13,10 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apiextensions.crd import migration as crd_migration
-from crdkit.apiextensions.crd.conditions import Condition, is_true, with_conditions
+from crdkit.apiextensions.crd.conditions import Condition, with_conditions
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import PlainTextError, StatusError
 from crdkit.apimachinery.meta.time_slice import time_sliced

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Final
 
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.batch.indexes import parse_indexes
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
@@ -21,7 +22,6 @@ from crdkit.simulation.objects import (
     is_active,
     is_deleted,
     is_ready,
-    is_true,
     name_of,
     namespace_of,
     seconds_of,
@@ -45,7 +45,7 @@ def is_tracked(pod: JsonObject) -> bool:
 
 def final_condition(job: JsonObject) -> JsonObject:
     """Return the condition Complete or Failed of a Job that has finished, or else an empty dict."""
-    return next((condition_of(job["status"], name) for name in _OUTCOMES.values() if is_true(job["status"], name)), {})
+    return next((condition_of(job["status"], name) for name in _OUTCOMES.values() if is_true(job, name)), {})
 
 
 def back_off(failures: int) -> int:
@@ -161,15 +161,18 @@ class JobProgress:
     @property
     def outcome(self) -> str:
         """The condition SuccessCriteriaMet or FailureTarget if the Job has one, and otherwise an empty string."""
-        return next((name for name in _OUTCOMES if is_true(self.status, name)), "")
+        return next((name for name in _OUTCOMES if self._is_true(name)), "")
 
     @property
     def deadline(self) -> float:
         """The time at which the Job exceeds activeDeadlineSeconds, or infinity."""
-        is_running = "startTime" in self.status and not self._spec["suspend"] and not is_true(self.status, "Suspended")
+        is_running = "startTime" in self.status and not self._spec["suspend"] and not self._is_true("Suspended")
         if not is_running or self.outcome or "activeDeadlineSeconds" not in self._spec:
             return float("inf")
         return seconds_of(self.status["startTime"]) + int(self._spec["activeDeadlineSeconds"])
+
+    def _is_true(self, condition_type: str) -> bool:
+        return is_true({"status": self.status}, condition_type)
 
     def _index(self, pod: JsonObject) -> int:
         index = integer(annotations_of(pod).get(INDEX), -1)
@@ -282,9 +285,9 @@ class JobProgress:
                 cause = condition_of(self.status, outcome)
                 self._set(_OUTCOMES[outcome], True, cause.get("reason", ""), cause.get("message", ""))
                 self.status |= {"completionTime": now} if outcome == "SuccessCriteriaMet" else {}
-        elif is_suspended and not is_true(self.status, "Suspended"):
+        elif is_suspended and not self._is_true("Suspended"):
             self._set("Suspended", True, "JobSuspended", "Job suspended")
-        elif not is_suspended and is_true(self.status, "Suspended"):
+        elif not is_suspended and self._is_true("Suspended"):
             self._set("Suspended", False, "JobResumed", "Job resumed")
             self.status["startTime"] = now
 

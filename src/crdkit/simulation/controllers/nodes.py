@@ -10,6 +10,7 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.objects import (
@@ -18,7 +19,6 @@ from crdkit.simulation.objects import (
     condition_of,
     is_deleted,
     is_ready,
-    is_true,
     name_of,
     namespace_of,
     timestamp_of,
@@ -78,7 +78,7 @@ class NodeLifecycleController(Reconciler):
             return  # A Node keeps the taint that admission gave it until its kubelet reports.
         if (taints := taints_of(obj, self.clock.now())) != obj["spec"].get("taints", []):
             await self.update(NODE, with_spec(obj, taints=taints))
-        if not is_true(obj["status"], "Ready"):
+        if not is_true(obj, "Ready"):
             for pod in filter(is_ready, self.informers[POD].indexed("node", name_of(obj))):
                 await self.update_status(POD, pod, with_condition(pod["status"], "Ready", False, self.clock.now()))
                 self.warn(pod, "NodeNotReady", "Node is not ready")

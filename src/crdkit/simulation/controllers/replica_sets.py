@@ -11,9 +11,10 @@ from itertools import repeat
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.controllers.client import is_concurrent_change
-from crdkit.apiserver.resources.core.pod.conditions import find_condition, is_finished
+from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.objects import (
     MAX_PODS,
     POD,

@@ -13,6 +13,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, LEASE, NAMESPACE, SECRET
 from crdkit.apiserver.auth.user import AUTHENTICATED, User
@@ -34,7 +35,6 @@ from crdkit.simulation.objects import (
     claims_of,
     condition_of,
     is_deleted,
-    is_true,
     labels_of,
     name_of,
     namespace_of,
@@ -215,7 +215,7 @@ class PodKubelet(Machine):
     @override
     def is_relevant(self, obj: JsonObject) -> bool:
         node = self.informers[NODE].get("", obj["spec"].get("nodeName", ""))
-        return node is not None and is_true(node["status"], "Ready") and (is_deleted(obj) or not is_finished(obj))
+        return node is not None and is_true(node, "Ready") and (is_deleted(obj) or not is_finished(obj))
 
     @override
     async def sync_absent(self, key: str) -> None:

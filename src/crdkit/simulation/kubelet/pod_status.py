@@ -8,19 +8,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple, TypeAlias
 
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.core.pod.compute import is_sidecar
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.checks import probes_missing_port
-from crdkit.simulation.objects import (
-    condition_of,
-    is_deleted,
-    is_true,
-    seconds_of,
-    timestamp_of,
-    uid_of,
-    with_condition,
-)
+from crdkit.simulation.objects import condition_of, is_deleted, seconds_of, timestamp_of, uid_of, with_condition
 
 RUN_SECONDS: Final = 0.2
 """How long containers run by default before they exit, so that a watcher sees the phase Running."""
@@ -289,7 +282,7 @@ def _with_conditions(pod: JsonObject, status: JsonObject, now: float, *, is_init
     phase, spec = status["phase"], pod["spec"]
     stopped = {"Succeeded": "PodCompleted", "Failed": "PodFailed"}.get(phase, "ContainersNotReady")
     containers_ready = all(entry["ready"] for entry in (*status["initContainerStatuses"], *status["containerStatuses"]))
-    gates_open = all(is_true(status, gate["conditionType"]) for gate in spec.get("readinessGates", ()))
+    gates_open = all(is_true({"status": status}, gate["conditionType"]) for gate in spec.get("readinessGates", ()))
     reasons = {
         "PodReadyToStartContainers": None if "podIP" in status and phase in ("Pending", "Running") else "",
         "Initialized": None if is_initialized else "ContainersNotInitialized",

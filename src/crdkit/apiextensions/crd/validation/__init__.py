@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from itertools import chain
 
 from crdkit.apiextensions.crd import approval
-from crdkit.apiextensions.crd.conditions import is_true
 from crdkit.apiextensions.crd.schemas import all_nodes
 from crdkit.apiextensions.crd.validation.conversion import check_conversion
 from crdkit.apiextensions.crd.validation.internal_spec import InternalSpec
@@ -22,6 +21,7 @@ from crdkit.apiextensions.crd.validation.status import check_status, check_store
 from crdkit.apiextensions.crd.validation.versions import check_schemas_present, check_shared_fields, check_versions
 from crdkit.apiextensions.schema.error_limits import limit_errors
 from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject

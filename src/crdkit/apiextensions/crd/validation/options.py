@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from crdkit.apiextensions.crd.ca_bundle import has_valid_ca_bundle
-from crdkit.apiextensions.crd.conditions import is_true
 from crdkit.apiextensions.crd.decoding import normalize
 from crdkit.apiextensions.crd.non_structural import is_structural
 from crdkit.apiextensions.crd.schemas import all_nodes, version_schema
 from crdkit.apiextensions.schema.checks import NO_EXISTING_RULES, ExistingRules
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_equal

@@ -7,9 +7,10 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.apiextensions.crd import conditions, defaulting, preparing, status, warnings
+from crdkit.apiextensions.crd import defaulting, preparing, status, warnings
 from crdkit.apiextensions.crd.schemas import all_nodes
 from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import BudgetExceeded
@@ -133,4 +134,4 @@ def _short_names_cell(crd: JsonObject) -> str:
 
 
 def _established_cell(crd: JsonObject) -> bool:
-    return conditions.is_true(crd, "Established")
+    return is_true(crd, "Established")

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from crdkit.apiextensions.crd.conditions import Condition, find
+from crdkit.apiextensions.crd.conditions import Condition
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import find_kind
 from crdkit.apiserver.storage.cache import Cache
@@ -62,7 +63,7 @@ class RemoteAPIs:
         spec = obj.get("spec", {})
         # Without these two groups, nobody could repair the Service or delete the APIService.
         if "service" in spec and spec.get("group", "") not in ("", API_SERVICE.group):
-            is_failing = (find(obj, "Available") or {}).get("status") == "False"
+            is_failing = find_condition(obj, "Available").get("status") == "False"
             self.by_name[name] = RemoteAPI(spec["group"], spec["version"], spec["service"]["namespace"], is_failing)
 
 

@@ -10,6 +10,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import STATUS
 from crdkit.apimachinery.meta.status import GroupResource
@@ -60,11 +61,6 @@ class StorageVersionMigrationStrategy(BuiltinStrategy):
             yield errors.invalid("status.resourceVersion", version, "field is immutable")
         for message in _contradictions(new, old):
             yield errors.invalid(_CONDITIONS, conditions and [fmt.Ordered(item) for item in conditions], message)
-
-
-def is_true(migration: JsonObject, condition_type: str) -> bool:
-    """Return whether a migration has a true condition of the given type."""
-    return condition_type in _true_conditions(migration)
 
 
 def _true_conditions(migration: JsonObject) -> list[str]:

@@ -14,9 +14,10 @@ from dataclasses import field
 from http import HTTPStatus
 from typing import Final, NamedTuple, TypeVar
 
-from crdkit.apiextensions.crd import conditions, versions
+from crdkit.apiextensions.crd import versions
 from crdkit.apiextensions.crd.schemas import version_schema
 from crdkit.apiextensions.schema import structural
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.losses import find_pruned_fields
@@ -82,7 +83,7 @@ def find_crds(client: Client, names: Sequence[str]) -> list[JsonObject]:
 
 def _names_unserved_version(client: Client, crd: JsonObject) -> bool:
     """Return whether a CRD's objects may have managedFields for a version that is not served or was removed."""
-    if not conditions.is_true(crd, "Established"):
+    if not is_true(crd, "Established"):
         return False
     try:
         return has_stale_entries(crd, scan(client, crd, lambda: None))

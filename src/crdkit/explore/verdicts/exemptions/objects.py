@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.quantity import parse_quantity
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import GroupKind
@@ -13,7 +14,7 @@ from crdkit.explore.traces.output import signature_of
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.differences import Difference, Rule, has_copy
 from crdkit.explore.verdicts.exemptions.context import Context
-from crdkit.simulation.objects import is_deleted, is_true, labels_of, uid_of
+from crdkit.simulation.objects import is_deleted, labels_of, uid_of
 
 WITH_DATA: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE)
 """The kinds whose deletion loses data. That of a Secret shows in its values."""
@@ -123,7 +124,7 @@ def _is_orphaned_pod(difference: Difference, context: Context) -> bool:
 
 
 def _has_finished(job: JsonObject) -> bool:
-    return is_true(job["status"], "Complete") or is_true(job["status"], "Failed")
+    return is_true(job, "Complete") or is_true(job, "Failed")
 
 
 def is_replaced_object(difference: Difference, context: Context) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import EVENT
 from crdkit.simulation.kubelet.pod_status import Container, containers_of
@@ -19,7 +20,6 @@ from crdkit.simulation.objects import (
     is_active,
     is_deleted,
     is_ready,
-    is_true,
     name_of,
     namespace_of,
     uid_of,
@@ -200,7 +200,7 @@ def _declared_seconds(container: JsonObject) -> float:
 
 def _creation_problems(kubelet: ProgramKubelet, workload: JsonObject) -> Iterator[Problem]:
     """Yield a problem if a workload has no pods, and its controller has reported why it cannot create one."""
-    if is_deleted(workload) or workload["spec"].get("replicas") == 0 or is_true(workload["status"], "Complete"):
+    if is_deleted(workload) or workload["spec"].get("replicas") == 0 or is_true(workload, "Complete"):
         return
     if kubelet.objects.controlled_by(workload) or not kubelet.has_program(workload):
         return

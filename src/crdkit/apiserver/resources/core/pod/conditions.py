@@ -3,17 +3,8 @@
 from __future__ import annotations
 
 from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.types import Json, JsonObject
-
-
-def find_condition(obj: JsonObject, condition_type: str) -> JsonObject:
-    """Return the entry of ``status.conditions`` that has the given type, or an empty dict if there is none."""
-    return next((item for item in obj["status"].get("conditions", ()) if item["type"] == condition_type), {})
-
-
-def has_condition(obj: JsonObject, condition_type: str) -> bool:
-    """Return whether an object has a condition of the given type with the status ``True``."""
-    return find_condition(obj, condition_type).get("status") == "True"
 
 
 def set_condition(obj: JsonObject, condition_type: str, status: str, **fields: Json) -> None:

@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.conditions import find_condition, is_true
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -15,7 +16,7 @@ from crdkit.apiserver.registry.tables.durations import elapsed
 from crdkit.apiserver.registry.tables.table import Table
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.core.pod.compute import is_sidecar
-from crdkit.apiserver.resources.core.pod.conditions import find_condition, has_condition, is_finished
+from crdkit.apiserver.resources.core.pod.conditions import is_finished
 
 _NONE: Final = "<none>"
 _COMPLETED: Final = {"Succeeded": "The pod has completed successfully.", "Failed": "The pod failed."}
@@ -74,7 +75,7 @@ def _progress(pod: JsonObject) -> _Progress:
         init.append(item)
         if blocked := _exit_code(item) != 0 and not (item["name"] in sidecars and item.get("started")):
             break
-    initialized = not blocked or has_condition(pod, "Initialized")
+    initialized = not blocked or is_true(pod, "Initialized")
     regular = pod["status"].get("containerStatuses", []) if initialized else []
     return _Progress(init, blocked, initialized, [item for item in init if item["name"] in sidecars], regular)
 
@@ -133,7 +134,7 @@ def _container_summary(pod: JsonObject, statuses: list[JsonObject], kube: KubeVe
     if reason != "Completed":
         return reason
     serving = any(map(_is_serving, statuses))
-    if serving and has_condition(pod, "Ready"):
+    if serving and is_true(pod, "Ready"):
         return "Running"
     if (failed := list(filter(_exit_code, statuses))) and kube.has(Feature.FAILED_CONTAINER_STATUS):
         return _reason(failed[0])

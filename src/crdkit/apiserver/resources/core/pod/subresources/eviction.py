@@ -9,6 +9,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.conditions import find_condition, is_true
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.status import GroupResource, StatusError, bad_request, failure, forbidden, unknown
@@ -23,7 +24,7 @@ from crdkit.apiserver.registry.handlers.delete import delete_entry
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.registry.store import Store
-from crdkit.apiserver.resources.core.pod.conditions import find_condition, has_condition, is_finished, set_condition
+from crdkit.apiserver.resources.core.pod.conditions import is_finished, set_condition
 from crdkit.apiserver.resources.core.pod.subresources.actions import CREATED, change_pod, read_pod
 
 _MAX_DISRUPTED_PODS: Final = 2000
@@ -99,7 +100,7 @@ def _is_exempt(pod: JsonObject, budget: JsonObject) -> bool:
     """
     always = budget["spec"].get("unhealthyPodEvictionPolicy") == "AlwaysAllow"
     satisfied = budget["status"]["currentHealthy"] >= budget["status"]["desiredHealthy"] > 0
-    return bool(always or satisfied) and not has_condition(pod, "Ready")
+    return bool(always or satisfied) and not is_true(pod, "Ready")
 
 
 def _check_allowed(budget: JsonObject, kube: KubeVersion) -> None:
