@@ -9,23 +9,23 @@ from pathlib import Path
 import pytest
 
 from crdkit.explore.report import text
-from crdkit.explore.report.report import Report
+from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.traces import archive
 from crdkit.explore.verdicts.evaluator import Evaluator, Status
 from tests.support.explore.kites import CASES, RECORDINGS, record, run_explore
 from tests.support.programs import require_user_namespaces
 
 
-def report_of(path: Path, *ignore: str, disabled: str = "") -> Report:
+def report_of(path: Path, *ignore: str, disabled: str = "") -> ExplorationReport:
     evaluator = Evaluator(archive.load(path), list(ignore), frozenset(disabled.split()))
-    return Report(evaluator, lambda entries: [False] * len(entries))
+    return ExplorationReport(evaluator, lambda entries: [False] * len(entries))
 
 
-def recorded(name: str, *ignore: str, disabled: str = "") -> Report:
+def recorded(name: str, *ignore: str, disabled: str = "") -> ExplorationReport:
     return report_of(RECORDINGS / f"{name}.json.gz", *ignore, disabled=disabled)
 
 
-def check(report: Report, name: str) -> None:
+def check(report: ExplorationReport, name: str) -> None:
     findings = [f"{finding.severity}: {finding.title}" for finding in report.findings]
     assert sorted(findings) == sorted(CASES[name].findings), text.render(report)
     assert "; ".join(text.summary(report).splitlines()[:-1]) == CASES[name].outcomes, text.render(report)

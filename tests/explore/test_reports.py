@@ -13,7 +13,7 @@ from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
 from crdkit.explore.report import text
-from crdkit.explore.report.report import Report
+from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.report.text import render, summary
 from crdkit.explore.report.timeline import decisive_write
 from crdkit.explore.traces import archive
@@ -142,7 +142,7 @@ def test_the_baseline_entries_of_one_fatal_panic_do_not_cover_another() -> None:
         source = evaluator([kite()])
         source.exploration.plan = [crashed.history]
         source.add(crashed)
-        report = Report(source, lambda entries: [False] * len(entries))
+        report = ExplorationReport(source, lambda entries: [False] * len(entries))
         return set(report.baseline_entries(report.results))
 
     assert not entries("nil map") >= entries("index out of range")
@@ -150,7 +150,7 @@ def test_the_baseline_entries_of_one_fatal_panic_do_not_cover_another() -> None:
 
 def test_each_finding_of_one_reference_run_has_its_own_differences() -> None:
     steps = [step(index=index, output=[Line(1, f"panic: {text}")]) for index, text in enumerate(["one", "two"], 1)]
-    report = Report(evaluator_of([trace(ReferenceRun(0), *steps)]), lambda entries: [False] * len(entries))
+    report = ExplorationReport(evaluator_of([trace(ReferenceRun(0), *steps)]), lambda entries: [False] * len(entries))
     assert [str(found) for finding in report.findings for found in finding.results[0].differences] == [
         "the operator panics: panic: one",
         "the operator panics: panic: two",
@@ -198,7 +198,7 @@ def test_the_summary_says_how_many_changes_were_only_rejected() -> None:
     rejected = edit([kite()], [kite()], [kite()], failure=Failure("denied", 403))
     source.exploration.plan = [rejected.history]
     source.add(rejected)
-    outcomes = summary(Report(source, lambda entries: [False] * len(entries)))
+    outcomes = summary(ExplorationReport(source, lambda entries: [False] * len(entries)))
     assert outcomes.startswith("edits: 1 passed (1 passed because the change was rejected)\n")
 
 
@@ -209,7 +209,7 @@ def test_bugs_come_before_warnings_and_all_histories_of_a_finding_are_shown() ->
     source.exploration.plan = [own.history for own in traces]
     for own in (*traces, long_reference([kite(phase="Up"), config("1")])):
         source.add(own)
-    text = render(Report(source, lambda entries: [False] * len(entries)))
+    text = render(ExplorationReport(source, lambda entries: [False] * len(entries)))
     assert re.findall(r"(?m)^(?:Bug|Warning) .*", text) == [
         "Bug 1: After a failed request, ConfigMap default/a is missing.",
         "Warning 1: After a restart of the operator, Kite.example.com default/a reports a wrong status.",

@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore.report import scenarios
-from crdkit.explore.report.report import Report
+from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.traces.histories import LongReference, ReferenceRun
 from crdkit.explore.traces.trace import Failure, StepTrace
 from crdkit.explore.verdicts import invariants
@@ -48,7 +48,7 @@ def explored(made: Objects, left: Objects, in_the_end: Objects | None, *ignore: 
 
 
 def findings(source: Evaluator) -> list[str]:
-    report = Report(source, lambda entries: [False] * len(entries))
+    report = ExplorationReport(source, lambda entries: [False] * len(entries))
     return [f"{finding.severity}: {finding.title}" for finding in report.findings]
 
 
@@ -76,7 +76,7 @@ def test_the_name_of_the_application_does_not_show_whom_an_object_was_made_for()
 
 def test_kept_data_is_named_and_hides_no_other_leftover() -> None:
     objects = [claim("1Gi"), secret(), config("1")]
-    report = Report(explored(objects, objects, objects), lambda entries: [False] * len(entries))
+    report = ExplorationReport(explored(objects, objects, objects), lambda entries: [False] * len(entries))
     assert report.kept == ["PersistentVolumeClaim default/a", "Secret default/a"]
     (finding,) = report.findings
     assert finding.accepting_entries == ["ConfigMap default/a: leftover"]
@@ -86,7 +86,7 @@ def test_kept_data_is_named_and_hides_no_other_leftover() -> None:
 def test_objects_that_only_a_long_reference_has_are_named_as_not_checked() -> None:
     source = evaluator([kite()])
     source.add(long_reference([kite(), config("1")], requests=[request("create", config("1"), 201)]))
-    assert Report(source, lambda entries: [False] * len(entries)).omissions == [
+    assert ExplorationReport(source, lambda entries: [False] * len(entries)).omissions == [
         "ConfigMap default/a, which the operator creates only some time after step 1. Add a wait to a scenario"
     ]
 
@@ -98,7 +98,7 @@ def test_the_scenario_of_another_finding_ignores_the_leftovers_of_the_references
     source.exploration.plan = [crashed.history]
     for _ in range(2):
         source.add(crashed)
-    report = Report(source, lambda entries: [False] * len(entries))
+    report = ExplorationReport(source, lambda entries: [False] * len(entries))
     files = [scenarios.render(finding, report, Path("scenario.yaml")) for finding in report.findings]
     assert ["ConfigMap: leftover" in text for text in files] == [False, True]
 

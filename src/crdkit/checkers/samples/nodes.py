@@ -36,7 +36,7 @@ Step: TypeAlias = str | Element
 SchemaPath: TypeAlias = tuple[Step, ...]
 
 
-def format_path(path: SchemaPath) -> str:
+def format_schema_path(path: SchemaPath) -> str:
     """Return a path such as ``spec.ports[*].labels.*``; the root is ``.``."""
     steps = (step.value if isinstance(step, Element) else f".{step}" if step else '[""]' for step in path)
     return "".join(steps).removeprefix(".") or "."

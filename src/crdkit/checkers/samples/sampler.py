@@ -13,7 +13,7 @@ from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.samples.generator import Generator
-from crdkit.checkers.samples.nodes import Node, SchemaPath, format_path, value_at
+from crdkit.checkers.samples.nodes import Node, SchemaPath, format_schema_path, value_at
 
 
 class SampleError(ValueError):
@@ -42,7 +42,7 @@ def omitted_fields(crd: CRD, obj: JsonObject) -> list[str]:
     """
     sampler = Sampler(crd, obj["apiVersion"])
     return [
-        format_path(path)
+        format_schema_path(path)
         for path, _ in _descendants(sampler.root, ())
         if value_at(obj, path) is ABSENT and value_at(obj, path[:-1]) is not ABSENT
         if not (path == ("status",) and sampler.version.has_status)

@@ -11,7 +11,7 @@ from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
-from crdkit.checkers.samples.nodes import ANY, Element, Node, SchemaPath, format_path
+from crdkit.checkers.samples.nodes import ANY, Element, Node, SchemaPath, format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
 
 MAX_VARIATIONS: Final = 100
@@ -123,7 +123,7 @@ def unvaried_fields(root: Node, varied: Iterable[Variation]) -> list[str]:
     fields = []
     for name in sorted(root.properties.keys() - set(_FIXED)):
         fields += _unvaried(root.properties[name], (name,), [path[1:] for path in paths if path[0] == name])
-    return list(map(format_path, fields))
+    return list(map(format_schema_path, fields))
 
 
 def _leaf_paths(value: Json) -> Iterator[tuple[str | int, ...]]:

@@ -24,7 +24,7 @@ from crdkit.simulation.supervision.command import forwarded_signals
 
 if TYPE_CHECKING:
     from crdkit.explore.explorer import Jobs
-    from crdkit.explore.report.report import Report
+    from crdkit.explore.report.report import ExplorationReport
     from crdkit.explore.runs.setup import Setup
     from crdkit.explore.traces.trace import Exploration
     from crdkit.explore.verdicts.evaluator import Evaluator
@@ -160,7 +160,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
 
     Exits with 0 if nothing was found, 1 on findings, and 2 if the operator could not be explored.
     """
-    from crdkit.explore.report.report import Report
+    from crdkit.explore.report.report import ExplorationReport
     from crdkit.explore.scenario import ExploreError
     from crdkit.explore.verdicts.evaluator import Evaluator
     from crdkit.explore.verdicts.exemptions.table import NAMES
@@ -179,7 +179,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
             outcome = _explore(run_options, list(ignore), frozenset(no_exemption))
         if save:
             _save(outcome.evaluator.exploration, save)
-        report = Report(outcome.evaluator, baseline.accepted)
+        report = ExplorationReport(outcome.evaluator, baseline.accepted)
     except ExploreError as error:
         reporting.fail(str(error))
     except KeyboardInterrupt:
@@ -351,7 +351,7 @@ def _replayed_options() -> Iterator[str]:
                 yield from (option.opts[-1], item)
 
 
-def _print(report: Report, output: str, html: Path | None, fail_on: options.FailOn) -> None:
+def _print(report: ExplorationReport, output: str, html: Path | None, fail_on: options.FailOn) -> None:
     from crdkit.explore.report import page, structured, text
     from crdkit.explore.verdicts.causes import Severity
 
@@ -372,7 +372,7 @@ def _print(report: Report, output: str, html: Path | None, fail_on: options.Fail
             reporting.fail(f"{html}: {error.strerror}")
 
 
-def _write_scenarios(report: Report, directory: Path) -> None:
+def _write_scenarios(report: ExplorationReport, directory: Path) -> None:
     from crdkit.explore.report import scenarios
 
     try:
@@ -382,7 +382,7 @@ def _write_scenarios(report: Report, directory: Path) -> None:
         reporting.fail(f"{directory}: {error.strerror}")
 
 
-def _exit_status(report: Report, outcome: _Outcome, fail_on: options.FailOn) -> int:
+def _exit_status(report: ExplorationReport, outcome: _Outcome, fail_on: options.FailOn) -> int:
     """Return the exit status, or exit with 2 and a message if the exploration proves nothing."""
     from crdkit.explore.verdicts.causes import Severity
     from crdkit.explore.verdicts.evaluator import Status

@@ -10,7 +10,7 @@ from itertools import zip_longest
 from typing import Final
 
 from crdkit.explore.report import text, timeline
-from crdkit.explore.report.report import Finding, Report
+from crdkit.explore.report.report import ExplorationFinding, ExplorationReport
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS
@@ -24,7 +24,7 @@ _LEGEND: Final = (
 )
 
 
-def render(report: Report) -> str:
+def render(report: ExplorationReport) -> str:
     """Return a page with an index, and each finding's writes beside those of the reference."""
     title = escape(f"crdkit explore: {report.exploration.file}")
     style = resources.files(__package__).joinpath("page.css").read_text(encoding="utf-8")
@@ -46,7 +46,7 @@ def render(report: Report) -> str:
     return "\n".join(parts)
 
 
-def _index(report: Report) -> str:
+def _index(report: ExplorationReport) -> str:
     entries = [
         f'<li><a href="#{_anchor(finding)}">{_badge(finding.severity, finding.label)} {escape(finding.title)}</a>'
         for finding in report.findings
@@ -66,7 +66,7 @@ def _index(report: Report) -> str:
     return f'<nav class="card"><ul>{"".join(entries)}</ul><pre>{outcomes}</pre><p class="links">{others}</p></nav>'
 
 
-def _finding(finding: Finding, report: Report) -> str:
+def _finding(finding: ExplorationFinding, report: ExplorationReport) -> str:
     first, *others = finding.results
     parts = [
         f"<p>{escape(str(first.history))}</p><h3>After {escape(finding.step.title)}</h3>",
@@ -86,7 +86,7 @@ def _finding(finding: Finding, report: Report) -> str:
     return _section(_anchor(finding), heading, "".join(parts))
 
 
-def _timeline_rows(finding: Finding, report: Report) -> Iterator[str]:
+def _timeline_rows(finding: ExplorationFinding, report: ExplorationReport) -> Iterator[str]:
     """Yield the writes of both runs, with those that they share in the same row, and the others marked."""
     steps = [step for step in finding.trace.steps if step.began < finding.step.began]
     for step in (*steps, finding.step):
@@ -114,19 +114,19 @@ def _cell(request: Request | None, *, is_marked: bool) -> str:
     return f"<td>{escape(str(request))}"
 
 
-def _inconclusive(report: Report) -> str:
+def _inconclusive(report: ExplorationReport) -> str:
     results = report.with_status(Status.INCONCLUSIVE)
     return _section("inconclusive", "Inconclusive", "".join(map(_result, results)) or "<p>None.</p>")
 
 
-def _unedited(report: Report) -> str:
+def _unedited(report: ExplorationReport) -> str:
     if not report.exploration.unedited:
         return ""
     parts = [_details(escape(kind), _lines(fields)) for kind, fields in report.exploration.unedited.items()]
     return _section("unedited", "Fields that were not edited", "".join(parts))
 
 
-def _exemptions(report: Report) -> str:
+def _exemptions(report: ExplorationReport) -> str:
     uses = report.exemption_uses()
     parts = []
     for exemption in EXEMPTIONS:
@@ -137,7 +137,7 @@ def _exemptions(report: Report) -> str:
     return _section("exemptions", "Exemptions that were used", "".join(parts) or "<p>None.</p>")
 
 
-def _histories(report: Report) -> str:
+def _histories(report: ExplorationReport) -> str:
     return _section("histories", "All histories", "".join(map(_result, report.results)) or "<p>None.</p>")
 
 
@@ -150,7 +150,7 @@ def _result(result: Result) -> str:
     return _details(summary, _lines(lines))
 
 
-def _anchor(finding: Finding) -> str:
+def _anchor(finding: ExplorationFinding) -> str:
     return finding.label.lower().replace(" ", "-")
 
 

@@ -1,4 +1,4 @@
-"""`Report`, which has what all formats say about an exploration."""
+"""`ExplorationReport`, which has what all formats say about an exploration."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ Accepts = Callable[[list[findings.Finding]], list[bool]]
 
 
 @dataclass
-class Finding:
+class ExplorationFinding:
     """The histories that have failed for one cause. The first has been confirmed."""
 
     label: str
@@ -68,7 +68,7 @@ class Finding:
         return shlex.join(word for entry in self.accepting_entries for word in ("--ignore", entry))
 
 
-class Report:
+class ExplorationReport:
     """The findings of an exploration, the bugs first, and the result of each history."""
 
     def __init__(self, evaluator: Evaluator, accepts: Accepts) -> None:
@@ -80,7 +80,7 @@ class Report:
         """The objects with data that the references leave after the deletion of the samples."""
         self.omissions = [*self.exploration.omissions, *_late_objects(self.reference)]
         """A description of each thing that could not be checked, with the reason."""
-        self.findings: list[Finding] = []
+        self.findings: list[ExplorationFinding] = []
         numbers: Counter[Severity] = Counter()
         for results in _by_root(self.with_status(Status.FAILED)):
             severity = _failure(results[0]).severity
@@ -139,7 +139,7 @@ class Report:
                 results[index] = replace(result, status=Status.ACCEPTED)
         return results
 
-    def _finding(self, label: str, results: Sequence[Result]) -> Finding:
+    def _finding(self, label: str, results: Sequence[Result]) -> ExplorationFinding:
         first = results[0]
         candidate = first.candidate
         assert first.verdict is not None
@@ -147,7 +147,7 @@ class Report:
         assert candidate is not None
         attempts = candidate.attempts[first.history.id]
         words = [*self.exploration.paths, *self.exploration.options, "--only", first.history.id]
-        return Finding(
+        return ExplorationFinding(
             label=label,
             severity=first.step.severity,
             title=str(first.step.title.merged(_failure(result).title for result in results)),

@@ -10,14 +10,14 @@ from typing import Final
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.report.formats import printable
-from crdkit.explore.report.report import Finding, Report, command_line
+from crdkit.explore.report.report import ExplorationFinding, ExplorationReport, command_line
 from crdkit.explore.traces.histories import History, InjectedFault
 from crdkit.explore.verdicts import invariants
 
 _MAX_NAME_LENGTH: Final = 200
 
 
-def write(report: Report, directory: Path) -> list[Path]:
+def write(report: ExplorationReport, directory: Path) -> list[Path]:
     """Write a scenario for each finding into a directory, and return the files. Raises `OSError`."""
     directory.mkdir(parents=True, exist_ok=True)
     paths = []
@@ -28,7 +28,7 @@ def write(report: Report, directory: Path) -> list[Path]:
     return paths
 
 
-def _file_name(finding: Finding) -> str:
+def _file_name(finding: ExplorationFinding) -> str:
     """Return a name that the same finding gets in each exploration, so that it replaces no other test."""
     first = finding.results[0]
     name = first.history.id
@@ -37,7 +37,7 @@ def _file_name(finding: Finding) -> str:
     return "-".join(re.findall(r"[a-z0-9]+", name.lower()))[:_MAX_NAME_LENGTH]
 
 
-def render(finding: Finding, report: Report, path: Path) -> str:
+def render(finding: ExplorationFinding, report: ExplorationReport, path: Path) -> str:
     """Return a scenario, to be saved at ``path``, that ends with the step of a finding and tries only its history."""
     exploration = report.exploration
     # A scenario in which the operator does nothing cannot be explored.
@@ -54,7 +54,7 @@ def render(finding: Finding, report: Report, path: Path) -> str:
     return "".join(f"# {printable(line)}\n" for line in comments) + yaml.encode(content).decode()
 
 
-def _violations_of_references(report: Report) -> list[str]:
+def _violations_of_references(report: ExplorationReport) -> list[str]:
     """Return entries of ``ignore`` for the invariants that a fresh install violates, which have tests of their own."""
     results = [result for finding in report.findings for result in finding.results]
     differences = [found for result in results if result.history.check == "reference" for found in result.differences]

@@ -7,12 +7,12 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import findings, formats
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.explore.report import text, timeline
-from crdkit.explore.report.report import Finding, Report
+from crdkit.explore.report.report import ExplorationFinding, ExplorationReport
 from crdkit.explore.verdicts.causes import Severity
 from crdkit.explore.verdicts.evaluator import Result, Status
 
 
-def to_json(report: Report) -> str:
+def to_json(report: ExplorationReport) -> str:
     """Return the differences as ``findings``, which can serve as a baseline, their ``groups``, and each history."""
     content = {
         "findings": list(map(formats.finding_json, report.baseline_entries(report.with_status(Status.FAILED)))),
@@ -26,7 +26,7 @@ def to_json(report: Report) -> str:
     return json.encode(content).decode()
 
 
-def to_junit(report: Report, failing: Severity) -> str:
+def to_junit(report: ExplorationReport, failing: Severity) -> str:
     """Return a test case for each history. It fails if its finding is at least ``failing``."""
     cases = findings.Report()
     by_result = {result: finding for finding in report.findings for result in finding.results}
@@ -43,7 +43,7 @@ def to_junit(report: Report, failing: Severity) -> str:
     return formats.render(cases, formats.Output.JUNIT)
 
 
-def _finding_json(finding: Finding) -> JsonObject:
+def _finding_json(finding: ExplorationFinding) -> JsonObject:
     first = finding.results[0]
     return {
         "severity": finding.severity.value,

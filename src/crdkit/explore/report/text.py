@@ -9,7 +9,7 @@ from typing import Final
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate, counted, printable
 from crdkit.explore.report import timeline
-from crdkit.explore.report.report import Finding, Report
+from crdkit.explore.report.report import ExplorationFinding, ExplorationReport
 from crdkit.explore.traces.fields import format_path, without_times
 from crdkit.explore.traces.histories import CHECKS
 from crdkit.explore.traces.keys import JOB, describe, key_of
@@ -81,7 +81,7 @@ def announcement(finding: Candidate) -> str:
     return _joined([f"Found a {failure.severity}: {failure.title}.", f"  {finding.first.trace.history}"])
 
 
-def render(report: Report) -> str:
+def render(report: ExplorationReport) -> str:
     """Return the findings, the inconclusive histories, the fields without an edit and the exemptions that were used."""
     parts = list(map(describe_finding, report.findings))
     if inconclusive := report.with_status(Status.INCONCLUSIVE):
@@ -107,7 +107,7 @@ def render(report: Report) -> str:
     return "\n\n".join(parts)
 
 
-def describe_finding(finding: Finding) -> str:
+def describe_finding(finding: ExplorationFinding) -> str:
     """Return a finding with its history, differences, writes and output, and how to replay or accept it."""
     first, *others = finding.results
     lines = [f"{finding.label}: {finding.title}.", f"  {first.history}", f"  After {finding.step.title}:"]
@@ -135,7 +135,7 @@ def describe_finding(finding: Finding) -> str:
     return _joined(lines)
 
 
-def summary(report: Report) -> str:
+def summary(report: ExplorationReport) -> str:
     """Return a line with the outcomes of each check, and a last line with the number of findings."""
     lines = []
     mostly_unchecked = []
@@ -157,13 +157,13 @@ def summary(report: Report) -> str:
     return _joined([*lines, verdict])
 
 
-def count_findings(report: Report) -> str:
+def count_findings(report: ExplorationReport) -> str:
     """Return the number of findings of each severity, such as ``1 bug, 2 warnings``."""
     counts = Counter(finding.severity for finding in report.findings)
     return ", ".join(counted(counts[severity], severity) for severity in Severity)
 
 
-def _rejections(report: Report, check: str) -> str:
+def _rejections(report: ExplorationReport, check: str) -> str:
     """Return a remark on the histories of a check that have passed without the operator seeing the change."""
     count = 0
     for result in report.with_status(Status.PASSED):

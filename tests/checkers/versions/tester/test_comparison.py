@@ -4,7 +4,7 @@ import pytest
 
 import crdkit
 from crdkit.apiextensions.schema.structural import ABSENT
-from crdkit.checkers.samples.nodes import format_path
+from crdkit.checkers.samples.nodes import format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.comparison import compare
 from tests.support.checkers.conversions import QUANTITY
@@ -31,7 +31,7 @@ ITEM = struct({"name": string(), "port": integer()}, required=["name"])
 def differences(schema, before, after):
     root = Sampler(crdkit.load(manifest(version(struct({"x": schema})))), "v1").root
     objects = [widget({} if value is ABSENT else {"x": value}) for value in (before, after)]
-    return [(outcome.name, format_path(part.field)) for outcome, part, _ in compare(root, *objects)]
+    return [(outcome.name, format_schema_path(part.field)) for outcome, part, _ in compare(root, *objects)]
 
 
 @pytest.mark.parametrize(

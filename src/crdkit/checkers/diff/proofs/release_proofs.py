@@ -18,7 +18,7 @@ from crdkit.apiserver.conversion.losses import find_losses
 from crdkit.apiserver.managedfields import kinds
 from crdkit.checkers.diff.changes import Proof
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, format_path, value_at
+from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, format_schema_path, value_at
 from crdkit.checkers.samples.sampler import Sampler
 
 _MAX_VALUES: Final = 5
@@ -40,7 +40,7 @@ def read_stored(path: SchemaPath, old: Sampler, new: Sampler) -> Proof | None:
         after = value_at(_pruned(example, new.version), path)
         is_lost = before is not ABSENT and (after is ABSENT or any(loss.removed for loss in find_losses(before, after)))
         if is_lost and old.root.accepts(example):
-            outcome = f"pruned from the objects that are still stored as {old.version.name}: {format_path(path)}"
+            outcome = f"pruned from the objects that are still stored as {old.version.name}: {format_schema_path(path)}"
             return Proof(example, outcome)
     return None
 
@@ -66,7 +66,7 @@ def update_through(path: SchemaPath, source: Sampler, other: Sampler) -> Proof |
         after = value_at(_defaulted(updated, source.crd.stored.storage_version), path)
         if before is not ABSENT and not deep_equal(before, after):
             request = "a status update" if subresource else "an update"
-            return Proof(example, f"pruned by {request} through {other.version.name}: {format_path(path)}")
+            return Proof(example, f"pruned by {request} through {other.version.name}: {format_schema_path(path)}")
     return None
 
 

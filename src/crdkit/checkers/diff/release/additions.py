@@ -10,7 +10,7 @@ from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.release.versions import is_in_use, storage_sampler
 from crdkit.checkers.diff.schema.schemas import is_set_of_objects
 from crdkit.checkers.dry_run.crd import CRD
-from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, format_path
+from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
 
 _SCALE: Final = "subresources.scale"
@@ -67,7 +67,7 @@ def added_sets(old: CRD, new: Sampler) -> Iterator[Change]:
         yield Change(
             old.name,
             name,
-            format_path(path),
+            format_schema_path(path),
             Verdict.BREAKING if proof else Verdict.REVIEW,
             "the added list is a set of objects or lists, but server-side apply supports only sets of scalars",
             proof,

@@ -11,7 +11,7 @@ from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.release.mismatches import DESCRIPTIONS, Mismatch, differing_aspects, find_mismatches
 from crdkit.checkers.diff.release.versions import is_in_use, storage_sampler
 from crdkit.checkers.dry_run.crd import CRD
-from crdkit.checkers.samples.nodes import Element, SchemaPath, format_path
+from crdkit.checkers.samples.nodes import Element, SchemaPath, format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
 
 _EFFECTS: Final = {
@@ -93,7 +93,7 @@ def _change(mismatch: Mismatch, message: str, proof: Proof | None = None) -> Cha
     return Change(
         mismatch.other.crd.name,
         mismatch.other.version.name,
-        format_path(path[:-1] if is_lacking and path[-1] is Element.VALUE else path),
+        format_schema_path(path[:-1] if is_lacking and path[-1] is Element.VALUE else path),
         Verdict.BREAKING if proof else Verdict.REVIEW,
         message,
         proof,

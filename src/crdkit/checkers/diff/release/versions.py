@@ -11,7 +11,7 @@ from crdkit.checkers.diff.schema.declarations import declaration
 from crdkit.checkers.diff.schema.embedded_types import followed_type
 from crdkit.checkers.diff.schema.schemas import compare_schemas, is_set_of_objects
 from crdkit.checkers.dry_run.crd import CRD
-from crdkit.checkers.samples.nodes import SchemaPath, format_path
+from crdkit.checkers.samples.nodes import SchemaPath, format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
 
 _INVALID_REPLICAS = (-1, 2**31, "example")
@@ -84,7 +84,7 @@ class VersionComparison:
         return Change(
             new.crd.name,
             new.version.name,
-            format_path(difference.path),
+            format_schema_path(difference.path),
             verdict,
             difference.message,
             proof,

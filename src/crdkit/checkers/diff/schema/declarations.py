@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.diff.changes import Aspect, Change, Difference
 from crdkit.checkers.diff.schema.schemas import type_name
-from crdkit.checkers.samples.nodes import Node, format_path
+from crdkit.checkers.samples.nodes import Node, format_schema_path
 
 _FIELD_ASPECTS: Final = (Aspect.ADDITION, Aspect.REMOVAL, Aspect.REQUIRED, Aspect.DEFAULT)
 """The aspects that belong to a field of an object, and not to the field's type."""
@@ -27,7 +27,7 @@ def declaration(difference: Difference, old: Node, new: Node) -> str:
     if node and node.properties and difference.aspect not in _FIELD_ASPECTS:
         return repr(sorted(node.properties))
     last_field = max((index for index, step in enumerate(path) if isinstance(step, str)), default=0)
-    return f"{format_path(path[last_field:])} {type_name(node.schema) if node else 'undeclared'}"
+    return f"{format_schema_path(path[last_field:])} {type_name(node.schema) if node else 'undeclared'}"
 
 
 class Place(NamedTuple):

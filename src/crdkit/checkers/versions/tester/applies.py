@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.managedfields import kinds
 from crdkit.apiserver.managedfields.manager import FieldManager
-from crdkit.checkers.samples.nodes import Node, SchemaPath, format_path
+from crdkit.checkers.samples.nodes import Node, SchemaPath, format_schema_path
 from crdkit.checkers.versions.tester.fields import replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
@@ -181,7 +181,7 @@ class Applies:
         detail = "again"
         if field:
             message = f"the conversion fails without this field, which breaks {effect}"
-            detail = f"again, without {format_path(field)}"
+            detail = f"again, without {format_schema_path(field)}"
         created = (await route.run(smallest)).views[:1]
         steps = (
             Step(Verb.CREATE, other, next(iter(created), None), "(the example, converted)"),

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.checkers.samples.nodes import SchemaPath, format_path
+from crdkit.checkers.samples.nodes import SchemaPath, format_schema_path
 from crdkit.checkers.versions.tester.fields import Part, replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb, show
@@ -79,7 +79,7 @@ class Edits:
         if self._origin is self._route:
             steps += self._route.visit_steps()
         steps.append(
-            Step(Verb.UPDATE, version, result.edited, f"with {show(result.value)} in {format_path(edit.field)}")
+            Step(Verb.UPDATE, version, result.edited, f"with {show(result.value)} in {format_schema_path(edit.field)}")
         )
         return Proof(result.problem, smallest, (*steps, *self._route.visit_steps(), Step(Verb.GET, version)))
 

@@ -15,7 +15,7 @@ from crdkit.apiserver.conversion.converter import Converter, NoneConverter
 from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
-from crdkit.checkers.samples.nodes import format_path
+from crdkit.checkers.samples.nodes import format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import OutOfTime, TimedConverter, Unreachable
 from crdkit.checkers.versions.tester.fields import all_fields, subfields
@@ -150,7 +150,7 @@ class ConversionTest:
         for name in self.crd.versions:
             own = [test for names, test in tests.items() if names[0] == name]
             for field, node in all_fields(self._samplers[name].root):
-                label = f"{name} {format_path(field)}"
+                label = f"{name} {format_schema_path(field)}"
                 if any(field in test.equivalent for test in own):
                     equivalent.append(label)
                 if subfields(node):
@@ -177,7 +177,7 @@ def _findings(tests: _Tests) -> Iterator[ConversionFinding]:
 def _finding(test: RouteTest, proof: Proof, cause: int) -> ConversionFinding:
     problem = proof.problem
     version = test.route.versions[1 if problem.rule in ABOUT_THE_RESULT else 0]
-    field = format_path(problem.field) if problem.field else ""
+    field = format_schema_path(problem.field) if problem.field else ""
     return ConversionFinding(
         problem.rule.id,
         problem.rule.severity,
