@@ -25,7 +25,7 @@ help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
 
 test: $(STAMP) ## Lint, check types and run the tests that are not slow, with the programs that this machine has
-	$(MAKE) --no-print-directory --jobs=2 types lint $(VENV)/.cached
+	$(MAKE) --no-print-directory --jobs=2 types lint helm $(VENV)/.cached
 	$(BIN)/$(PYTEST) -n 3 -m 'not slow' --write-passed=$(PASSED)
 
 test-all: test ## Do the same, then install the programs that the tests use and run the rest; needs micromamba
@@ -103,13 +103,17 @@ bench: $(STAMP) ## Run the operator workload; compare with SERVER=url TOKEN=toke
 bench-parts: $(STAMP) ## Time start-up, the test server, the simulation, --exec and the offline tools
 	$(BIN)/python -m benchmarks
 
-.PHONY: tools lint-workflows dist smoke
+.PHONY: tools helm lint-workflows dist smoke test-wine check-macos
 
 tools: ## Install the programs that the checks use, such as kubectl, Helm and etcd, into .tools; needs micromamba
 	scripts/install-tools '$(TOOLS)'
 
+# Hundreds of tests need Helm. If it cannot be installed, the last line of make test says that they were skipped.
+helm:
+	@command -v helm >/dev/null || scripts/install-tools '$(TOOLS)' helm || echo 'Going on without Helm.'
+
 lint-workflows: ## Check the GitHub workflows and the shell scripts; needs actionlint and shellcheck
-	shellcheck .ci/run scripts/install-tools scripts/make-venv && actionlint
+	shellcheck .ci/run scripts/install-tools scripts/make-venv scripts/test-on-wine && actionlint
 
 dist: $(STAMP) ## Build the sdist, build the wheel from it, and check both
 	rm -rf dist
@@ -119,6 +123,16 @@ dist: $(STAMP) ## Build the sdist, build the wheel from it, and check both
 
 smoke: dist ## Test the wheel in a clean environment; choose interpreters with PYTHONS="python3.11 python3.14"
 	for python in $(or $(PYTHONS),$(BIN)/python); do "$$python" scripts/smoke_test.py || exit; done
+
+test-wine: dist ## Test the wheel on Python for Windows, under Wine; needs micromamba
+	scripts/test-on-wine '$(TOOLS)/wine'
+
+check-macos: $(STAMP) ## Check the types as on macOS, and that all dependencies have wheels for Apple silicon
+	$(BIN)/mypy --platform darwin --cache-dir .mypy_cache/darwin
+	for python in 3.11 3.14; do \
+		$(BIN)/uv pip compile --quiet pyproject.toml --all-extras --only-binary :all: \
+			--python-platform aarch64-apple-darwin --python-version $$python >/dev/null || exit; \
+	done
 
 lock: ## Update the lock file after changing dependencies in pyproject.toml
 	$(BIN)/uv pip compile --quiet --universal --python-version 3.11 --no-annotate --custom-compile-command 'make lock' \

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import base64
 import json
+import os
 import re
 import shutil
 import ssl
@@ -70,10 +71,12 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     directory = tmp_path / "my 凧 #1"
     directory.mkdir()
     monkeypatch.chdir(directory)
+    monkeypatch.setenv("PATH", sysconfig.get_path("scripts"), prepend=os.pathsep)
     files = {"crd": CRD, "new": CRD.replace("a-z", "a-f"), "kite": KITE, "invalid": INVALID_KITE, "service": SERVICE}
     files["kites.test"] = (
         "crd: crd.yaml\ncases: [{name: a, object: {spec: {lines: 5}}, expect: {errors: [lines must]}}]\n"
     )
+    files["versions"] = CRD + CRD.partition("  versions:\n")[2].replace("v1", "v2").replace("age: true", "age: false")
     for name, content in files.items():
         Path(f"{name}.yaml").write_text(content, encoding="utf-8", newline="\r\n")
 
@@ -148,12 +151,28 @@ def test_serve_back_up_and_restore() -> None:
         ("test kites.test.yaml", 0, "1 passed"),
         ("generate sample crd.yaml --full", 0, "color:"),
         ("versions convert crd.yaml kite.yaml --to v1", 0, "kind: Kite"),
+        ("versions test versions.yaml", 0, "0 errors"),
         ("versions upgrade-v1beta1 crd.yaml", 0, MESSAGE),
         ("cel timestamp('1960-01-01T03:00:00Z').getHours('Asia/Tokyo')", 0, "12"),
     ],
 )
 def test_offline_command(arguments: str, status: int, expected: str) -> None:
     assert expected in crdkit(arguments, status)
+
+
+@pytest.mark.parametrize("options", ["", "--simulate"])
+def test_run_a_command_against_a_server(options: str) -> None:
+    command = f"run crd.yaml kite.yaml {options} -- crdkit validate invalid.yaml --crds cluster:"
+    assert MESSAGE in crdkit(command, 1)
+
+
+@pytest.mark.skipif(not WINDOWS, reason="only Windows lacks these commands")
+@pytest.mark.parametrize(
+    "arguments", ["run --exec a=b crd.yaml -- a", "explore crd.yaml kite.yaml -- a", "envtest -- a"]
+)
+def test_a_command_for_unix_says_what_it_needs(arguments: str) -> None:
+    (line,) = crdkit(arguments, 2).splitlines()
+    assert "WSL" in line
 
 
 def test_pytest_fixture(apiserver: Server) -> None:

@@ -1,4 +1,4 @@
-"""The public API of the top-level package."""
+"""The public Python API changes only together with its snapshot, and is imported on first use."""
 
 from __future__ import annotations
 
@@ -8,26 +8,16 @@ import sys
 import pytest
 
 import crdkit
-
-NAMES = [
-    "ConversionFailed",
-    "ConversionFinding",
-    "ConversionReport",
-    "check_conversion",
-    "CRD",
-    "InvalidCRD",
-    "KubeVersion",
-    "NeedsWebhook",
-    "ValidationError",
-    "ValidationResult",
-    "load",
-]
+from scripts import public_api
 
 
-def test_public_names() -> None:
-    assert set(crdkit.__all__) == set(NAMES)
-    assert set(NAMES) <= set(dir(crdkit))
-    assert all(getattr(crdkit, name) is not None for name in NAMES)
+def test_the_public_api_matches_its_snapshot() -> None:
+    snapshot = public_api.PATH.read_text(encoding="utf-8")
+    assert public_api.render() == snapshot, "if the change is intended, run python -m scripts.public_api"
+
+
+def test_public_names_are_listed() -> None:
+    assert set(crdkit.__all__) <= set(dir(crdkit))
 
 
 def test_unknown_name_raises_attribute_error() -> None:
