@@ -8,6 +8,8 @@ PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
 # less, so three workers keep both cores busy.
 PYTEST := pytest -n 4 --dist worksteal
 PASSED := build/passed-tests.txt
+# make test COVERAGE=FILE lists the lines that the tests did not run. It does not follow subprocesses, unlike make coverage.
+MEASURE = python -m $(if $(COVERAGE),slipcover --source src/crdkit --out '$(COVERAGE)' -m)
 EXTRAS := etcd,upgrade
 SHARED ?= ../shared
 TOOLS  ?= $(CURDIR)/.tools
@@ -26,7 +28,7 @@ help: ## List the targets
 
 test: $(STAMP) ## Lint, check types and run the tests that are not slow, with the programs that this machine has
 	$(MAKE) --no-print-directory --jobs=2 types lint helm $(VENV)/.cached
-	$(BIN)/$(PYTEST) -n 3 -m 'not slow' --write-passed=$(PASSED)
+	$(BIN)/$(MEASURE) $(PYTEST) -n 3 -m 'not slow' --write-passed=$(PASSED)
 
 test-all: test ## Do the same, then install the programs that the tests use and run the rest; needs micromamba
 	$(MAKE) --no-print-directory test-remaining

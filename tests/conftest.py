@@ -51,6 +51,14 @@ def pytest_collection_finish() -> None:
     gc.freeze()
 
 
+@pytest.fixture(scope="session", autouse=True)
+def _unmeasured_subprocesses() -> Iterator[None]:
+    """Keep a pytest that a test starts from measuring coverage as if it were this worker."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.delenv("SLIPCOVER_ENABLED", raising=False)
+        yield
+
+
 @pytest.fixture(scope="module")
 def etcd() -> Iterator[Etcd]:
     """Start one etcd per test module. Mark tests that use it with ``needs_etcd``."""

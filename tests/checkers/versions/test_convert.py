@@ -107,7 +107,7 @@ def write(directory: Path, name: str, *values: Json) -> str:
 
 
 def test_command_prints_converted_objects(tmp_path, monkeypatch):
-    (tmp_path / "hostports.py").write_text("from tests.apiserver.conversion.doubles import hostport\n")
+    (tmp_path / "hostports.py").write_text("from tests.support.apiserver.conversion_doubles import hostport\n")
     monkeypatch.syspath_prepend(tmp_path)
     files = [
         write(tmp_path, "crd.yaml", make_crd(conversion=conversion())),

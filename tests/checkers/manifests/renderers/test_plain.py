@@ -25,7 +25,7 @@ def test_objects_keep_their_order_files_and_lines() -> None:
         ("# nothing", "empty"),
         ({"replicas": 1}, "not a manifest"),
         ("a: [", "not a manifest"),
-        ([config_map("a")], "not a manifest"),
+        ([config_map("a")], "a list of objects that is not a List"),
         ({"apiVersion": "v2", "name": "a"}, "not a manifest"),
         ({"apiVersion": "example.com/v1", "kind": "Config"}, "not a manifest"),
         ({"kind": "Metrics", "spec": {}}, "not a manifest"),
