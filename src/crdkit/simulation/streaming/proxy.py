@@ -17,8 +17,8 @@ from crdkit.apimachinery.meta.status import StatusError, bad_request, failure
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
+from crdkit.apiserver.http_client import Exchange
 from crdkit.apiserver.settings import LOOPBACK
-from crdkit.simulation.http_client import Exchange
 from crdkit.simulation.kubelet.kubelet import PodKubelet
 from crdkit.simulation.objects import POD, SERVICE, integer, name_of
 from crdkit.simulation.recorder import NOT_SIMULATED

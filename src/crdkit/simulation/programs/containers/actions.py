@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 from urllib.parse import quote, urljoin, urlsplit
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.simulation.http_client import Exchange
+from crdkit.apiserver.http_client import Exchange
 from crdkit.simulation.kubelet.script import Stream
 from crdkit.simulation.supervision.network import Streams, describe_error
 
