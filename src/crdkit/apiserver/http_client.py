@@ -1,66 +1,182 @@
-"""Sends one HTTP/1.1 request to a pod over an open connection, for probes, hooks and the proxy."""
+"""Sends one HTTP/1.1 request over an open connection, for webhooks, probes, hooks and the proxy to pods.
+
+This uses httpcore2, the protocol layer of httpx2. The layers above it cost more CPU time than the rest of a webhook
+call, and cannot use a connection that was opened in a pod's network namespace.
+"""
 
 from __future__ import annotations
 
 import asyncio
+import math
 import ssl
-from collections.abc import AsyncIterator, Sequence
-from typing import Final
+from collections.abc import AsyncGenerator, Sequence
+from contextlib import aclosing
+from importlib import import_module
+from typing import Final, cast
 
-import h11
+_READ_BYTES: Final = 16 * 1024
+"""Small enough that parsing one read does not stall other clients, even if it has thousands of chunks."""
+_PROTOCOL_NAME: Final = b"HTTP/"
+_BEGINNING_BYTES: Final = 200
 
-_CHUNK_BYTES: Final = 64 * 1024
+_is_loaded = False
+
+
+class MalformedResponse(ConnectionError):
+    """The server sent something other than an HTTP response. ``detail`` says what is wrong with it."""
+
+    def __init__(self, detail: str) -> None:
+        super().__init__(f"malformed HTTP response: {detail}")
+        self.detail = detail
+
+
+async def load() -> None:
+    """Import the HTTP library, which takes too long for start-up or for the event loop.
+
+    `Exchange` calls this when necessary. Call it earlier to keep the import out of a time limit.
+    """
+    global _is_loaded  # noqa: PLW0603
+    if not _is_loaded:
+        await asyncio.to_thread(import_module, "httpcore2")
+        _is_loaded = True
+
+
+class _Stream:
+    """Adapts asyncio's streams to ``httpcore2.AsyncNetworkStream``, for one request. It sets no timeouts."""
+
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, allowed_bytes: float) -> None:
+        self.writer = writer
+        self.allowed_bytes = allowed_bytes
+        self.received_bytes = 0
+        self.beginning = b""
+        self.is_at_eof = False
+        self.is_closed = False
+        self._reader = reader
+        self._unsent: list[bytes] = []
+
+    async def write(self, buffer: bytes, timeout: float | None = None) -> None:  # noqa: ASYNC109
+        self._unsent.append(buffer)  # The headers and the body are sent together.
+
+    async def read(self, max_bytes: int, timeout: float | None = None) -> bytes:  # noqa: ASYNC109
+        if self._unsent:
+            self._send()
+        else:
+            await asyncio.sleep(0)  # Nothing else waits while the server keeps sending.
+        if self.received_bytes > self.allowed_bytes:
+            raise ConnectionAbortedError("the response has too many headers")
+        data = await self._reader.read(min(max_bytes, _READ_BYTES))
+        self.received_bytes += len(data)
+        self.is_at_eof = not data
+        self.beginning += data[: _BEGINNING_BYTES - len(self.beginning)]
+        # The parser would wait for an empty line, which another protocol may never send.
+        if not _PROTOCOL_NAME.startswith(self.beginning[: len(_PROTOCOL_NAME)]):
+            raise MalformedResponse(self.beginning.splitlines()[0].decode(errors="replace"))
+        return data
+
+    def _send(self) -> None:
+        if self.writer.is_closing():
+            raise ConnectionError("EOF")
+        self.writer.write(b"".join(self._unsent))
+        self._unsent.clear()
+
+    async def aclose(self) -> None:
+        self.is_closed = True
+
+    def get_extra_info(self, info: str) -> None:
+        return None
+
+    def explain(self, error: Exception) -> ConnectionError:
+        """Return the error to raise for a response that the parser has rejected."""
+        return ConnectionError("EOF") if self.is_at_eof else MalformedResponse(str(error))
 
 
 class Exchange:
-    """One request and its response. The caller closes the connection. The methods raise `OSError`."""
+    """One request and its response. The caller closes the connection. The methods raise `OSError`.
+
+    ``max_overhead_bytes`` limits the bytes of the response other than its body, such as informational responses.
+    """
 
     status: int
     headers: list[tuple[str, str]]
     """The headers of the response, with names in lower case."""
 
-    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self._reader = reader
-        self._writer = writer
-        self._connection = h11.Connection(h11.CLIENT)
+    def __init__(
+        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, max_overhead_bytes: float = math.inf
+    ) -> None:
+        self._stream = _Stream(reader, writer, max_overhead_bytes)
+        self.is_reusable = False
+        """Whether the response has been read in full, and the server accepts another request on the connection."""
+
+    @property
+    def received_bytes(self) -> int:
+        """The number of bytes that have been read from the connection."""
+        return self._stream.received_bytes
+
+    @property
+    def beginning(self) -> bytes:
+        """The first bytes that the server has sent, even if they are malformed."""
+        return self._stream.beginning
 
     async def start_tls(self) -> None:
         """Encrypt the connection. Like a kubelet and kube-apiserver, this does not verify a pod's certificate."""
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_NONE
-        await self._writer.start_tls(context)
+        await self._stream.writer.start_tls(unverified_tls_context())
 
-    async def send(self, method: str, target: str, headers: Sequence[tuple[str, str]], body: bytes = b"") -> None:
+    async def send(
+        self,
+        method: str,
+        target: str,
+        headers: Sequence[tuple[str, str]],
+        body: bytes = b"",
+        *,
+        keep_alive: bool = False,
+    ) -> None:
         """Send the request, and receive the ``status`` and ``headers``. The request's headers must include Host."""
-        fields = [*headers, ("Connection", "close")]
+        await load()
+        import httpcore2  # noqa: PLC0415 (see load)
+
+        fields = list(headers)
+        if not keep_alive:
+            fields.append(("Connection", "close"))
         if body or method in ("POST", "PUT", "PATCH"):
             fields.append(("Content-Length", str(len(body))))
         encoded = [(name.encode(), value.encode(errors="surrogateescape")) for name, value in fields]
+        # The connection is already open, so the host does not matter.
+        url = httpcore2.URL(scheme=b"http", host=b"", target=target.encode())
+        connection = httpcore2.AsyncHTTP11Connection(url.origin, cast("httpcore2.AsyncNetworkStream", self._stream))
+        request = httpcore2.Request(method.encode(), url, headers=encoded, content=body)
         try:
-            events = (h11.Request(method=method, target=target, headers=encoded), h11.Data(body), h11.EndOfMessage())
-            self._writer.write(b"".join(self._connection.send(event) or b"" for event in events))
-        except (h11.ProtocolError, RuntimeError) as error:  # uvloop raises RuntimeError for a closed connection.
+            self._response = await connection.handle_async_request(request)
+        except httpcore2.LocalProtocolError as error:
             raise ConnectionError(f"cannot send the request: {error}") from error
-        while not isinstance(response := await self._next_event(), h11.Response):
-            continue  # an informational response
-        self.status = response.status_code
-        self.headers = [(name.decode(), value.decode(errors="replace")) for name, value in response.headers]
+        except httpcore2.RemoteProtocolError as error:
+            raise self._stream.explain(error) from error
+        self.status = self._response.status
+        self.headers = [
+            (name.decode().lower(), value.decode(errors="replace")) for name, value in self._response.headers
+        ]
 
     def header(self, name: str) -> str:
-        """Return a header of the response by its name in lower case, or an empty string."""
-        return dict(self.headers).get(name, "")
+        """Return the first header of the response with a name in lower case, or an empty string."""
+        return next((value for key, value in self.headers if key == name), "")
 
-    async def body(self) -> AsyncIterator[bytes]:
+    async def body(self) -> AsyncGenerator[bytes]:
         """Yield the body of the response as it arrives."""
-        while isinstance(event := await self._next_event(), h11.Data):
-            yield bytes(event.data)
+        import httpcore2  # noqa: PLC0415 (see load)
 
-    async def _next_event(self) -> object:
         try:
-            while (event := self._connection.next_event()) is h11.NEED_DATA:
-                self._connection.receive_data(await self._reader.read(_CHUNK_BYTES))
-        except h11.ProtocolError as error:
-            is_closed = self._reader.at_eof() and not self._connection.trailing_data[0]
-            raise ConnectionError("EOF" if is_closed else f"malformed HTTP response: {error}") from error
-        return event
+            async with aclosing(self._response.aiter_stream()) as chunks:
+                async for chunk in chunks:
+                    self._stream.allowed_bytes += len(chunk)
+                    yield chunk
+        except httpcore2.RemoteProtocolError as error:
+            raise self._stream.explain(error) from error
+        await self._response.aclose()
+        self.is_reusable = not self._stream.is_closed
+
+
+def unverified_tls_context() -> ssl.SSLContext:
+    """Create a client TLS context that accepts any certificate."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
+    return context

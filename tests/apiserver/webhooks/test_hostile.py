@@ -72,7 +72,7 @@ CHUNK = b"4000\r\n" + b"x" * 0x4000 + b"\r\n"
             "the response is larger than 200000 bytes",
         ),
         (endless(HEAD + b"Transfer-Encoding: chunked\r\n\r\n", CHUNK), "the response is larger than 200000 bytes"),
-        (endless(HEAD, b"X-More: " + b"y" * 8_000 + b"\r\n"), "malformed HTTP response|EOF"),  # by aiohttp's version
+        (endless(HEAD, b"X-More: " + b"y" * 8_000 + b"\r\n"), "malformed HTTP response"),
         (
             endless(HEAD + b"Transfer-Encoding: chunked\r\n\r\n0\r\n", b"X-More: y\r\n" * 1_000),
             "malformed HTTP response|EOF",

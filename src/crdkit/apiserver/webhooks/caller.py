@@ -14,7 +14,11 @@ class CallFailed(Exception):
     """A webhook call produced no usable response. The message matches kube-apiserver's."""
 
 
-class UnresolvedService(CallFailed):
+class ConnectFailed(CallFailed):
+    """No connection to a webhook could be made, so the failure does not depend on the request."""
+
+
+class UnresolvedService(ConnectFailed):
     """A webhook's Service exists, but has no address because there is no cluster network."""
 
 

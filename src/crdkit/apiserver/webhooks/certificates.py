@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.x509.oid import NameOID
 
 from crdkit.apimachinery.gocompat import pem
+from crdkit.apiserver.http_client import unverified_tls_context
 
 _UNKNOWN_AUTHORITY: Final = "x509: certificate signed by unknown authority"
 _TIMEOUT_SECONDS: Final = 5.0
@@ -95,10 +96,7 @@ async def namesake_of_ca(host: str, port: int, name: str, ca_bundle: bytes) -> b
 
 
 async def _fetch_certificate(host: str, port: int, name: str) -> x509.Certificate:
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname = False
-    context.verify_mode = ssl.CERT_NONE
-    _, writer = await asyncio.open_connection(host, port, ssl=context, server_hostname=name)
+    _, writer = await asyncio.open_connection(host, port, ssl=unverified_tls_context(), server_hostname=name)
     try:
         return x509.load_der_x509_certificate(writer.get_extra_info("ssl_object").getpeercert(binary_form=True))
     finally:

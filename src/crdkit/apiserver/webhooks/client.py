@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 from urllib.parse import quote, urldefrag, urljoin
 
 from crdkit.apimachinery.gocompat import fmt
+from crdkit.apiserver import http_client
 from crdkit.apiserver.webhooks.caller import CallSkipped, UnresolvedService, WebhookResponse
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.apiserver.webhooks.network_errors import post_failed
@@ -78,7 +79,8 @@ class HttpCaller:
             await self._transport.close()
 
     async def _load_transport(self) -> Transport:
-        # Importing aiohttp takes too long for start-up or for the event loop.
+        # These imports take too long for start-up or for the event loop.
+        await http_client.load()
         module = await asyncio.to_thread(import_module, "crdkit.apiserver.webhooks.transport")
         transport: Transport = self._transport or module.Transport(self._services)
         self._transport = transport

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
+from crdkit.apiserver.http_client import MalformedResponse
 from crdkit.apiserver.webhooks.caller import CallFailed
 
 _ERRNO_MESSAGES: Final = {
@@ -37,9 +38,9 @@ _TLS_MESSAGES: Final = (
 )
 
 
-def post_failed(url: str, reason: str) -> CallFailed:
+def post_failed(url: str, reason: str, error_class: type[CallFailed] = CallFailed) -> CallFailed:
     """Build the error for a failed webhook call, worded as in Go: ``Post "<url>": <reason>``."""
-    return CallFailed(f"Post {fmt.quote(url)}: {reason}")
+    return error_class(f"Post {fmt.quote(url)}: {reason}")
 
 
 def describe_connect_error(error: OSError, host: str, port: int) -> str:
@@ -56,9 +57,12 @@ def describe_connect_error(error: OSError, host: str, port: int) -> str:
     return f"dial tcp {address}:{port}: connect: {_ERRNO_MESSAGES.get(code) or str(error).lower()}"
 
 
-def describe_read_error(error: Exception) -> str:
-    """Return Go's message for a connection that ended before the response headers arrived."""
-    if isinstance(error, OSError) and error.errno == errno.ECONNRESET:
+def describe_read_error(error: OSError) -> str:
+    """Return Go's message for a malformed response, or a connection that ended before the response headers arrived."""
+    if isinstance(error, MalformedResponse):
+        detail = " ".join(error.detail[:200].split())
+        return f"net/http: HTTP/1.x transport connection broken: malformed HTTP response {fmt.quote(detail)}"
+    if error.errno == errno.ECONNRESET:
         return "read tcp: read: connection reset by peer"
     return _tls_message(error) or "EOF"
 

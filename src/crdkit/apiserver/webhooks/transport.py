@@ -1,171 +1,145 @@
-"""Sends individual HTTP requests to webhooks with aiohttp, pooling connections and limiting response sizes."""
+"""Sends individual HTTP requests to webhooks, verifying their certificates and limiting response sizes."""
 
 from __future__ import annotations
 
 import asyncio
 import ssl
+from contextlib import aclosing
 from dataclasses import replace
-from functools import partial
 from io import BytesIO
-from typing import Any, Final
+from typing import Final
 from urllib.parse import urlsplit
-
-import aiohttp
-from aiohttp.client_proto import ResponseHandler
-from aiohttp.http import HttpProcessingError
-from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.lru import LRUCache
-from crdkit.apiserver.webhooks.caller import JSON, CallFailed, WebhookResponse
+from crdkit.apiserver.http_client import Exchange, MalformedResponse, unverified_tls_context
+from crdkit.apiserver.webhooks.caller import JSON, CallFailed, ConnectFailed, WebhookResponse
 from crdkit.apiserver.webhooks.certificates import create_tls_context, explain_certificate_error, namesake_of_ca
 from crdkit.apiserver.webhooks.client_config import ClientConfig
 from crdkit.apiserver.webhooks.network_errors import describe_connect_error, describe_read_error, post_failed
+from crdkit.apiserver.webhooks.pool import Destination, DialError, Pool
 from crdkit.apiserver.webhooks.services import ServiceResolver
 
 MAX_RESPONSE_BYTES: Final = 64 * 1024 * 1024
-MAX_CONNECTIONS_PER_WEBHOOK: Final = 256
-_MAX_HEADER_BYTES: Final = 1024 * 1024
-_MAX_UNREAD_RESPONSES: Final = 8
 _TLS_CACHE_BYTES: Final = 16 * 1024 * 1024
-
-
-class _BoundedResponseHandler(ResponseHandler):
-    """Drops a connection that floods us with headers or unsolicited responses.
-
-    aiohttp would keep any number of responses, and before 3.13.4 any number of headers and trailers.
-    """
-
-    _received = 0
-    _earlier_body: object = None
-
-    @override
-    def set_response_params(self, **params: Any) -> None:
-        self._received, self._earlier_body = 0, self._payload
-        super().set_response_params(**params)
-
-    @override
-    def data_received(self, data: bytes) -> None:
-        super().data_received(data)
-        self._received += len(data)
-        body = self._payload.total_bytes if self._payload and self._payload is not self._earlier_body else 0
-        if (len(self) > _MAX_UNREAD_RESPONSES or self._received - body > _MAX_HEADER_BYTES) and self.transport:
-            self.transport.abort()
-
-
-class _Connector(aiohttp.TCPConnector):
-    def __init__(self) -> None:
-        # There is no overall limit, so that a hanging webhook cannot starve the others.
-        super().__init__(limit=0, limit_per_host=MAX_CONNECTIONS_PER_WEBHOOK, keepalive_timeout=60, use_dns_cache=False)
-        # aiohttp has no public setting for the protocol class.
-        protocol: type[ResponseHandler] = _BoundedResponseHandler
-        self._factory = partial(protocol, loop=asyncio.get_running_loop())
+_DEFAULT_PORTS: Final = {"http": 80, "https": 443}
 
 
 class Transport:
-    """The HTTP client for calling webhooks. It uses no proxies, cookies or compression.
-
-    Create it on the event loop that will use it.
-    """
+    """The HTTP client for calling webhooks. It uses no proxies, cookies or compression. Use it on one event loop."""
 
     def __init__(self, services: ServiceResolver) -> None:
         self._services = services
-        self._tls_contexts: LRUCache[tuple[bytes, str], ssl.SSLContext] = LRUCache(_TLS_CACHE_BYTES)
+        self._tls_contexts: LRUCache[bytes, ssl.SSLContext] = LRUCache(_TLS_CACHE_BYTES)
         self._tls_lock = asyncio.Lock()
-        self._session = aiohttp.ClientSession(
-            connector=_Connector(),
-            headers={"User-Agent": "crdkit", "Accept": f"{JSON}, */*"},
-            skip_auto_headers=("Accept-Encoding",),
-            auto_decompress=False,
-            cookie_jar=aiohttp.DummyCookieJar(),
-            timeout=aiohttp.ClientTimeout(sock_connect=10),
-        )
+        self._unverified = unverified_tls_context()
+        self._pool = Pool()
 
     async def close(self) -> None:
         """Close all connections."""
-        await self._session.close()
+        await self._pool.close()
 
     async def send(self, config: ClientConfig, url: str, body: bytes | None, referer: str) -> WebhookResponse:
         """POST a body to a webhook's URL or redirect target, or GET it if ``body`` is None. Raises `CallFailed`."""
         try:
+            destination = await self._destination(config, url)
             try:
-                return await self._send(config, url, body, referer)
-            except aiohttp.ClientConnectorCertificateError as error:
-                name = config.service.host if config.service else error.host
-                if not (certificate := await namesake_of_ca(error.host, error.port or 0, name, config.ca_bundle)):
+                return await self._send(destination, url, body, referer)
+            except DialError as failure:
+                if not isinstance(failure.error, ssl.SSLCertVerificationError):
                     raise
-                return await self._send(replace(config, ca_bundle=certificate), url, body, referer)
-        except aiohttp.ClientPayloadError as error:
-            message = "unexpected error when reading response body. Please retry. Original error: unexpected EOF"
-            raise CallFailed(message) from error
-        except (aiohttp.ClientError, HttpProcessingError, OSError, ValueError) as error:
-            raise post_failed(url, await _describe(error, config)) from error
+                host, port, _, name = destination
+                if not (certificate := await namesake_of_ca(host, port, name, config.ca_bundle)):
+                    raise
+                destination = await self._destination(replace(config, ca_bundle=certificate), url)
+                return await self._send(destination, url, body, referer)
+        except DialError as failure:
+            reason = await _describe_dial_error(failure.error, destination, config.ca_bundle)
+            raise post_failed(url, reason, ConnectFailed) from failure
+        except TimeoutError as error:
+            raise post_failed(url, "net/http: TLS handshake timeout") from error
+        except ValueError as error:
+            raise post_failed(url, f"dial tcp: invalid address: {error.__cause__ or error}") from error
 
-    async def _send(self, config: ClientConfig, url: str, body: bytes | None, referer: str) -> WebhookResponse:
+    async def _destination(self, config: ClientConfig, url: str) -> Destination:
+        """Return where to connect for a URL. Raises `CallFailed`, or `ValueError` for an invalid host or port."""
         parts = urlsplit(url)
-        if parts.scheme not in ("http", "https"):
+        if parts.scheme not in _DEFAULT_PORTS:
             raise post_failed(url, f"unsupported protocol scheme {fmt.quote(parts.scheme)}")
-        address = host = parts.netloc.rpartition("@")[2]
-        is_service = host == config.host
-        if config.address and is_service:
-            address = config.address
-        server_name = config.service.host if config.service and parts.scheme == "https" else ""
-        context = await self._tls_context(config.ca_bundle, server_name)
-        if self._session.closed:
-            raise post_failed(url, "context canceled")
-        headers = {"Host": host, "Referer": referer, "Content-Type": "" if body is None else JSON}
-        async with self._session.request(
-            "GET" if body is None else "POST",
-            parts._replace(netloc=address).geturl(),
-            data=BytesIO(body) if body and len(body) > 1024 * 1024 else body,  # aiohttp wants large bodies streamed
-            headers={name: value for name, value in headers.items() if value},
-            ssl=False if is_service and self._services.is_trusted(config) else context,
-            server_hostname=server_name or None,
-            allow_redirects=False,
-        ) as response:
-            return await _read_response(response, url)
+        is_service = parts.netloc.rpartition("@")[2] == config.host
+        address = urlsplit(f"//{config.address}") if config.address and is_service else parts
+        host = address.hostname
+        if not host:
+            raise ValueError("the URL has no host")
+        port = _DEFAULT_PORTS[parts.scheme] if address.port is None else address.port
+        if parts.scheme == "http":
+            return Destination(host, port, None, "")
+        server_name = config.service.host if config.service else host.rstrip(".")
+        if is_service and self._services.is_trusted(config):
+            return Destination(host, port, self._unverified, server_name)
+        return Destination(host, port, await self._tls_context(config.ca_bundle), server_name)
 
-    async def _tls_context(self, ca_bundle: bytes, server_name: str) -> ssl.SSLContext:
-        """Return a cached TLS context for calling the webhook ``server_name`` while trusting ``ca_bundle``.
-
-        Caching matters because aiohttp reuses a connection only for requests with the same context object.
-        """
-        key = (ca_bundle, server_name)
-        if context := self._tls_contexts.get(key):
+    async def _tls_context(self, ca_bundle: bytes) -> ssl.SSLContext:
+        """Return a TLS context that trusts ``ca_bundle``. It is cached, because connections are pooled by context."""
+        if context := self._tls_contexts.get(ca_bundle):
             return context
         async with self._tls_lock:
-            context = self._tls_contexts.get(key) or await asyncio.to_thread(create_tls_context, ca_bundle)
-            self._tls_contexts.put(key, context, 32_000 + 5 * len(ca_bundle) if ca_bundle else 1_000_000)
+            context = self._tls_contexts.get(ca_bundle) or await asyncio.to_thread(create_tls_context, ca_bundle)
+            self._tls_contexts.put(ca_bundle, context, 32_000 + 5 * len(ca_bundle) if ca_bundle else 1_000_000)
             return context
 
+    async def _send(self, destination: Destination, url: str, body: bytes | None, referer: str) -> WebhookResponse:
+        """Send a request. A GET is sent once more if the server closes the connection without sending anything."""
+        may_repeat = body is None
+        while True:
+            if self._pool.is_closed:
+                raise post_failed(url, "context canceled")
+            async with self._pool.exchange(destination) as exchange:
+                try:
+                    await _send_request(exchange, url, body, referer)
+                except OSError as error:
+                    if exchange.beginning.startswith(b"HTTP/1.1 101 "):  # Go returns this even if it did not ask.
+                        return WebhookResponse(b"", 101, "")
+                    if exchange.beginning or not may_repeat:
+                        raise post_failed(url, describe_read_error(error)) from error
+                else:
+                    return await _read_response(exchange, url)
+            may_repeat = False
 
-async def _read_response(response: aiohttp.ClientResponse, url: str) -> WebhookResponse:
+
+async def _send_request(exchange: Exchange, url: str, body: bytes | None, referer: str) -> None:
+    parts = urlsplit(url)
+    target = parts.path or "/"
+    if parts.query:
+        target += f"?{parts.query}"
+    headers = [("Host", parts.netloc.rpartition("@")[2]), ("User-Agent", "crdkit"), ("Accept", f"{JSON}, */*")]
+    if referer:
+        headers.append(("Referer", referer))
+    if body is not None:
+        headers.append(("Content-Type", JSON))
+    await exchange.send("GET" if body is None else "POST", target, headers, body or b"", keep_alive=True)
+
+
+async def _read_response(exchange: Exchange, url: str) -> WebhookResponse:
     body = BytesIO()
-    while chunk := await response.content.readany():
-        body.write(chunk)
-        if body.tell() > MAX_RESPONSE_BYTES:
-            raise post_failed(url, f"the response is larger than {MAX_RESPONSE_BYTES} bytes")
-    headers = (response.headers.get(name, "") for name in ("Content-Type", "Location", "Retry-After"))
-    # aiohttp represents invalid UTF-8 as surrogates, which cannot be encoded in an error message.
-    return WebhookResponse(
-        body.getvalue(), response.status, *(value.encode(errors="replace").decode() for value in headers)
-    )
+    try:
+        async with aclosing(exchange.body()) as chunks:
+            async for chunk in chunks:
+                body.write(chunk)
+                if body.tell() > MAX_RESPONSE_BYTES:
+                    raise post_failed(url, f"the response is larger than {MAX_RESPONSE_BYTES} bytes")
+    except MalformedResponse as error:
+        raise post_failed(url, describe_read_error(error)) from error
+    except OSError as error:
+        message = "unexpected error when reading response body. Please retry. Original error: unexpected EOF"
+        raise CallFailed(message) from error
+    headers = (exchange.header(name) for name in ("content-type", "location", "retry-after"))
+    return WebhookResponse(body.getvalue(), exchange.status, *headers)
 
 
-async def _describe(error: Exception, config: ClientConfig) -> str:
-    """Describe a network or TLS error from a webhook call in the words of kube-apiserver's Go HTTP client."""
-    match error:
-        case aiohttp.ClientConnectorCertificateError():
-            name = config.service.host if config.service else error.host
-            reason = await explain_certificate_error(error.host, error.port or 0, name, config.ca_bundle)
-            return f"tls: failed to verify certificate: {reason}"
-        case aiohttp.ClientConnectorError():
-            return describe_connect_error(error.os_error, error.host, error.port or 0)
-        case aiohttp.ConnectionTimeoutError():
-            return "net/http: TLS handshake timeout"
-        case aiohttp.ClientResponseError() | HttpProcessingError():
-            detail = " ".join(error.message[:200].split())
-            return f"net/http: HTTP/1.x transport connection broken: malformed HTTP response {fmt.quote(detail)}"
-        case ValueError():
-            return f"dial tcp: invalid address: {error.__cause__ or error}"
-    return describe_read_error(error)
+async def _describe_dial_error(error: OSError, destination: Destination, ca_bundle: bytes) -> str:
+    """Describe a failure to connect in the words of kube-apiserver's Go HTTP client."""
+    host, port, _, name = destination
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return f"tls: failed to verify certificate: {await explain_certificate_error(host, port, name, ca_bundle)}"
+    return describe_connect_error(error, host, port)

@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.converter import Converter, webhook_error
 from crdkit.apiserver.conversion.webhook import WebhookConverter
-from crdkit.apiserver.webhooks.caller import UnresolvedService
+from crdkit.apiserver.webhooks.caller import ConnectFailed
 
 _HANGING_SECONDS: Final = 5
 """A call that has taken this long when the time limit ends it counts as a failure."""
@@ -60,14 +60,6 @@ class TimedConverter:
                 raise webhook_error(obj, f"did not respond within {remaining:.0f} seconds") from error
             raise OutOfTime from error
         except ConversionFailed as error:
-            if _is_connection_failure(error.__cause__):
+            if isinstance(error.__cause__, ConnectFailed):
                 raise Unreachable(str(error)) from error
             raise
-
-
-def _is_connection_failure(error: BaseException | None) -> bool:
-    from aiohttp import ClientConnectorError  # noqa: PLC0415 (slow to import, and not needed for a function)
-
-    if isinstance(error, UnresolvedService):
-        return True
-    return error is not None and isinstance(error.__cause__, ClientConnectorError)

@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 from urllib.parse import quote, urljoin, urlsplit
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver import http_client
 from crdkit.apiserver.http_client import Exchange
 from crdkit.simulation.kubelet.script import Stream
 from crdkit.simulation.supervision.network import Streams, describe_error
@@ -45,6 +46,8 @@ class Failure(NamedTuple):
 
 async def perform(handler: JsonObject, target: Target, timeout_seconds: float | None = None) -> Failure | None:
     """Perform the action in a probe or hook. Return None if it succeeds. A gRPC probe only connects."""
+    if "httpGet" in handler:
+        await http_client.load()  # This must not count against the timeout.
     try:
         async with asyncio.timeout(timeout_seconds):
             if "exec" in handler:
