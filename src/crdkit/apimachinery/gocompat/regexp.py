@@ -6,10 +6,9 @@ Some very large patterns that Go accepts are rejected, because compiling them wo
 from __future__ import annotations
 
 import re
-from typing import Final
+from typing import Any, Final
 
 import re2
-from re2 import _re2
 
 from crdkit.apimachinery.gocompat.lru import LRUCache
 
@@ -20,7 +19,6 @@ _MAX_LENGTH: Final = 128 << 10
 _MAX_UNICODE_CLASSES: Final = 500
 _MAX_DEPTH: Final = 1000
 _INSTRUCTION_BYTES: Final = 16
-_UNANCHORED: Final = _re2.RE2.Anchor.UNANCHORED
 
 _GO_MESSAGES: Final = {
     "missing )": "missing closing )",
@@ -51,18 +49,16 @@ class PatternError(ValueError):
 class Regexp:
     """A compiled regular expression in Go's syntax. The constructor raises `PatternError` for an invalid pattern."""
 
-    __slots__ = ("_match", "instructions")
+    __slots__ = ("_search", "instructions")
 
     def __init__(self, pattern: str) -> None:
         _check_before_compiling(pattern)
-        # The limit also bounds the memory used while matching, so raise it only for patterns that need it.
-        program = _compile(pattern, _DEFAULT_PROGRAM_BYTES)
-        if program.error().startswith(b"pattern too large"):
-            program = _compile(pattern, _MAX_PROGRAM_BYTES)
-        if not program.ok():
-            raise _go_error(program.error().decode(errors="replace"), pattern)
-        self._match = program.Match
-        self.instructions: int = program.ProgramSize()
+        try:
+            program = _compile(pattern)
+        except re2.error as error:
+            raise _go_error(error.args[0].decode(errors="replace"), pattern) from None
+        self._search = program.search
+        self.instructions: int = program.programsize
         """The size of the compiled pattern, which bounds the work of matching one character."""
 
     def matches(self, string: str) -> bool:
@@ -71,8 +67,8 @@ class Regexp:
 
     def search(self, encoded: bytes, start: int = 0) -> tuple[int, int] | None:
         """Return the start and end offsets of the first match in UTF-8 bytes from ``start`` on, or None."""
-        span: tuple[int, int] = self._match(_UNANCHORED, encoded, start, len(encoded))[0]
-        return span if span[0] >= 0 else None
+        match = self._search(encoded, start)
+        return None if match is None else match.span()
 
 
 def compile_pattern(pattern: str) -> Regexp:
@@ -92,13 +88,23 @@ def compile_error(pattern: str) -> str:
     return ""
 
 
-def _compile(pattern: str, max_bytes: int) -> _re2.RE2:
+def _compile(pattern: str) -> Any:
+    """Compile a pattern with RE2. Raises `re2.error`."""
+    encoded = pattern.encode("utf-8", "surrogatepass")
     options = re2.Options()
     options.log_errors = False
     options.never_capture = True  # no caller reads groups, and tracking them is slow
-    options.max_mem = max_bytes
-    # A search through the public wrapper costs six times as much, and its cache is not bounded in bytes.
-    return _re2.RE2(pattern.encode("utf-8", "surrogatepass"), options)
+    # The limit also bounds the memory used while matching, so raise it only for patterns that need it.
+    options.max_mem = _DEFAULT_PROGRAM_BYTES
+    try:
+        return re2.compile(encoded, options)
+    except re2.error as error:
+        if not error.args[0].startswith(b"pattern too large"):
+            raise
+        options.max_mem = _MAX_PROGRAM_BYTES
+        return re2.compile(encoded, options)
+    finally:
+        re2.purge()  # The library's cache is not bounded in bytes.
 
 
 def split_alternatives(pattern: str) -> list[str]:
