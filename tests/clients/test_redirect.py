@@ -83,6 +83,24 @@ def test_login(apiserver):
     with kopf.testing.KopfRunner(["run", "--standalone", "-A"]):
         apiserver.wait_for_request(verb="watch", timeout=60)
 """
+WITHOUT_PRIVATE_ATTRIBUTES = """
+import kopf, kr8s, kubernetes, pytest
+
+del kopf.get_default_registry()._activities, kr8s.asyncio.Api._instances, kubernetes.client.ApiClient._default
+
+def test_fixture_works_and_other_clusters_stay_blocked(apiserver, caplog):
+    assert "cannot make this version of kopf log in again" in caplog.get_records("setup")[0].message
+    assert kubernetes.client.Configuration.get_default_copy().host == apiserver.url
+    with pytest.raises(RuntimeError, match="crdkit blocked a connection"):
+        socket.create_connection((OTHER.hostname, OTHER.port))
+"""
+
+
+def test_libraries_may_drop_their_private_attributes(apiserver: Server, tmp_path: Path) -> None:
+    other = f"import socket, urllib.parse; OTHER = urllib.parse.urlsplit({apiserver.url!r})"
+    (tmp_path / "test_it.py").write_text(other + WITHOUT_PRIVATE_ATTRIBUTES)
+    process = run_pytest(tmp_path)
+    assert process.returncode == 0, process.stdout
 
 
 @needs_kubectl

@@ -1,12 +1,14 @@
 """Points Kubernetes clients at a test server, and undoes that afterwards.
 
 Setting ``KUBECONFIG`` is not enough: libraries read it on import, cache clients, or prefer a pod's own credentials.
+Private attributes are used only where a library offers nothing else. If one of them goes, the library keeps
+its own choice of a cluster, and `connection_guard` still blocks the user's clusters.
 """
 
 from __future__ import annotations
 
-# ruff: noqa: SLF001 (the libraries have no public way to save and restore their defaults)
 import importlib.util
+import logging
 import os
 import sys
 import tempfile
@@ -21,6 +23,8 @@ from crdkit.simulation.supervision.environment import client_environment
 from crdkit.simulation.supervision.python_site import sitecustomize
 from crdkit.testing import connection_guard
 
+logger = logging.getLogger(__name__)
+
 _OFFICIAL_CLIENTS: Final = ("kubernetes", "kubernetes.aio", "kubernetes_asyncio")
 
 
@@ -32,7 +36,8 @@ def redirect_clients(address: Address, ca_file: Path) -> Iterator[None]:
         stack.enter_context(connection_guard.block_connections(others))
         for package in _OFFICIAL_CLIENTS:
             _redirect_official_client(stack, package, address, ca_file)
-        stack.enter_context(_replace("kr8s._api:Api", "_instances", {}, initial={}))
+        # kr8s has no public way to clear its cache of clients.
+        stack.enter_context(_replace("kr8s.asyncio:Api", "_instances", {}, initial={}))
         if "KUBERNETES_SERVICE_HOST" in os.environ:
             _hide_pod_credentials_from_lightkube(stack)
         _redirect_in_cluster_configuration(stack)
@@ -58,23 +63,34 @@ def _redirect_official_client(stack: ExitStack, package: str, address: Address, 
     location = os.environ.get("KUBECONFIG", connection_guard.DEFAULT_KUBECONFIG)
     for module in (f"{package}.config", f"{package}.config.kube_config"):
         stack.enter_context(_replace(module, "KUBE_CONFIG_DEFAULT_LOCATION", str(address.kubeconfig), initial=location))
-    configuration = None
-    if client := _imported(f"{package}.client"):
+    stack.enter_context(_default_configuration(f"{package}.client:Configuration", address, ca_file))
+    # The public get_default() creates a client if there is none, so it cannot save the present state.
+    stack.enter_context(_replace(f"{package}.client:ApiClient", "_default", None, initial=None))
+
+
+@contextmanager
+def _default_configuration(class_name: str, address: Address, ca_file: Path) -> Iterator[None]:
+    """Set the default ``Configuration`` of an official client that is imported, and restore it afterwards."""
+    previous = None
+    if configuration_class := _imported(class_name):
+        previous = configuration_class.get_default_copy()
         # The name of the key depends on the library's version.
         keys = dict.fromkeys(("authorization", "BearerToken"), f"Bearer {address.token}")
-        configuration = client.Configuration(host=address.url, api_key=keys)
+        configuration = configuration_class(host=address.url, api_key=keys)
         configuration.ssl_ca_cert = str(ca_file)
-    stack.enter_context(
-        _replace(f"{package}.client.configuration:Configuration", "_default", configuration, initial=None)
-    )
-    stack.enter_context(_replace(f"{package}.client.api_client:ApiClient", "_default", None, initial=None))
+        configuration_class.set_default(configuration)
+    try:
+        yield
+    finally:
+        if configuration_class := _imported(class_name):
+            configuration_class.set_default(previous)
 
 
 def _redirect_in_cluster_configuration(stack: ExitStack) -> None:
     """Patch the official clients. One that is imported later stays patched, which matters only for our kubeconfigs."""
     for module in sitecustomize.MODULES:
         if loader := _imported(f"{module}:InClusterConfigLoader"):
-            stack.enter_context(patch.object(loader, "load_and_set", sitecustomize.redirected(loader.load_and_set)))
+            stack.enter_context(patch.object(loader, "__init__", sitecustomize.redirected(loader.__init__)))
     hook = sitecustomize.ImportHook()
     sys.meta_path.insert(0, hook)
     stack.callback(sys.meta_path.remove, hook)
@@ -94,30 +110,36 @@ def _refresh_kopf_login() -> None:
 
     It chooses on import, which may be before the test server's kubeconfig existed.
     """
-    if kopf := _imported("kopf"):
-        registry = kopf.get_default_registry()
-        handlers = registry._activities._handlers
-        defaults = type(registry)()._activities._handlers
-        # A pod's credentials are for the wrong cluster.
-        in_pod = "KUBERNETES_SERVICE_HOST" in os.environ
-        usable = [handler for handler in defaults if in_pod or handler.id != "login_with_service_account"]
-        handlers[:] = usable + [handler for handler in handlers if not handler._fallback]
+    kopf = _imported("kopf")
+    if kopf is None:
+        return
+    registry = kopf.get_default_registry()
+    try:  # kopf has no public way to list or remove handlers.
+        handlers = registry._activities._handlers  # noqa: SLF001
+        defaults = type(registry)()._activities._handlers  # noqa: SLF001
+        custom = [handler for handler in handlers if not handler._fallback]  # noqa: SLF001
+    except AttributeError as error:
+        logger.warning("cannot make this version of kopf log in again (%s); try --crdkit-autostart", error)
+        return
+    # A pod's credentials are for the wrong cluster.
+    in_pod = "KUBERNETES_SERVICE_HOST" in os.environ
+    handlers[:] = [handler for handler in defaults if in_pod or handler.id != "login_with_service_account"] + custom
 
 
 @contextmanager
 def _replace(owner: str, attribute: str, value: object, *, initial: object) -> Iterator[None]:
-    """Patch an attribute of a module or class during a ``with`` block, but only if the module is already imported.
+    """Patch an attribute of a module or class during a ``with`` block, if it is imported and has that attribute.
 
     ``owner`` has the form ``module`` or ``module:Class``. If the module is first imported inside the block, there is
     no old value to restore, so the attribute is set to ``initial`` on exit.
     """
-    if target := _imported(owner):
-        initial = getattr(target, attribute, initial)
+    if hasattr(target := _imported(owner), attribute):
+        initial = getattr(target, attribute)
         setattr(target, attribute, value)
     try:
         yield
     finally:
-        if target := _imported(owner):
+        if hasattr(target := _imported(owner), attribute):
             setattr(target, attribute, initial)
 
 

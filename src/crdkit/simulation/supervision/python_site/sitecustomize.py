@@ -7,7 +7,6 @@ needs only the standard library, and imports most of it late.
 from __future__ import annotations
 
 # ruff: noqa: PLC0415, PTH118, PTH120 (start-up must stay fast)
-# ruff: noqa: SLF001 (the clients have no public way to move their files)
 import os
 import sys
 from importlib.machinery import ModuleSpec, PathFinder
@@ -49,15 +48,21 @@ def write_service_account(kubeconfig: str) -> tuple[str, dict[str, str]] | None:
     return directory, {"KUBERNETES_SERVICE_HOST": url.hostname, "KUBERNETES_SERVICE_PORT": str(url.port)}
 
 
-def redirected(load_and_set: Any) -> Any:
-    """Return a version of ``InClusterConfigLoader.load_and_set`` that takes its credentials from ``KUBECONFIG``."""
+def redirected(constructor: Any) -> Any:
+    """Return a version of ``InClusterConfigLoader.__init__`` that takes its credentials from ``KUBECONFIG``."""
 
-    def wrapper(loader: Any, *args: Any, **kwargs: Any) -> Any:
+    def wrapper(*args: Any, **kwargs: Any) -> None:
+        import inspect
+
+        call = inspect.signature(constructor).bind(*args, **kwargs)
         if account := write_service_account(os.environ.get("KUBECONFIG", "")):
-            directory, loader._environ = account
-            loader._token_filename, loader._cert_filename = (os.path.join(directory, it) for it in ("token", "ca.crt"))
-        return load_and_set(loader, *args, **kwargs)
+            directory, environment = account
+            call.arguments["token_filename"] = os.path.join(directory, "token")
+            call.arguments["cert_filename"] = os.path.join(directory, "ca.crt")
+            call.arguments["environ"] = environment
+        constructor(*call.args, **call.kwargs)
 
+    wrapper.__wrapped__ = constructor  # type: ignore[attr-defined]  # so that it can be wrapped again
     return wrapper
 
 
@@ -73,7 +78,7 @@ class ImportHook:
 
         def execute_and_patch(module: Any) -> None:
             execute(module)
-            module.InClusterConfigLoader.load_and_set = redirected(module.InClusterConfigLoader.load_and_set)
+            module.InClusterConfigLoader.__init__ = redirected(module.InClusterConfigLoader.__init__)
 
         spec.loader.exec_module = execute_and_patch
         return spec  # type: ignore[no-any-return]
