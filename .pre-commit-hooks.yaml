@@ -3,6 +3,7 @@
   description: Runs crdkit validate on the paths in .crdkit.yaml or in the hook's args.
   entry: crdkit validate
   language: python
-  files: '\.(ya?ml|json|tpl)$'
+  # A kustomization or a chart can read a file of any name, and pre-commit's filters never see deleted files.
+  always_run: true
   # A changed CRD, policy or patch affects files that did not change.
   pass_filenames: false

@@ -136,9 +136,11 @@ check-macos: $(STAMP) ## Check the types as on macOS, and that all dependencies 
 			--python-platform aarch64-apple-darwin --python-version $$python >/dev/null || exit; \
 	done
 
-lock: ## Update the lock file after changing dependencies in pyproject.toml
+lock: ## Update the lock files after changing dependencies in pyproject.toml
 	$(BIN)/uv pip compile --quiet --universal --python-version 3.11 --no-annotate --custom-compile-command 'make lock' \
 		pyproject.toml --all-extras --group dev --group clients --group docs --output-file $(LOCK)
+	$(BIN)/uv pip compile --quiet --universal --python-version 3.13 --no-annotate --custom-compile-command 'make lock' \
+		pyproject.toml --group build --constraint $(LOCK) --output-file requirements-action.lock
 
 clean: ## Remove virtual environments and caches
 	rm -rf $(VENV) .venv-lowest .venv-newest .tools build dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov console/node_modules

@@ -8,7 +8,7 @@ runs:
   using: composite
   steps:
   - id: python
-    uses: actions/setup-python@v5
+    uses: actions/setup-python@ece7cb06caefa5fff74198d8649806c4678c61a1  # v6.3.0
     with:
       python-version: "3.13"
       update-environment: false
@@ -16,9 +16,12 @@ runs:
     shell: bash
     env:
       PYTHON: ${{ steps.python.outputs.python-path }}
+    # Only the wheels in the lock file are downloaded. They include the build backend.
     run: |
       "$PYTHON" -m venv "$RUNNER_TEMP/crdkit"
-      "$RUNNER_TEMP/crdkit/bin/pip" install --quiet "${GITHUB_ACTION_PATH}"
+      install=("$RUNNER_TEMP/crdkit/bin/pip" install --quiet --disable-pip-version-check --no-deps)
+      "${install[@]}" --only-binary :all: --requirement "$GITHUB_ACTION_PATH/requirements-action.lock"
+      "${install[@]}" --no-index --no-build-isolation "$GITHUB_ACTION_PATH"
   - name: Validate
     shell: bash
     env:
