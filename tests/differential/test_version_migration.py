@@ -547,7 +547,7 @@ def test_diff_reports_managers_that_need_a_removed_webhook(apps: Apps, tmp_path:
     crd = apps.manifest("v2", {"v1": False, "v2": True})
     crd["spec"]["conversion"] = {"strategy": "None"}
     (tmp_path / "new.json").write_text(json.dumps(crd))
-    arguments = ["diff", "cluster:", str(tmp_path / "new.json"), "--against", "cluster:"]
+    arguments = ["diff", "cluster:", str(tmp_path / "new.json"), "--objects", "cluster:"]
     runner = CliRunner(env={"KUBECONFIG": str(apps.kubeconfig)})
     assert "1 of 1 objects affected" in runner.invoke(main, arguments).output
     apps.assert_migrates()

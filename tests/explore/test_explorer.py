@@ -171,7 +171,7 @@ def test_the_death_of_a_worker_keeps_the_other_results(scenario: Path) -> None:
     ("options", "message"),
     [
         (["--exec=a=true"], "remove those"),
-        (["--against-program=a", "--against-program=b", "--", "c"], "only once"),
+        (["--upgrade-from-program=a", "--upgrade-from-program=b", "--", "c"], "only once"),
         (["--save=absent/traces", "--", "c"], "No such file"),
     ],
 )

@@ -17,7 +17,7 @@ _COMMAND_LINE_ONLY: Final = (
     "using",
     "exec",
     "exec-allow",
-    "against-program",
+    "upgrade-from-program",
     "write-baseline",
     "output-dir",
     "html",

@@ -51,9 +51,9 @@ def test_json_and_markdown():
         ("diff object.json new.json", 2, "no CRDs found"),
         ("diff old.json invalid.json", 2, "is invalid"),
         ("diff . new.json", 2, "differently"),
-        ("diff old.json new.json --against old.json", 2, "no custom resources"),
+        ("diff old.json new.json --objects old.json", 2, "no custom resources"),
         ("generate sample two.json --kind gadget -o json", 0, '"kind": "Gadget"'),
-        ("generate sample old.json --version v9", 1, "serves v1, not 'v9'"),
+        ("generate sample old.json --crd-version v9", 1, "serves v1, not 'v9'"),
         ("generate sample invalid.json", 1, "is invalid"),
         ("generate sample object.json", 2, "no CRDs found"),
     ],
@@ -73,7 +73,7 @@ def affected(command):
 
 def test_existing_objects():
     write("objects.json", widget({"size": 1}, "fine"), widget({"size": 9}, "big"), widget({"color": "red"}, "red"))
-    assert affected("diff old.json new.json --against objects.json") == {
+    assert affected("diff old.json new.json --objects objects.json") == {
         "big": (1, [], True),
         "red": (0, ["spec.color"], True),
     }
@@ -88,7 +88,7 @@ def test_existing_objects():
 )
 def test_errors_that_do_not_ratchet(root):
     write("new.json", manifest(version(root=root)))
-    assert affected("diff old.json new.json --against object.json") == {"one": (1, [], False)}
+    assert affected("diff old.json new.json --objects object.json") == {"one": (1, [], False)}
 
 
 def test_cluster(monkeypatch):
@@ -97,7 +97,7 @@ def test_cluster(monkeypatch):
             server.apply(obj)
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig))
         assert run("diff cluster: old.json").output == "1 CRD compared: no changes\n"
-        assert affected("diff cluster: new.json --against cluster:") == {"default/one": (1, [], True)}
+        assert affected("diff cluster: new.json --objects cluster:") == {"default/one": (1, [], True)}
 
 
 @pytest.mark.skipif(not shutil.which("git"), reason="git is not installed")
@@ -215,7 +215,7 @@ def test_change_to_several_versions_is_listed_once():
     assert (output.count("maximum 5 added"), output.splitlines()[0].endswith(" v1, v2")) == (1, True)
 
 
-CHECKS = ["validate new.json object.json", "lint renamed.json", "diff old.json new.json --against object.json"]
+CHECKS = ["validate new.json object.json", "lint renamed.json", "diff old.json new.json --objects object.json"]
 
 
 @pytest.mark.parametrize("command", CHECKS)

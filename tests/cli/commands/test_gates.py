@@ -62,6 +62,6 @@ def test_no_gate_applies_to_lint_and_diff(monkeypatch: pytest.MonkeyPatch) -> No
     Path("old.yaml").write_text(crd := json.dumps(make_crd()))
     Path("new.yaml").write_text(crd.replace('"maxLength": 20', '"maxLength": 2'))
     assert CliRunner().invoke(main, ["lint", "old.yaml", "--fail-on=error"]).exit_code == 0
-    assert CliRunner().invoke(main, ["diff", "old.yaml", "new.yaml", "--against=object.yaml"]).exit_code == 1
+    assert CliRunner().invoke(main, ["diff", "old.yaml", "new.yaml", "--objects=object.yaml"]).exit_code == 1
     assert used
     assert used & GATES.keys() <= {Feature.CRD_OBSERVED_GENERATION}  # It affects only the status of a CRD.

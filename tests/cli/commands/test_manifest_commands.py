@@ -95,7 +95,7 @@ def test_output_formats(crds: Path, bad: Path) -> None:
 
 
 def test_lint_style_rules_are_opt_in(crds: Path) -> None:
-    for flags in ("", "--style --ignore no-description", "--style --only enum-type"):
+    for flags in ("", "--style --ignore-rule no-description", "--style --only enum-type"):
         result = crdkit("lint", crds, *flags.split())
         assert (result.exit_code, result.stdout) == (0, "")
     result = crdkit("lint", crds, "--style")
@@ -130,7 +130,7 @@ def test_lint_finds_nothing_in_the_examples() -> None:
 
 def test_lint_lists_rules_and_rejects_unknown_ones(crds: Path) -> None:
     assert "pattern-unanchored (note)\n    why: " in crdkit("lint", "--list-rules").stdout
-    wrong = crdkit("lint", crds, "--ignore", "no-such")
+    wrong = crdkit("lint", crds, "--ignore-rule", "no-such")
     assert (wrong.exit_code, wrong.stderr) == (2, "crdkit: unknown rule no-such; see --list-rules\n")
 
 

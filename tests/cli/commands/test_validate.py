@@ -129,7 +129,7 @@ def test_fail_on_keeps_the_other_setting_of_the_configuration_file(configured: s
     assert crdkit(*arguments, "--config=config.yaml").exit_code == 1
 
 
-@pytest.mark.parametrize("key", ["paths", "exec", "against-program", "html", "save"])
+@pytest.mark.parametrize("key", ["paths", "exec", "upgrade-from-program", "html", "save"])
 def test_configuration_file_cannot_make_explore_run_code_or_write_files(key: str) -> None:
     write({"config.yaml": f"explore: {{{key}: a}}"})
     result = crdkit("explore", "crds", "--config", "config.yaml", "--", "true")

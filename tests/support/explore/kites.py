@@ -253,14 +253,14 @@ CASES = {
         "upgrade",
         [f"bug: After an upgrade, {_STUCK} StatefulSet default/a"],
         "upgrade: 1 failed",
-        ["scenario.yaml", f"--against-program={PROGRAM}"],
+        ["scenario.yaml", f"--upgrade-from-program={PROGRAM}"],
     ),
     "upgrade-crd": Case(
         "no-status",
         "upgrade",
         ["bug: After an upgrade, Kite.example.com default/a can no longer be used"],
         "upgrade: 1 failed",
-        ["growing.yaml", f"--against-program={PROGRAM} no-status", "--against=old-crd.yaml"],
+        ["growing.yaml", f"--upgrade-from-program={PROGRAM} no-status", "--upgrade-from=old-crd.yaml"],
     ),
     "lamp-correct": lamp(
         "",
@@ -356,7 +356,7 @@ CASES = {
             "install.yaml",
             "kite.yaml",
             f"--exec=operator:*={PROGRAM} restarts",
-            f"--against-program=operator:*={PROGRAM}",
+            f"--upgrade-from-program=operator:*={PROGRAM}",
         ],
     ),
 }

@@ -66,7 +66,7 @@ class _Inputs(TypedDict):
 )
 @click.option("--schema", type=options.SOURCE, metavar="FILE", help="CRD file that defines the type of self.")
 @click.option("--field", "path", metavar="PATH", help="Field of the CRD, such as spec.jobs[0].  [default: the root]")
-@click.option("--version", metavar="VERSION", help="CRD version to use.  [default: the storage version]")
+@click.option("--crd-version", "version", metavar="VERSION", help="CRD version to use.  [default: the storage version]")
 @options.kube_version
 @options.output("json")
 def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Unpack[_Inputs]) -> None:
@@ -116,7 +116,7 @@ def _as_text(result: JsonObject) -> str:
 def _read_variables(inputs: _Inputs, kube: KubeVersion) -> expressions.Variables:
     schema, path, version = inputs["schema"], inputs["path"], inputs["version"]
     if schema is None and (path or version):
-        reporting.fail("--field and --version require --schema")
+        reporting.fail("--field and --crd-version require --schema")
     field, kind = (None, "") if schema is None else _read_field(schema, path or "", version, kube)
     values = dict(map(_read_assignment, inputs["assignments"]))
     for name, source in (("self", inputs["new"]), ("oldSelf", inputs["old"])):

@@ -25,14 +25,13 @@ from crdkit.cli import inputs, options, reporting
         "diff old.yaml new.yaml",
         "diff origin/main config/crd -o markdown",
         "diff v1.0.0:config/crd v1.1.0:config/crd",
-        "diff cluster: config/crd --against cluster:",
+        "diff cluster: config/crd --objects cluster:",
     ),
 )
 @click.argument("old", type=options.SOURCE)
 @click.argument("new", type=options.SOURCE)
 @click.option(
-    "--against",
-    "objects",
+    "--objects",
     multiple=True,
     type=options.SOURCE,
     metavar="SOURCE",
@@ -79,7 +78,7 @@ def diff(
     One argument can be just a git revision. For example, "v1.0.0 config/crd" compares config/crd in v1.0.0 with your
     files. If OLD is a branch, crdkit uses the commit at which your work branched off from it.
 
-    Exits with 1 if a change is breaking or affects an object in --against, with 2 if the input could not be read or
+    Exits with 1 if a change is breaking or affects an object in --objects, with 2 if the input could not be read or
     has an invalid CRD, and otherwise with 0.
     """
     revisions = Revision(old, new, reading, is_old=True), Revision(new, old, reading)

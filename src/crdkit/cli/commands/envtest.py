@@ -50,7 +50,7 @@ _SERVER_OPTIONS: Final = [
     click.option(
         "--controllers/--no-controllers",
         default=None,
-        help="Run garbage collection and namespace deletion, which envtest lacks.  [default: on with --simulate]",
+        help="Run controllers such as the garbage collector.  [default: off as in envtest, except with --simulate]",
     ),
 )
 def envtest(

@@ -48,8 +48,8 @@ class _RunOptions:
     only: tuple[str, ...]
     commands: tuple[str, ...]
     routes: tuple[str, ...]
-    against: tuple[str, ...]
-    against_program: tuple[str, ...]
+    upgrade_from: tuple[str, ...]
+    upgrade_from_program: tuple[str, ...]
     time_limit: float
     recovery_timeout: float
     runs: int | None
@@ -98,14 +98,14 @@ class _Outcome:
 )
 @options.programs
 @click.option(
-    "--against",
+    "--upgrade-from",
     multiple=True,
     type=options.SOURCE,
     metavar="PATH",
-    help="The manifests of the installed release, to upgrade from. Needs --against-program. Repeatable.",
+    help="The manifests of the installed release, to upgrade from. Needs --upgrade-from-program. Repeatable.",
 )
 @click.option(
-    "--against-program",
+    "--upgrade-from-program",
     multiple=True,
     metavar="[IMAGE=]COMMAND",
     help="The program of the release to upgrade from: IMAGE=COMMAND with --exec, and otherwise a command.",
@@ -252,12 +252,14 @@ def _check_usage(given: _RunOptions) -> None:
     if bool(given.command) == bool(given.commands):
         raise click.UsageError("give either --exec, or the command that starts the operator after --")
     _check_selection(given.only, given)
-    if given.command and len(given.against_program) > 1:
-        raise click.UsageError("without --exec, --against-program can be given only once")
+    if given.command and len(given.upgrade_from_program) > 1:
+        raise click.UsageError("without --exec, --upgrade-from-program can be given only once")
     options.parse_programs(given.commands, given.routes)  # Each cluster parses these again.
     if given.commands:
         options.parsed(
-            "--against-program", lambda values: resolve_commands(parse_commands(values)), given.against_program
+            "--upgrade-from-program",
+            lambda values: resolve_commands(parse_commands(values)),
+            given.upgrade_from_program,
         )
 
 
@@ -265,8 +267,8 @@ def _check_selection(only: Sequence[str], given: _RunOptions) -> None:
     for selector in only:
         if selector.partition(":")[0] not in _CHECKS:
             raise click.UsageError(f"--only {selector}: expected one of {', '.join(_CHECKS)}")
-    if not given.against_program and (given.against or any(name.startswith("upgrade") for name in only)):
-        raise click.UsageError("an upgrade needs --against-program")
+    if not given.upgrade_from_program and (given.upgrade_from or any(name.startswith("upgrade") for name in only)):
+        raise click.UsageError("an upgrade needs --upgrade-from-program")
 
 
 def _setup(given: _RunOptions, ignore: list[str]) -> tuple[Setup, Jobs]:
@@ -283,12 +285,14 @@ def _setup(given: _RunOptions, ignore: list[str]) -> tuple[Setup, Jobs]:
     release = scenario.Release(loaded.setup, given.command)
     programs = list(given.commands)
     previous = None
-    if given.against_program:
-        manifests = scenario.previous_setup(loaded, given.against, given.reading) if given.against else loaded.setup
+    if given.upgrade_from_program:
+        manifests = (
+            scenario.previous_setup(loaded, given.upgrade_from, given.reading) if given.upgrade_from else loaded.setup
+        )
         if given.command:
-            previous = scenario.Release(manifests, ["/bin/sh", "-c", f"exec {given.against_program[0]}"])
+            previous = scenario.Release(manifests, ["/bin/sh", "-c", f"exec {given.upgrade_from_program[0]}"])
         else:
-            previous, rules = previous_pods(manifests, release, given.against_program)
+            previous, rules = previous_pods(manifests, release, given.upgrade_from_program)
             programs += rules
     is_isolated = not asyncio.run(isolation_error())
     cores = parallel.available_cores()

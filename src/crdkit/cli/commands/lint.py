@@ -20,17 +20,18 @@ class _Options:
     reading: ReadOptions
     style: bool
     only: tuple[str, ...]
-    ignore: tuple[str, ...]
+    ignore_rule: tuple[str, ...]
     kube_version: KubeVersion
 
 
 @click.command(
-    cls=options.Command, epilog=options.examples("lint config/crd", "lint config/crd --style --ignore no-description")
+    cls=options.Command,
+    epilog=options.examples("lint config/crd", "lint config/crd --style --ignore-rule no-description"),
 )
 @options.inputs
 @click.option("--style", is_flag=True, help="Also run the style rules, which report notes.")
 @click.option("--only", multiple=True, metavar="RULE", help="Run only this rule. Repeatable.")
-@click.option("--ignore", multiple=True, metavar="RULE", help="Do not run this rule. Repeatable.")
+@click.option("--ignore-rule", multiple=True, metavar="RULE", help="Do not run this rule. Repeatable.")
 @options.fail_on("error", "warning", "note", default="warning")
 @click.option("--list-rules", is_flag=True, help="List the rules with their rationale and fix, and exit.")
 @options.kube_version
@@ -65,9 +66,9 @@ def lint(
 
 def _enabled_rules(given: _Options) -> frozenset[str]:
     known = {rule.id for rule in linter.RULES}
-    if unknown := {*given.only, *given.ignore} - known:
+    if unknown := {*given.only, *given.ignore_rule} - known:
         reporting.fail(f"unknown rule {min(unknown)}; see --list-rules")
-    return frozenset(given.only or (known if given.style else linter.DEFAULT_RULES)).difference(given.ignore)
+    return frozenset(given.only or (known if given.style else linter.DEFAULT_RULES)).difference(given.ignore_rule)
 
 
 def _run(given: _Options) -> Report:

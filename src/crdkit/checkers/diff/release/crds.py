@@ -133,7 +133,7 @@ def _withdrawn(
     if stored_versions and not is_stored:
         message = "unserved version removed"
     if verdict is Verdict.REVIEW:
-        message += "; server-side apply fails for objects whose managedFields name it (check with --against cluster:)"
+        message += "; server-side apply fails for objects whose managedFields name it (check with --objects cluster:)"
     return Change(new.name, None, path, verdict, message)
 
 

@@ -21,13 +21,15 @@ from crdkit.cli import inputs, options, reporting
 @click.command(
     cls=options.Command,
     epilog=options.examples(
-        "generate sample crd.yaml", "generate sample config/crd --kind CronTab --version v1 --full"
+        "generate sample crd.yaml", "generate sample config/crd --kind CronTab --crd-version v1 --full"
     ),
 )
 @options.inputs
 @click.option("--full", is_flag=True, help="Set every field that the rules allow together, not only required ones.")
 @click.option("--kind", metavar="KIND", help="Use only the CRD of this kind.")
-@click.option("--version", metavar="VERSION", help="Version to generate.  [default: the preferred version]")
+@click.option(
+    "--crd-version", "version", metavar="VERSION", help="CRD version to use.  [default: the preferred version]"
+)
 @click.option(
     "-o", "--output", type=click.Choice(("yaml", "json")), default="yaml", show_default=True, help="Output format."
 )
