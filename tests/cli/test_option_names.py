@@ -22,7 +22,6 @@ REVIEWED = {
     "--ignore-field": ("drop findings at or below a field", {"versions test"}),
     "--jobs": ("how much is done in parallel", {"explore"}),
     "--kube-version": ("the Kubernetes version to emulate", {"envtest"}),
-    "--only": ("run only the named checks", {"lint"}),
     "--time-limit": ("when to stop looking for faults", {"versions test"}),
 }
 """For each option, its meaning, and the commands that declare it in other words or with another type than the rest."""

@@ -95,7 +95,7 @@ def test_output_formats(crds: Path, bad: Path) -> None:
 
 
 def test_lint_style_rules_are_opt_in(crds: Path) -> None:
-    for flags in ("", "--style --ignore-rule no-description", "--style --only enum-type"):
+    for flags in ("", "--style --ignore-rule no-description", "--style --only-rule enum-type"):
         result = crdkit("lint", crds, *flags.split())
         assert (result.exit_code, result.stdout) == (0, "")
     result = crdkit("lint", crds, "--style")

@@ -19,7 +19,7 @@ class _Options:
     paths: tuple[str, ...]
     reading: ReadOptions
     style: bool
-    only: tuple[str, ...]
+    only_rule: tuple[str, ...]
     ignore_rule: tuple[str, ...]
     kube_version: KubeVersion
 
@@ -30,7 +30,7 @@ class _Options:
 )
 @options.inputs
 @click.option("--style", is_flag=True, help="Also run the style rules, which report notes.")
-@click.option("--only", multiple=True, metavar="RULE", help="Run only this rule. Repeatable.")
+@click.option("--only-rule", multiple=True, metavar="RULE", help="Run only this rule. Repeatable.")
 @click.option("--ignore-rule", multiple=True, metavar="RULE", help="Do not run this rule. Repeatable.")
 @options.fail_on("error", "warning", "note", default="warning")
 @click.option("--list-rules", is_flag=True, help="List the rules with their rationale and fix, and exit.")
@@ -66,9 +66,9 @@ def lint(
 
 def _enabled_rules(given: _Options) -> frozenset[str]:
     known = {rule.id for rule in linter.RULES}
-    if unknown := {*given.only, *given.ignore_rule} - known:
+    if unknown := {*given.only_rule, *given.ignore_rule} - known:
         reporting.fail(f"unknown rule {min(unknown)}; see --list-rules")
-    return frozenset(given.only or (known if given.style else linter.DEFAULT_RULES)).difference(given.ignore_rule)
+    return frozenset(given.only_rule or (known if given.style else linter.DEFAULT_RULES)).difference(given.ignore_rule)
 
 
 def _run(given: _Options) -> Report:
