@@ -101,7 +101,7 @@ def test_lint_style_rules_are_opt_in(crds: Path) -> None:
     result = crdkit("lint", crds, "--style")
     assert result.exit_code == 0
     assert "[no-description]\n    why: kubectl explain" in result.stdout
-    config = write(crds.with_name("config"), [{"lint": {"only": ["no-description"], "fail-on": "note"}}])
+    config = write(crds.with_name("config"), [{"lint": {"only-rule": ["no-description"], "fail-on": "note"}}])
     assert crdkit("lint", crds, "--config", config).exit_code == 1
 
 
