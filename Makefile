@@ -26,7 +26,7 @@ run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
 
-test: $(STAMP) ## Lint, check types and run the tests that are not slow, with the programs that this machine has
+test: $(STAMP) $(if $(COVERAGE),$(VENV)/.coverage) ## Lint, check types and run the tests that are not slow, with the programs that this machine has
 	$(MAKE) --no-print-directory --jobs=2 types lint helm $(VENV)/.cached
 	$(BIN)/$(MEASURE) $(PYTEST) -n 3 -m 'not slow' --write-passed=$(PASSED)
 
@@ -67,7 +67,7 @@ test-lowest: $(STAMP) ## Run the unit tests on the oldest dependency versions th
 	$(BIN)/uv pip install --quiet --python .venv-lowest --resolution lowest-direct --editable '.[$(EXTRAS)]' --group test
 	.venv-lowest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
 
-test-newest: $(STAMP) ## Run the unit tests on the newest dependency versions; the HTTP code relies on uvicorn's and aiohttp's internals
+test-newest: $(STAMP) ## Run the unit tests on the newest dependency versions; the HTTP code subclasses uvicorn's protocol
 	$(BIN)/uv venv --quiet --clear --python $(BIN)/python .venv-newest
 	$(BIN)/uv pip install --quiet --python .venv-newest --upgrade --editable '.[$(EXTRAS)]' --group test
 	.venv-newest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
@@ -138,7 +138,7 @@ check-macos: $(STAMP) ## Check the types as on macOS, and that all dependencies 
 
 lock: ## Update the lock files after changing dependencies in pyproject.toml
 	$(BIN)/uv pip compile --quiet --universal --python-version 3.11 --no-annotate --custom-compile-command 'make lock' \
-		pyproject.toml --all-extras --group dev --group clients --group docs --output-file $(LOCK)
+		pyproject.toml --all-extras --group dev --group clients --group coverage --group docs --output-file $(LOCK)
 	$(BIN)/uv pip compile --quiet --universal --python-version 3.13 --no-annotate --custom-compile-command 'make lock' \
 		pyproject.toml --group build --constraint $(LOCK) --output-file requirements-action.lock
 
@@ -160,6 +160,10 @@ $(VENV)/.served: $(BIN)/python pyproject.toml
 $(VENV)/.cached: $(STAMP)
 	-$(BIN)/pytest --collect-only -qq >/dev/null
 	$(BIN)/python -c 'from hypothesis import strategies; strategies.text().validate()'
+	touch $@
+
+$(VENV)/.coverage: $(STAMP)
+	$(PIP) --constraint $(LOCK) --group coverage
 	touch $@
 
 $(VENV)/.docs: $(BIN)/python pyproject.toml $(LOCK)
