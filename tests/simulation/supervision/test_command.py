@@ -12,7 +12,7 @@ import psutil
 import pytest
 
 from crdkit.simulation.supervision.command import Command
-from crdkit.simulation.supervision.file_tree import SERVICE_ACCOUNT
+from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
 from tests.support.programs import require_user_namespaces
 from tests.support.waiting import wait_until
 

@@ -15,9 +15,8 @@ from typing import Any
 import psutil
 import pytest
 
-from crdkit.simulation.supervision.container_init import ContainerSpec
-from crdkit.simulation.supervision.file_tree import Mount
 from crdkit.simulation.supervision.runtime import KILLED, PrivateNetwork, Runtime
+from crdkit.simulation.supervision.specs import ContainerSpec, Mount
 from tests.support.programs import require_user_namespaces
 
 Shell = Callable[..., Awaitable[str]]
@@ -94,7 +93,7 @@ async def test_private_files_are_bounded(shell: Shell) -> None:
 def test_mount_below_tmp_stays_readable(in_tmp: Path) -> None:
     require_user_namespaces()
     code = (
-        "import pathlib, sys; from crdkit.simulation.supervision import file_tree, namespaces\n"
+        "import pathlib, sys; from crdkit.simulation.supervision.linux import file_tree, namespaces\n"
         "namespaces.unshare(namespaces.Namespace.MOUNT); directory = pathlib.Path(sys.argv[1])\n"
         "namespaces.mount('tmpfs', directory); (directory / 'file').write_text('mounted')\n"
         "tree = file_tree.FileTree(directory); tree.add_container_directories(); tree.enter(directory)\n"

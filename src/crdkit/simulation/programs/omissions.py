@@ -11,7 +11,7 @@ from crdkit.simulation.objects import selects
 from crdkit.simulation.programs.sandboxes import mounts
 from crdkit.simulation.programs.sandboxes.variables import PROBES
 from crdkit.simulation.programs.sandboxes.volumes import PROJECTED
-from crdkit.simulation.supervision.file_tree import Mount
+from crdkit.simulation.supervision.specs import Mount
 
 _PROVIDED_VOLUMES: Final = (*PROJECTED, "emptyDir", "persistentVolumeClaim", "ephemeral")
 _SHARED_NAMESPACES: Final = ("hostNetwork", "hostPID", "hostIPC", "shareProcessNamespace")

@@ -12,8 +12,8 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Self
 
-from crdkit.simulation.supervision.file_tree import SERVICE_ACCOUNT, Mount
 from crdkit.simulation.supervision.isolation import isolated
+from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
 
 _REAPER = Path(__file__).with_name("reaper.py")
 

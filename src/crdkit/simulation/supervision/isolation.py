@@ -13,8 +13,9 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from crdkit.simulation.supervision import namespaces
-from crdkit.simulation.supervision.file_tree import FileTree, Mount
+from crdkit.simulation.supervision.linux import namespaces
+from crdkit.simulation.supervision.linux.file_tree import FileTree
+from crdkit.simulation.supervision.specs import Mount
 
 _IMPORT_ROOT: Final = str(Path(__file__).parents[3])
 

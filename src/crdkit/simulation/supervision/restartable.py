@@ -18,11 +18,11 @@ from typing_extensions import override
 from crdkit.simulation.supervision import usage
 from crdkit.simulation.supervision.command import Command
 from crdkit.simulation.supervision.environment import isolated_environment
-from crdkit.simulation.supervision.file_tree import SERVICE_ACCOUNT, Mount
 from crdkit.simulation.supervision.isolation import isolated
 from crdkit.simulation.supervision.network import LOOPBACK, assign_addresses
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 from crdkit.simulation.supervision.runtime import Runtime
+from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
 
 _MAX_OUTPUT_BYTES: Final = 1024 * 1024
 

@@ -20,9 +20,9 @@ from typing import Any, Final, Self
 from typing_extensions import override
 
 from crdkit.simulation.supervision import messages, pipes
-from crdkit.simulation.supervision.container_init import ContainerSpec
 from crdkit.simulation.supervision.isolation import helper_command
 from crdkit.simulation.supervision.network import Network
+from crdkit.simulation.supervision.specs import ContainerSpec
 
 KILLED: Final = 128 + signal.SIGKILL
 _SEND_SECONDS: Final = 30
@@ -45,7 +45,7 @@ class Runtime:
         channel, theirs = messages.new_channel()
         channel.settimeout(_SEND_SECONDS)
         with theirs:
-            command = helper_command("runtime_process", str(theirs.fileno()), str(temporary or ""))
+            command = helper_command("linux.runtime_process", str(theirs.fileno()), str(temporary or ""))
             # A program can read the variables of its container's first process, which inherits these.
             variables = {name: os.environ[name] for name in ("LD_LIBRARY_PATH",) if name in os.environ}
             process = subprocess.Popen(  # noqa: S603, ASYNC220

@@ -7,7 +7,7 @@ import socket
 
 import pytest
 
-from crdkit.simulation.supervision.file_tree import SERVICE_ACCOUNT
+from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
 from crdkit.testing import Rejected, Server
 from tests.simulation.programs.conftest import (
     CHECKED,

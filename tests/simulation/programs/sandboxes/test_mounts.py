@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.simulation.programs.sandboxes import mounts
 from crdkit.simulation.programs.sandboxes.shared import rewrite
-from crdkit.simulation.supervision.file_tree import Mount
+from crdkit.simulation.supervision.specs import Mount
 from crdkit.testing import Server
 from tests.simulation.programs.conftest import SCRATCH, container_status, output, pod, shell
 

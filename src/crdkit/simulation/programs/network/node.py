@@ -20,10 +20,9 @@ from crdkit.simulation.programs.network.dns import DnsServer
 from crdkit.simulation.programs.network.records import Records
 from crdkit.simulation.programs.options import Programs, Route
 from crdkit.simulation.services import cluster_ip
-from crdkit.simulation.supervision.container_init import ContainerSpec
 from crdkit.simulation.supervision.network import Network, Streams, assign_addresses, describe_error
 from crdkit.simulation.supervision.runtime import PrivateNetwork, RunningContainer, Runtime
-from crdkit.simulation.supervision.runtime_process import GATEWAY
+from crdkit.simulation.supervision.specs import GATEWAY, ContainerSpec
 
 
 class Node:

@@ -13,7 +13,7 @@ from typing import Final
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.objects import namespace_of
 from crdkit.simulation.supervision.network import LOOPBACK
-from crdkit.simulation.supervision.runtime_process import GATEWAY
+from crdkit.simulation.supervision.specs import GATEWAY
 
 CLUSTER_DOMAIN: Final = "cluster.local"
 

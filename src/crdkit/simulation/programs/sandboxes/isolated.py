@@ -20,11 +20,10 @@ from crdkit.simulation.programs.network.node import Node
 from crdkit.simulation.programs.sandboxes import mounts
 from crdkit.simulation.programs.sandboxes.sandbox import Invocation, Sandbox
 from crdkit.simulation.programs.sandboxes.variables import with_machine_variables
-from crdkit.simulation.supervision.container_init import ContainerSpec
-from crdkit.simulation.supervision.file_tree import Mount
 from crdkit.simulation.supervision.listeners import listening_addresses
 from crdkit.simulation.supervision.network import LOOPBACK, Streams
 from crdkit.simulation.supervision.runtime import PrivateNetwork
+from crdkit.simulation.supervision.specs import ContainerSpec, Mount
 
 _HOME: Final = "/run/crdkit/home"
 """Stands in for the home directory that the image would have."""

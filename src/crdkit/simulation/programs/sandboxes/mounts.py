@@ -12,7 +12,7 @@ from typing import Final
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.programs.sandboxes.variables import expand
 from crdkit.simulation.programs.sandboxes.volumes import Volume, inside
-from crdkit.simulation.supervision.file_tree import Mount
+from crdkit.simulation.supervision.specs import Mount
 
 _SYSTEM_DIRECTORIES: Final = ("/bin", "/dev", "/lib", "/lib64", "/proc", "/usr/bin", "/usr/lib")
 """The directories without which hardly any program of the machine runs."""

@@ -17,8 +17,8 @@ from crdkit.simulation.programs.containers.process import Launch, Process
 from crdkit.simulation.programs.sandboxes.mounts import mounts_of
 from crdkit.simulation.programs.sandboxes.variables import Sources, expand
 from crdkit.simulation.programs.sandboxes.volumes import PodVolumes
-from crdkit.simulation.supervision.file_tree import Mount
 from crdkit.simulation.supervision.network import LOOPBACK, Network, Streams
+from crdkit.simulation.supervision.specs import Mount
 
 
 class Invocation(NamedTuple):

@@ -28,9 +28,9 @@ from crdkit.simulation.programs.sandboxes.volumes import inside
 from crdkit.simulation.services import selects_pod
 from crdkit.simulation.supervision.command import Command
 from crdkit.simulation.supervision.environment import PYTHON_SITE
-from crdkit.simulation.supervision.file_tree import SERVICE_ACCOUNT, Mount
 from crdkit.simulation.supervision.isolation import isolated
 from crdkit.simulation.supervision.network import LOOPBACK, Streams
+from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
 
 _LEADER_ELECTION: Final = re.compile(r"--?(leader-elect|enable-leader-election)(=true)?")
 _ABSOLUTE_PATH: Final = re.compile(r"(?:(?<=file://)|(?<![\w./*-]))/(?!/)[\w./@+~-]*+")

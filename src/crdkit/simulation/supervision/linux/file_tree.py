@@ -11,12 +11,12 @@ import re
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
-from crdkit.simulation.supervision import namespaces
-from crdkit.simulation.supervision.namespaces import MountFlag
+from crdkit.simulation.supervision.linux import namespaces
+from crdkit.simulation.supervision.linux.namespaces import MountFlag
+from crdkit.simulation.supervision.specs import Mount
 
-SERVICE_ACCOUNT: Final = "/var/run/secrets/kubernetes.io/serviceaccount"
 _SIZE: Final = "size=1g"
 """The limit of each file system in memory, such as the one that takes a container's writes to /tmp."""
 _TEMPORARY: Final = ("/tmp", "/var/tmp")  # noqa: S108
@@ -28,14 +28,6 @@ _DEVICE_LINKS: Final = {
     "stdout": "/proc/self/fd/1",
     "stderr": "/proc/self/fd/2",
 }
-
-
-class Mount(NamedTuple):
-    """A file or directory of the machine, and the absolute path at which a program sees it."""
-
-    source: str
-    target: str
-    is_read_only: bool = False
 
 
 class FileTree:

@@ -16,11 +16,11 @@ from itertools import count
 from pathlib import Path
 from typing import Any, Final
 
-from crdkit.simulation.supervision import container_init, messages, namespaces, netlink
-from crdkit.simulation.supervision.namespaces import Namespace
+from crdkit.simulation.supervision import messages
+from crdkit.simulation.supervision.linux import container_init, namespaces, netlink
+from crdkit.simulation.supervision.linux.namespaces import Namespace
+from crdkit.simulation.supervision.specs import GATEWAY, ContainerSpec
 
-GATEWAY: Final = "169.254.1.1"
-"""The Node's address in the network of every pod."""
 _OWN_NETWORK: Final = "/proc/self/ns/net"
 
 
@@ -133,7 +133,7 @@ def _start_container(control: socket.socket, spec_file: int, network: int, outpu
         namespaces.unshare(Namespace.PID | Namespace.MOUNT | Namespace.HOSTNAME | Namespace.IPC)
         if not os.fork():
             with os.fdopen(spec_file, "rb") as file:
-                spec = container_init.ContainerSpec(*json.load(file))
+                spec = ContainerSpec(*json.load(file))
             container_init.run(spec, control, output)
     except (OSError, ValueError) as error:
         _report_error(control, error)

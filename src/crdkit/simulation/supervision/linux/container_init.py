@@ -15,10 +15,12 @@ import subprocess
 import termios
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
-from crdkit.simulation.supervision import messages, namespaces
-from crdkit.simulation.supervision.file_tree import FileTree, Mount
+from crdkit.simulation.supervision import messages
+from crdkit.simulation.supervision.linux import namespaces
+from crdkit.simulation.supervision.linux.file_tree import FileTree
+from crdkit.simulation.supervision.specs import ContainerSpec, Mount
 
 _FORWARDED_SIGNALS: Final = (
     signal.SIGHUP,
@@ -28,22 +30,6 @@ _FORWARDED_SIGNALS: Final = (
     signal.SIGUSR1,
     signal.SIGUSR2,
 )
-
-
-class ContainerSpec(NamedTuple):
-    """A program, and the container in which it runs."""
-
-    arguments: Sequence[str]
-    environment: dict[str, str]
-    working_directory: str
-    hostname: str
-    staging: str
-    """An existing directory in which the file tree is assembled."""
-    mounts: Sequence[Mount] = ()
-    keep: Sequence[str] = ()
-    """The machine's paths that stay readable although they are below a mount."""
-    empty_directories: Sequence[str] = ()
-    has_read_only_root: bool = False
 
 
 def run(spec: ContainerSpec, control: socket.socket, output: int) -> None:
