@@ -23,6 +23,7 @@ class Requirement(StrEnum):
     GO = "Go and its module proxy"
     LOOP_DEVICES = "root and loop devices"
     REAL_CLUSTER = "a real cluster"
+    ROOT = "root"
     SHARED_DATA = "the public CRDs"
     USER_NAMESPACES = "user namespaces"
 

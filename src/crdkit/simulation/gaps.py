@@ -122,7 +122,12 @@ KUBELET_REJECTION: Final = Gap(
 )
 ATTACHMENT: Final = Gap("Attaching a volume", "pods on several Nodes share a ReadWriteOnce volume")
 MANY_PROGRAMS: Final = Gap(f"Running more than {MAX_PROGRAMS} programs", "the pod waits for one to exit")
-PROGRAM_SECURITY: Final = Gap("A program's user, capabilities or security profile", "it runs as you, without them")
+PROGRAM_PROFILE: Final = Gap("A program's security profile or sysctl", "it is not applied")
+PROGRAM_PRIVILEGES: Final = Gap("A program's privilege on its Node", "/proc/sys and /sys stay read-only")
+PROGRAM_OWNERS: Final = Gap(
+    "File ownership without root and ID-mapped mounts",
+    "a program owns all files in its volumes, and gets no supplemental groups",
+)
 PROGRAM_LIMITS: Final = Gap("A limit on a program's resources or emptyDir", "it is not enforced")
 PROGRAM_VOLUME: Final = Gap("A program's hostPath, CSI, network or block volume", "it is an empty directory, or absent")
 PROGRAM_DIRECTORY: Final = Gap("A working directory in a program's image", "it starts in that of crdkit")
@@ -137,10 +142,13 @@ LOST_INIT: Final = Gap("A reset of a running pod that is meant to finish", "its 
 SECOND_COPY: Final = Gap("A second copy of a program without namespaces", "only the newest pod runs it")
 SHARED_COMMAND: Final = Gap("An exec probe or hook without namespaces", "it succeeds without running")
 SHARED_READ_ONLY_ROOT: Final = Gap("A read-only root without namespaces", "the program can write to this machine")
+SHARED_IDENTITY: Final = Gap("A user or capability without namespaces", "the program runs as you, with your privileges")
 GAPS: Final = (
     COMPLETION,
     MANY_PROGRAMS,
-    PROGRAM_SECURITY,
+    PROGRAM_PROFILE,
+    PROGRAM_PRIVILEGES,
+    PROGRAM_OWNERS,
     PROGRAM_LIMITS,
     PROGRAM_VOLUME,
     PROGRAM_DIRECTORY,
@@ -155,6 +163,7 @@ GAPS: Final = (
     SECOND_COPY,
     SHARED_COMMAND,
     SHARED_READ_ONLY_ROOT,
+    SHARED_IDENTITY,
     Gap("Autoscaling", "the target is never scaled", (find_kind("autoscaling/v2", "HorizontalPodAutoscaler"),), bool),
     Gap("A hard topology spread constraint", "the scheduler ignores it", (POD,), _has_hard_spread),
     Gap("Preemption", "the pod waits instead of displacing others", (POD,), _could_preempt),

@@ -6,6 +6,7 @@ import pytest
 
 from crdkit.simulation import gaps
 from crdkit.simulation.programs.omissions import gaps_of
+from crdkit.simulation.programs.options import Isolation
 from crdkit.testing import Server
 from tests.simulation.programs.conftest import FOREVER, Object, pod, resource, shell
 from tests.support.waiting import wait_until
@@ -16,8 +17,11 @@ MOUNT = {"volumeMounts": [{"name": "a", "mountPath": "/a"}]}
 @pytest.mark.parametrize(
     ("fields", "spec", "gap"),
     [
-        ({"securityContext": {"runAsUser": 1}}, {}, gaps.PROGRAM_SECURITY),
-        ({}, {"securityContext": {"fsGroup": 1}}, gaps.PROGRAM_SECURITY),
+        ({"securityContext": {"runAsUser": 1}}, {"securityContext": {"fsGroup": 1}}, None),
+        ({}, {"securityContext": {"seccompProfile": {"type": "RuntimeDefault"}}}, gaps.PROGRAM_PROFILE),
+        ({"securityContext": {"privileged": True}}, {}, gaps.PROGRAM_PRIVILEGES),
+        ({"securityContext": {"capabilities": {"add": ["SYS_TIME"]}}}, {}, gaps.PROGRAM_PRIVILEGES),
+        ({"securityContext": {"capabilities": {"add": ["CHOWN"], "drop": ["ALL"]}}}, {}, None),
         ({"securityContext": {"readOnlyRootFilesystem": True}}, {"securityContext": {}}, None),
         ({"resources": {"limits": {"cpu": "1"}}}, {}, gaps.PROGRAM_LIMITS),
         ({"resources": {"requests": {"cpu": "1"}}}, {}, None),
@@ -35,13 +39,32 @@ MOUNT = {"volumeMounts": [{"name": "a", "mountPath": "/a"}]}
 )
 def test_gaps(fields: Object, spec: Object, gap: gaps.Gap | None) -> None:
     container = shell("", **fields)
-    assert set(gaps_of(pod(container, **spec), [container], [], is_isolated=True)) == {gap} - {None}
+    assert set(gaps_of(pod(container, **spec), [container], [], Isolation(has_owners=True))) == {gap} - {None}
+
+
+@pytest.mark.parametrize(
+    ("context", "without_owners", "without_namespaces"),
+    [
+        ({"runAsUser": 0}, [gaps.PROGRAM_OWNERS], [gaps.SHARED_IDENTITY]),
+        ({"runAsNonRoot": True}, [gaps.PROGRAM_OWNERS], [gaps.SHARED_IDENTITY]),
+        ({"fsGroup": 1}, [gaps.PROGRAM_OWNERS], [gaps.SHARED_IDENTITY]),
+        ({"capabilities": {"drop": ["ALL"]}}, [], [gaps.SHARED_IDENTITY]),
+        ({"allowPrivilegeEscalation": False}, [], [gaps.SHARED_IDENTITY]),
+        ({"runAsNonRoot": False, "privileged": False}, [], []),
+    ],
+)
+def test_identity_that_cannot_be_enforced(
+    context: Object, without_owners: list[gaps.Gap], without_namespaces: list[gaps.Gap]
+) -> None:
+    container = shell("", securityContext=context)
+    assert list(gaps_of(pod(container), [container], [], Isolation())) == without_owners
+    assert list(gaps_of(pod(container), [container], [], Isolation(error="none"))) == without_namespaces
 
 
 @pytest.mark.parametrize(("selector", "expected"), [({}, [gaps.NETWORK_POLICY]), ({"matchLabels": {"a": "b"}}, [])])
 def test_network_policy(selector: Object, expected: list[gaps.Gap]) -> None:
     policies = [{"spec": {"podSelector": selector}}]
-    assert list(gaps_of(pod(shell("")), [], policies, is_isolated=True)) == expected
+    assert list(gaps_of(pod(shell("")), [], policies, Isolation())) == expected
 
 
 def test_each_gap_is_reported_once_even_if_it_comes_later(cluster: Server) -> None:

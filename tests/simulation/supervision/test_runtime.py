@@ -38,8 +38,8 @@ async def runtime() -> AsyncIterator[Runtime]:
 
 
 @pytest.fixture
-async def network(runtime: Runtime) -> AsyncIterator[PrivateNetwork]:
-    network = await runtime.create_network("240.128.0.1")
+async def network(runtime: Runtime, tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[PrivateNetwork]:
+    network = await runtime.create_network("240.128.0.1", tmp_path_factory.mktemp("shm"))
     yield network
     await network.close()
 
@@ -187,11 +187,13 @@ async def test_commands_end_with_their_caller_or_the_program(
     assert not any(process.is_running() for process in processes)
 
 
-async def test_pods_reach_each_other_and_nothing_else(runtime: Runtime, network: PrivateNetwork) -> None:
+async def test_pods_reach_each_other_and_nothing_else(
+    runtime: Runtime, network: PrivateNetwork, tmp_path: Path
+) -> None:
     async def greet(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.write(writer.get_extra_info("peername")[0].encode())
 
-    other = await runtime.create_network("240.128.0.2")
+    other = await runtime.create_network("240.128.0.2", tmp_path)
     await other.listen("0.0.0.0", 80, greet)
     reader, writer = await network.connect("240.128.0.2", 80)
     assert await reader.read() == b"240.128.0.1"

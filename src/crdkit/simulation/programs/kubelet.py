@@ -160,7 +160,7 @@ class ProgramKubelet(PodKubelet):
         sandbox = self.sandboxes.open[key]
         policies = self.informers[_NETWORK_POLICY].in_namespace(namespace_of(pod))
         containers = self.program_containers(pod)
-        for gap in omissions.gaps_of(pod, containers, policies, is_isolated=self.sandboxes.is_isolated):
+        for gap in omissions.gaps_of(pod, containers, policies, self.sandboxes.isolation):
             gap.report(self, pod)
         try:
             await sandbox.open(pod)

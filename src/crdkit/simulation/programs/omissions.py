@@ -8,22 +8,22 @@ from typing import Final
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation import gaps
 from crdkit.simulation.objects import selects
-from crdkit.simulation.programs.sandboxes import mounts
+from crdkit.simulation.programs.options import Isolation
+from crdkit.simulation.programs.sandboxes import mounts, security
 from crdkit.simulation.programs.sandboxes.variables import PROBES
 from crdkit.simulation.programs.sandboxes.volumes import PROJECTED
-from crdkit.simulation.supervision.specs import Mount
+from crdkit.simulation.supervision.specs import DEFAULT_CAPABILITIES, Mount
 
 _PROVIDED_VOLUMES: Final = (*PROJECTED, "emptyDir", "persistentVolumeClaim", "ephemeral")
+_PROFILES: Final = ("seccompProfile", "appArmorProfile", "seLinuxOptions", "sysctls")
 _SHARED_NAMESPACES: Final = ("hostNetwork", "hostPID", "hostIPC", "shareProcessNamespace")
 
 
 def gaps_of(
-    pod: JsonObject, containers: Sequence[JsonObject], policies: Sequence[JsonObject], *, is_isolated: bool
+    pod: JsonObject, containers: Sequence[JsonObject], policies: Sequence[JsonObject], isolation: Isolation
 ) -> Iterator[gaps.Gap]:
     """Yield the gaps that a pod relies on, given its ``containers`` that run programs and its namespace's policies."""
     spec = pod["spec"]
-    if spec.get("securityContext"):
-        yield gaps.PROGRAM_SECURITY
     if spec.get("resources", {}).get("limits"):
         yield gaps.PROGRAM_LIMITS
     if any(spec.get(field) for field in _SHARED_NAMESPACES):
@@ -35,17 +35,30 @@ def gaps_of(
             yield gaps.NETWORK_POLICY
     volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
     for container in containers:
-        yield from _container_gaps(container, is_isolated=is_isolated)
+        yield from _security_gaps(security.context_of(spec, container), isolation)
+        yield from _container_gaps(container, is_isolated=not isolation.error)
         for mount in container.get("volumeMounts", ()):
             yield from _volume_gaps(volumes[mount["name"]])
 
 
+def _security_gaps(context: JsonObject, isolation: Isolation) -> Iterator[gaps.Gap]:
+    if any(context.get(field) for field in _PROFILES):
+        yield gaps.PROGRAM_PROFILE
+    identity = security.identity_of(context)
+    has_users = identity.user is not None or identity.group is not None or bool(identity.supplemental_groups)
+    if isolation.error:
+        if has_users or set(identity.capabilities) != set(DEFAULT_CAPABILITIES) or not identity.allows_escalation:
+            yield gaps.SHARED_IDENTITY
+        if context.get("readOnlyRootFilesystem"):
+            yield gaps.SHARED_READ_ONLY_ROOT
+        return
+    if has_users and not isolation.has_owners:
+        yield gaps.PROGRAM_OWNERS
+    if set(identity.capabilities).difference(DEFAULT_CAPABILITIES) or context.get("procMount") == "Unmasked":
+        yield gaps.PROGRAM_PRIVILEGES
+
+
 def _container_gaps(container: JsonObject, *, is_isolated: bool) -> Iterator[gaps.Gap]:
-    context = container.get("securityContext", {})
-    if context.keys() - {"readOnlyRootFilesystem"}:
-        yield gaps.PROGRAM_SECURITY
-    if context.get("readOnlyRootFilesystem") and not is_isolated:
-        yield gaps.SHARED_READ_ONLY_ROOT
     if container.get("resources", {}).get("limits"):
         yield gaps.PROGRAM_LIMITS
     if any(port.get("hostPort") for port in container.get("ports", ())):

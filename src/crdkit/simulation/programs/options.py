@@ -10,12 +10,21 @@ import socket
 from collections.abc import Iterable, Mapping, Sequence
 from ipaddress import IPv4Address
 from pathlib import Path
-from typing import NamedTuple, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.meta.records import record
 
 CommandLine: TypeAlias = "str | os.PathLike[str] | Sequence[str | os.PathLike[str]]"
 """A string that is split as a shell would, the path of a program, or a list of words."""
+
+_LIMITATION: Final = (
+    "pods get no network and mounts of their own, because user namespaces are unavailable. Each workload runs one "
+    "copy on this machine's network, with KUBECONFIG, with mount paths rewritten and without --leader-elect. "
+    "Programs have all of your privileges, cannot reach Services, and run no commands. "
+    "To get namespaces in Docker, pass "
+    "--security-opt seccomp=unconfined --security-opt apparmor=unconfined; on Ubuntu, "
+    "run sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0"
+)
 
 
 class Route(NamedTuple):
@@ -25,6 +34,15 @@ class Route(NamedTuple):
     port: int
     host: str
     host_port: int
+
+
+class Isolation(NamedTuple):
+    """How far a machine can isolate pods."""
+
+    error: str = ""
+    """Why pods cannot have namespaces, or an empty string if they can."""
+    has_owners: bool = False
+    """Whether the files in volumes can have owners, and programs can have supplemental groups."""
 
 
 @record(frozen=False)
@@ -39,8 +57,15 @@ class Programs:
     api: tuple[str, int] = ("", 0)
     directory: Path | None = None
     """The address of the API server once it listens, and its directory."""
-    limitation: str | None = None
-    """Why this machine cannot isolate pods, or an empty string. It is None until a kubelet has tried."""
+    isolation: Isolation | None = None
+    """How far this machine can isolate pods. It is None until a kubelet has tried."""
+
+    @property
+    def limitation(self) -> str:
+        """The warning that pods cannot have namespaces, or an empty string if there is no reason for it."""
+        if self.isolation and self.isolation.error:
+            return f"{_LIMITATION} (the error was: {self.isolation.error})"
+        return ""
 
 
 def resolve_commands(commands: Mapping[str, CommandLine]) -> list[tuple[str, list[str]]]:

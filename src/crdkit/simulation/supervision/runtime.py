@@ -37,7 +37,7 @@ class Runtime:
     def __init__(self, channel: socket.socket, process: subprocess.Popen[bytes]) -> None:
         self._channel = channel
         self._process = process
-        self.network = PrivateNetwork(self, None)
+        self.network = PrivateNetwork(self, [])
 
     @classmethod
     async def start(cls, temporary: Path | None = None) -> Self:
@@ -71,17 +71,25 @@ class Runtime:
         """Make the runtime's network the gateway of pods. It then has every address that is not a pod's."""
         await self.request({"operation": "route"})
 
-    async def create_network(self, address: str) -> PrivateNetwork:
-        """Create the network of a pod with an IPv4 address, and link it to the runtime's."""
-        response = await self.request({"operation": "network", "address": address})
-        return PrivateNetwork(self, response.descriptors[0])
+    async def create_network(self, address: str, shared_memory: Path) -> PrivateNetwork:
+        """Create the network of a pod with an IPv4 address, and link it to the runtime's.
+
+        For the containers in this network, the directory ``shared_memory`` is a source of mounts with 64 MiB of memory.
+        """
+        response = await self.request({"operation": "network", "address": address, "shared_memory": str(shared_memory)})
+        return PrivateNetwork(self, response.descriptors)
+
+    async def can_keep_owners(self, directory: Path) -> bool:
+        """Return whether mounts from a directory can keep their owners, and containers can have any groups."""
+        response = await self.request({"operation": "owners", "directory": str(directory)})
+        return bool(response.fields["can_keep"])
 
     async def run(self, spec: ContainerSpec, network: PrivateNetwork, output: int) -> RunningContainer:
         """Start a program in a new container, with its standard output and error on the descriptor ``output``."""
         with contextlib.ExitStack() as cleanup, tempfile.TemporaryFile(dir=spec.staging) as spec_file:
             spec_file.write(json.dumps(spec).encode())
             spec_file.seek(0)
-            attached = [spec_file.fileno(), *network.descriptors, output]
+            attached = [spec_file.fileno(), output, *network.descriptors]
             control = cleanup.enter_context(_send_request(self._channel, {"operation": "container"}, attached))
             response = await _response(control)
             cleanup.pop_all()
@@ -101,13 +109,13 @@ class Runtime:
 
 
 class PrivateNetwork(Network):
-    """The network namespace that an open ``descriptor`` refers to, or without one that of the runtime itself."""
+    """The network of a pod with the open ``descriptors`` of its namespaces, or without any that of the runtime."""
 
-    def __init__(self, runtime: Runtime, descriptor: int | None) -> None:
+    def __init__(self, runtime: Runtime, descriptors: list[int]) -> None:
         super().__init__()
         self._runtime = runtime
         self._is_closed = False
-        self.descriptors = [] if descriptor is None else [descriptor]
+        self.descriptors = descriptors
 
     @override
     async def new_socket(self, socket_type: socket.SocketKind = socket.SOCK_STREAM) -> socket.socket:

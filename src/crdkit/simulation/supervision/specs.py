@@ -6,8 +6,23 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 SERVICE_ACCOUNT: Final = "/var/run/secrets/kubernetes.io/serviceaccount"
+SHARED_MEMORY: Final = "/dev/shm"  # noqa: S108
 GATEWAY: Final = "169.254.1.1"
 """The Node's address in the network of every pod."""
+CAPABILITIES: Final = (
+    "CHOWN", "DAC_OVERRIDE", "DAC_READ_SEARCH", "FOWNER", "FSETID", "KILL", "SETGID", "SETUID", "SETPCAP",
+    "LINUX_IMMUTABLE", "NET_BIND_SERVICE", "NET_BROADCAST", "NET_ADMIN", "NET_RAW", "IPC_LOCK", "IPC_OWNER",
+    "SYS_MODULE", "SYS_RAWIO", "SYS_CHROOT", "SYS_PTRACE", "SYS_PACCT", "SYS_ADMIN", "SYS_BOOT", "SYS_NICE",
+    "SYS_RESOURCE", "SYS_TIME", "SYS_TTY_CONFIG", "MKNOD", "LEASE", "AUDIT_WRITE", "AUDIT_CONTROL", "SETFCAP",
+    "MAC_OVERRIDE", "MAC_ADMIN", "SYSLOG", "WAKE_ALARM", "BLOCK_SUSPEND", "AUDIT_READ", "PERFMON", "BPF",
+    "CHECKPOINT_RESTORE",
+)  # fmt: skip
+"""The names of Linux's capabilities, in the order of their numbers. See capabilities(7)."""
+DEFAULT_CAPABILITIES: Final = (
+    "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "SETGID", "SETUID", "SETPCAP", "NET_BIND_SERVICE", "NET_RAW",
+    "SYS_CHROOT", "MKNOD", "AUDIT_WRITE", "SETFCAP",
+)  # fmt: skip
+"""The capabilities that containerd gives a container by default."""
 
 
 class Mount(NamedTuple):
@@ -16,6 +31,19 @@ class Mount(NamedTuple):
     source: str
     target: str
     is_read_only: bool = False
+    keeps_owners: bool = False
+    """Whether files show their real owners. Otherwise those of crdkit's user belong to the container's user."""
+
+
+class Identity(NamedTuple):
+    """The user, groups and capabilities of the processes in a container. None stands for those of crdkit."""
+
+    user: int | None = None
+    group: int | None = None
+    supplemental_groups: Sequence[int] | None = None
+    capabilities: Sequence[str] = DEFAULT_CAPABILITIES
+    allows_escalation: bool = True
+    """Whether a program can gain privileges from a set-user-ID bit or from file capabilities."""
 
 
 class ContainerSpec(NamedTuple):
@@ -32,3 +60,4 @@ class ContainerSpec(NamedTuple):
     """The machine's paths that stay readable although they are below a mount."""
     empty_directories: Sequence[str] = ()
     has_read_only_root: bool = False
+    identity: Identity = Identity()

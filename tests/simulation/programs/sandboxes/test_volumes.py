@@ -17,13 +17,13 @@ from tests.simulation.programs.conftest import SCRATCH, container_status, output
 def test_key_cannot_leave_its_volume(tmp_path: Path, name: str) -> None:
     (tmp_path / "volume").mkdir()
     with pytest.raises(ValueError, match="leads out of its volume"):
-        volumes.write(tmp_path / "volume", {name.format(tmp=tmp_path): (b"", 0o644)})
+        volumes.write(tmp_path / "volume", {name.format(tmp=tmp_path): volumes.File(b"", 0o644)})
     assert list(tmp_path.rglob("*")) == [tmp_path / "volume"]
 
 
 def test_write_replaces_the_files(tmp_path: Path) -> None:
-    volumes.write(tmp_path, {"a": (b"1", 0o644), "old/b": (b"", 0o644)})
-    volumes.write(tmp_path, {"a": (b"2", 0o4755)})
+    volumes.write(tmp_path, {"a": volumes.File(b"1", 0o644), "old/b": volumes.File(b"", 0o644)})
+    volumes.write(tmp_path, {"a": volumes.File(b"2", 0o4755)})
     assert ((tmp_path / "a").read_text(), (tmp_path / "a").stat().st_mode & 0o7777) == ("2", 0o755)
     assert {path.name for path in tmp_path.iterdir()} == {"a", "..data", (tmp_path / "..data").readlink().name}
 

@@ -6,6 +6,7 @@ Linux routes the traffic between pods. Every other address belongs to the Node, 
 from __future__ import annotations
 
 import asyncio
+import tempfile
 from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack
 from functools import partial
@@ -18,11 +19,11 @@ from crdkit.simulation.kubelet.pod_status import containers_of
 from crdkit.simulation.objects import SERVICE
 from crdkit.simulation.programs.network.dns import DnsServer
 from crdkit.simulation.programs.network.records import Records
-from crdkit.simulation.programs.options import Programs, Route
+from crdkit.simulation.programs.options import Isolation, Programs, Route
 from crdkit.simulation.services import cluster_ip
 from crdkit.simulation.supervision.network import Network, Streams, assign_addresses, describe_error
 from crdkit.simulation.supervision.runtime import PrivateNetwork, RunningContainer, Runtime
-from crdkit.simulation.supervision.specs import GATEWAY, ContainerSpec
+from crdkit.simulation.supervision.specs import GATEWAY, SHARED_MEMORY, ContainerSpec, Mount
 
 
 class Node:
@@ -62,8 +63,8 @@ class Node:
             return {"KUBERNETES_SERVICE_HOST": "kubernetes.default.svc"}
         return {}
 
-    async def add_pod(self, pod: JsonObject, address: str) -> PrivateNetwork:
-        """Create the network of a pod with an IPv4 address. Raises `OSError` or `ValueError`."""
+    async def add_pod(self, pod: JsonObject, address: str, shared_memory: Path) -> PrivateNetwork:
+        """Create the network of a pod, as `Runtime.create_network` does. Raises `OSError` or `ValueError`."""
         declared = {
             port["containerPort"] for container in containers_of(pod) for port in container.spec.get("ports", ())
         }
@@ -75,7 +76,7 @@ class Node:
                     f"name, as in --exec-allow outside:{route.port}={route.host}:{route.host_port}"
                 )
         runtime = await self._start()
-        network = await runtime.create_network(address)
+        network = await runtime.create_network(address, shared_memory)
         async with AsyncExitStack() as cleanup:
             cleanup.push_async_callback(network.close)
             for route in routes:
@@ -140,18 +141,21 @@ class Node:
             raise OSError(f"--exec-allow {route.name}:{route.port} cannot be set up: {error.strerror}") from error
 
 
-async def container_support_error(directory: Path) -> str:
-    """Return why this machine cannot give pods a network and containers, or an empty string if it can."""
+async def detect_isolation(directory: Path) -> Isolation:
+    """Return how far this machine can isolate pods that have their files in a directory."""
     try:
         async with AsyncExitStack() as cleanup:
+            shared_memory = Path(cleanup.enter_context(tempfile.TemporaryDirectory(dir=directory)))
             runtime = await Runtime.start(directory)
             cleanup.push_async_callback(runtime.close)
             await runtime.route_pods()
-            network = await runtime.create_network(SERVICE_ADDRESS)
+            network = await runtime.create_network(SERVICE_ADDRESS, shared_memory)
             cleanup.push_async_callback(network.close)
-            spec = ContainerSpec(["/bin/sh", "-c", ":"], {}, "/", "crdkit", str(directory), has_read_only_root=True)
+            mounts = [Mount(str(shared_memory), SHARED_MEMORY)]
+            command = ["/bin/sh", "-c", ":"]
+            spec = ContainerSpec(command, {}, "/", "crdkit", str(directory), mounts, has_read_only_root=True)
             container = await runtime.run(spec, network, output=2)
             await container.wait()
+            return Isolation(has_owners=await runtime.can_keep_owners(directory))
     except OSError as error:
-        return str(error)
-    return ""
+        return Isolation(error=str(error))

@@ -17,13 +17,13 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.programs.containers.process import Launch
 from crdkit.simulation.programs.network import resolver_files
 from crdkit.simulation.programs.network.node import Node
-from crdkit.simulation.programs.sandboxes import mounts
+from crdkit.simulation.programs.sandboxes import mounts, security
 from crdkit.simulation.programs.sandboxes.sandbox import Invocation, Sandbox
 from crdkit.simulation.programs.sandboxes.variables import with_machine_variables
 from crdkit.simulation.supervision.listeners import listening_addresses
 from crdkit.simulation.supervision.network import LOOPBACK, Streams
 from crdkit.simulation.supervision.runtime import PrivateNetwork
-from crdkit.simulation.supervision.specs import ContainerSpec, Mount
+from crdkit.simulation.supervision.specs import SHARED_MEMORY, ContainerSpec, Mount
 
 _HOME: Final = "/run/crdkit/home"
 """Stands in for the home directory that the image would have."""
@@ -33,8 +33,9 @@ _MAX_TERMINATION_MESSAGE_BYTES: Final = 4096
 class IsolatedSandbox(Sandbox):
     """A sandbox made of Linux namespaces, whose network is linked to that of a ``node``."""
 
-    def __init__(self, pod: JsonObject, address: str, parent: Path, node: Node) -> None:
-        super().__init__(pod, address, parent)
+    def __init__(self, pod: JsonObject, address: str, parent: Path, node: Node, *, has_owners: bool) -> None:
+        super().__init__(pod, address, parent, security.owners_of(pod["spec"]) if has_owners else None)
+        self._has_owners = has_owners
         self._node = node
         self._uses_host_network = pod["spec"].get("hostNetwork", False)
         self._network: PrivateNetwork | None = None
@@ -45,11 +46,9 @@ class IsolatedSandbox(Sandbox):
         if self._network is not None:
             return
         files = resolver_files.files_of(pod, self.hostname, self.address, self._node.outside_addresses)
-        for name, content in files.items():
-            (self.directory / name).write_text(content, encoding="utf-8")
         (self.directory / "shm").mkdir(exist_ok=True)
-        self._resolver_files = [Mount(str(self.directory / name), f"/etc/{name}") for name in files]
-        self._network = await self._node.add_pod(pod, self.address)
+        self._resolver_files = _write_system_files(self.directory, files)
+        self._network = await self._node.add_pod(pod, self.address, self.directory / "shm")
 
     @override
     async def connect(self, host: str, port: int) -> Streams:
@@ -106,15 +105,20 @@ class IsolatedSandbox(Sandbox):
             program = _with_absolute_files(program)
         variables = with_machine_variables(invocation.variables, program[0])
         variables["HOME"] = mounts.home_directory(invocation.variables, invocation.mounts) or _HOME
-        empty_directories = [_HOME]
-        own_clusters = Path.home() / ".kube"  # Java finds these, whatever HOME says.
-        if own_clusters.is_dir() and not any(own_clusters.is_relative_to(mount.target) for mount in invocation.mounts):
-            empty_directories.append(str(own_clusters))
         termination_log = invocation.directory / "termination-log"
         termination_log.write_bytes(b"")
-        has_read_only_root = container.get("securityContext", {}).get("readOnlyRootFilesystem", False)
-        own_mounts = [mount._replace(is_read_only=has_read_only_root) for mount in self._resolver_files]
-        own_mounts.append(Mount(str(self.directory / "shm"), "/dev/shm"))  # noqa: S108
+        termination_log.chmod(0o666)
+        identity = security.identity_of(invocation.security_context)
+        if not self._has_owners:
+            identity = identity._replace(supplemental_groups=None)
+        has_read_only_root = invocation.security_context.get("readOnlyRootFilesystem", False)
+        system_files = [
+            *self._resolver_files,
+            *_write_system_files(invocation.directory, security.account_files(identity, variables["HOME"])),
+        ]
+        own_mounts = [mount._replace(is_read_only=has_read_only_root) for mount in system_files]
+        own_mounts.append(Mount(str(self.directory / "shm"), SHARED_MEMORY))
+        volumes = [mount._replace(keeps_owners=self._has_owners) for mount in invocation.mounts]
         own_mounts.append(Mount(str(termination_log), _termination_path(container)))
         spec = ContainerSpec(
             arguments=[*program, *invocation.arguments],
@@ -122,12 +126,28 @@ class IsolatedSandbox(Sandbox):
             working_directory=working_directory,
             hostname=self.hostname,
             staging=str(invocation.directory),
-            mounts=[*own_mounts, *invocation.mounts],  # The last mount at a path wins.
+            mounts=[*own_mounts, *volumes],  # The last mount at a path wins.
             keep=mounts.program_files(program),
-            empty_directories=empty_directories,
+            empty_directories=_empty_directories(invocation.mounts),
             has_read_only_root=has_read_only_root,
+            identity=identity,
         )
         return Launch(partial(self._node.run, spec, self._network), partial(_read_message, termination_log))
+
+
+def _write_system_files(directory: Path, files: Mapping[str, str]) -> list[Mount]:
+    """Write some files to a directory, and return the mounts that show them in /etc."""
+    for name, content in files.items():
+        (directory / name).write_text(content, encoding="utf-8")
+        (directory / name).chmod(0o644)
+    return [Mount(str(directory / name), f"/etc/{name}") for name in files]
+
+
+def _empty_directories(volumes: Sequence[Mount]) -> list[str]:
+    own_clusters = Path.home() / ".kube"  # Java finds these, whatever HOME says.
+    if own_clusters.is_dir() and not any(own_clusters.is_relative_to(mount.target) for mount in volumes):
+        return [_HOME, str(own_clusters)]
+    return [_HOME]
 
 
 def _with_absolute_files(command: Sequence[str]) -> list[str]:

@@ -27,10 +27,18 @@ def mounts_of(container: JsonObject, volumes: Mapping[str, Volume], variables: M
         sub_path = mount.get("subPath") or expand(mount.get("subPathExpr", ""), variables)
         source = inside(volume.directory, sub_path)
         if not source.exists():
-            source.mkdir(parents=True)
+            _create_sub_path(source, volume.directory.stat().st_mode)
         is_read_only = volume.is_read_only or mount.get("readOnly", False)
         mounts.append(Mount(str(source), absolute(mount["mountPath"]), is_read_only))
     return mounts
+
+
+def _create_sub_path(directory: Path, mode: int) -> None:
+    """Create a directory and its missing parents with the mode of their volume, as a kubelet does."""
+    for path in (*reversed(directory.parents), directory):
+        if not path.exists():
+            path.mkdir()
+            path.chmod(mode)
 
 
 def absolute(path: str) -> str:

@@ -7,27 +7,18 @@ import logging
 import tempfile
 from itertools import islice
 from pathlib import Path
-from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.objects import MAX_PROGRAMS
 from crdkit.simulation.programs.containers.process import Process
-from crdkit.simulation.programs.network.node import Node, container_support_error
-from crdkit.simulation.programs.options import Programs
+from crdkit.simulation.programs.network.node import Node, detect_isolation
+from crdkit.simulation.programs.options import Isolation, Programs
 from crdkit.simulation.programs.sandboxes.isolated import IsolatedSandbox
 from crdkit.simulation.programs.sandboxes.sandbox import Sandbox
 from crdkit.simulation.programs.sandboxes.shared import Machine, SharedSandbox
 
 logger = logging.getLogger(__name__)
-
-_LIMITATION: Final = (
-    "pods get no network and mounts of their own, because user namespaces are unavailable. Each workload runs one "
-    "copy on this machine's network, with KUBECONFIG, with mount paths rewritten and without --leader-elect. "
-    "Programs cannot reach Services, and run no commands. To get namespaces in Docker, pass "
-    "--security-opt seccomp=unconfined --security-opt apparmor=unconfined; on Ubuntu, "
-    "run sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0"
-)
 
 
 class SandboxPool:
@@ -48,17 +39,21 @@ class SandboxPool:
         """The keys of the pods that wait because too many programs run, in the order in which they began to."""
 
     @property
+    def isolation(self) -> Isolation:
+        """How far this machine can isolate pods. This is known after `start`."""
+        return self._programs.isolation or Isolation()
+
+    @property
     def is_isolated(self) -> bool:
-        """Whether pods get namespaces of their own. This is known after `start`."""
-        return not self._programs.limitation
+        """Whether pods get namespaces of their own."""
+        return not self.isolation.error
 
     async def start(self) -> None:
         """Find out whether the machine has user namespaces, unless that is known."""
-        if self._programs.limitation is not None:
+        if self._programs.isolation is not None:
             return
-        self._programs.limitation = ""
-        if error := await container_support_error(self.directory):
-            self._programs.limitation = f"{_LIMITATION} (the error was: {error})"
+        self._programs.isolation = await detect_isolation(self.directory)
+        if not self.is_isolated:
             logger.warning("crdkit: %s", self._programs.limitation)
 
     async def stop(self) -> None:
@@ -80,7 +75,8 @@ class SandboxPool:
         affected = self._competitors()
         self.waiting.pop(key, None)
         if self.is_isolated:
-            self.open[key] = IsolatedSandbox(pod, address, self.directory, self.node)
+            has_owners = self.isolation.has_owners
+            self.open[key] = IsolatedSandbox(pod, address, self.directory, self.node, has_owners=has_owners)
         else:
             self.open[key] = SharedSandbox(pod, address, self.directory, self._machine)
         return affected

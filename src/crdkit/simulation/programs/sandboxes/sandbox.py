@@ -15,6 +15,7 @@ from crdkit.simulation.objects import name_of, uid_of
 from crdkit.simulation.programs.containers.container import ProgramContainer
 from crdkit.simulation.programs.containers.process import Launch, Process
 from crdkit.simulation.programs.sandboxes.mounts import mounts_of
+from crdkit.simulation.programs.sandboxes.security import Owners, context_of
 from crdkit.simulation.programs.sandboxes.variables import Sources, expand
 from crdkit.simulation.programs.sandboxes.volumes import PodVolumes
 from crdkit.simulation.supervision.network import LOOPBACK, Network, Streams
@@ -26,6 +27,8 @@ class Invocation(NamedTuple):
 
     program: Sequence[str]
     container: JsonObject
+    security_context: JsonObject
+    """The container's security context, with the fields of its pod's."""
     arguments: list[str]
     variables: dict[str, str]
     mounts: list[Mount]
@@ -36,16 +39,17 @@ class Invocation(NamedTuple):
 class Sandbox(ABC):
     """The network, volumes and containers of a pod with an IPv4 ``address``, in a new directory in ``parent``.
 
-    Call `open` before starting a program, and `close` in any case.
+    Call `open` before starting a program, and `close` in any case. Without ``owners``, all files in the volumes belong
+    to the user of each program.
     """
 
-    def __init__(self, pod: JsonObject, address: str, parent: Path) -> None:
+    def __init__(self, pod: JsonObject, address: str, parent: Path, owners: Owners | None = None) -> None:
         self.uid = uid_of(pod)
         self.address = address
         self.hostname: str = pod["spec"].get("hostname") or name_of(pod)[:63].rstrip("-.")
         self._temporary = tempfile.TemporaryDirectory(dir=parent, ignore_cleanup_errors=True)
         self.directory = Path(self._temporary.name)
-        self.volumes = PodVolumes(self.directory / "volumes")
+        self.volumes = PodVolumes(self.directory / "volumes", owners)
         self.containers: dict[str, ProgramContainer] = {}
         self.fault = ""
         """The reason why no program can start, such as a volume that is incomplete."""
@@ -108,7 +112,8 @@ class Sandbox(ABC):
         directory = self.directory / "containers" / container["name"]
         directory.mkdir(parents=True, exist_ok=True)
         self._reached_ports.clear()
-        return self._launch(Invocation(program, container, arguments, variables, mounts, directory))
+        context = context_of(sources.pod["spec"], container)
+        return self._launch(Invocation(program, container, context, arguments, variables, mounts, directory))
 
     def running(self) -> list[Process]:
         """Return the processes that have not exited."""

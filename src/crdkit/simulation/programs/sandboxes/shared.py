@@ -34,6 +34,7 @@ from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
 
 _LEADER_ELECTION: Final = re.compile(r"--?(leader-elect|enable-leader-election)(=true)?")
 _ABSOLUTE_PATH: Final = re.compile(r"(?:(?<=file://)|(?<![\w./*-]))/(?!/)[\w./@+~-]*+")
+_SYSCTL: Final = "/proc/sys/vm/max_map_count"
 _TMP: Final = "/tmp/"  # noqa: S108
 
 
@@ -109,6 +110,11 @@ class SharedSandbox(Sandbox):
 
     @override
     def _launch(self, invocation: Invocation) -> Launch:
+        if invocation.security_context.get("privileged") and os.access(_SYSCTL, os.W_OK):
+            raise ValueError(
+                "without user namespaces, a privileged container could change this machine's sysctls; "
+                "run crdkit as another user than root"
+            )
         if not self.running():
             _check_probed_ports_are_free(invocation.container)
         mounts = invocation.mounts

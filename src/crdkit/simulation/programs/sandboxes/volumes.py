@@ -5,19 +5,32 @@ from __future__ import annotations
 import asyncio
 import os
 import shutil
+import stat
 import tempfile
 import time
 from collections.abc import Awaitable, Callable, Iterable, Mapping
+from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.simulation.programs.sandboxes.security import Owners
 from crdkit.simulation.programs.sandboxes.variables import Sources
 
-Files: TypeAlias = dict[str, tuple[bytes, int]]
-"""The contents and the mode of each file in a volume, by relative path."""
+
+class File(NamedTuple):
+    """A file in a projected volume. Without a ``user``, it belongs to that of crdkit."""
+
+    content: bytes
+    mode: int
+    user: int | None = None
+
+
+Files: TypeAlias = dict[str, File]
+"""The files in a volume, by relative path."""
 RequestToken: TypeAlias = Callable[[list[str], int], Awaitable[str]]
 """Returns a ServiceAccount token for a pod, given its audiences and its lifetime in seconds."""
 
@@ -41,9 +54,13 @@ class _Token(NamedTuple):
 
 
 class PodVolumes:
-    """The volumes of one pod, which are kept in ``directory`` unless they outlive it."""
+    """The volumes of one pod, which are kept in ``directory`` unless they outlive it.
 
-    def __init__(self, directory: Path) -> None:
+    With ``owners``, which needs root, their files get the owners and modes that a kubelet would give them.
+    """
+
+    def __init__(self, directory: Path, owners: Owners | None = None) -> None:
+        self._owners = owners or Owners()
         self._directory = directory
         self.by_name: dict[str, Volume] = {}
         self._files: dict[str, Files] = {}
@@ -62,7 +79,8 @@ class PodVolumes:
         for volume in volumes:
             name = volume["name"]
             directory = claims.get(name) or self._directory / name
-            directory.mkdir(parents=True, exist_ok=True)
+            if name not in self.by_name:
+                await _in_thread(partial(self._set_up, directory))
             is_projected = bool(volume.keys() & PROJECTED)
             try:
                 if is_projected:
@@ -75,9 +93,21 @@ class PodVolumes:
             self.by_name[name] = Volume(directory, is_read_only)
         return messages
 
+    def _set_up(self, directory: Path) -> None:
+        if not directory.exists():
+            directory.mkdir(parents=True, exist_ok=True)
+            directory.chmod(0o777)
+        group = self._owners.group
+        if group is None:
+            return
+        status = directory.stat()
+        is_shared = status.st_gid == group and status.st_mode & stat.S_ISGID
+        if not (is_shared and self._owners.changes_only_on_mismatch):
+            _share_with_group(directory, group, is_read_only=False)
+
     async def _update_files(self, name: str, files: Files) -> None:
         if files != self._files.get(name):
-            await _write_in_thread(self._directory / name, files)
+            await _in_thread(partial(write, self._directory / name, files, self._owners.group))
             self._files[name] = files
 
     async def _files_of(self, volume: JsonObject, sources: Sources, request_token: RequestToken) -> Files:
@@ -85,13 +115,13 @@ class PodVolumes:
         files: Files = {}
         for source in (volume, *(volume.get("projected", {}).get("sources") or ())):
             for field, link in source.items():
-                contents: Iterable[tuple[JsonObject, bytes]]
                 if field == "serviceAccountToken":
-                    contents = [(link, (await self._token(link, request_token)).encode())]
-                else:
-                    contents = _contents(field, link, sources)
-                for item, content in contents:
-                    files[item["path"]] = sources.counted(content), item.get("mode", default_mode)
+                    token = sources.counted((await self._token(link, request_token)).encode())
+                    has_owner = self._owners.user is not None or self._owners.group is not None
+                    mode = 0o600 if has_owner else default_mode
+                    files[link["path"]] = File(token, mode, self._owners.user)
+                for item, content in _contents(field, link, sources):
+                    files[item["path"]] = File(sources.counted(content), item.get("mode", default_mode))
         return files
 
     async def _token(self, projection: JsonObject, request_token: RequestToken) -> str:
@@ -119,8 +149,8 @@ def _contents(field: str, link: JsonObject, sources: Sources) -> Iterable[tuple[
     return ()
 
 
-async def _write_in_thread(directory: Path, files: Files) -> None:
-    writing = asyncio.create_task(asyncio.to_thread(write, directory, files))
+async def _in_thread(change_files: Callable[[], None]) -> None:
+    writing = asyncio.create_task(asyncio.to_thread(change_files))
     try:
         await asyncio.shield(writing)
     except asyncio.CancelledError:
@@ -128,14 +158,19 @@ async def _write_in_thread(directory: Path, files: Files) -> None:
         raise
 
 
-def write(directory: Path, files: Files) -> None:
-    """Replace the files of a volume at once, with the kubelet's symbolic links, which programs watch for changes."""
+def write(directory: Path, files: Files, group: int | None = None) -> None:
+    """Replace the files of a volume at once, with the kubelet's symbolic links, which programs watch for changes.
+
+    ``group`` is the pod's ``fsGroup``.
+    """
     version, current = Path(tempfile.mkdtemp(prefix="..", dir=directory)), directory / "..data"
     try:
-        for name, (content, mode) in files.items():
-            (path := inside(version, name)).parent.mkdir(parents=True, exist_ok=True)
-            path.write_bytes(content)
-            path.chmod(mode & 0o777 | 0o400)
+        for name, file in files.items():
+            _write_file(inside(version, name), file)
+        for parent, _, _ in os.walk(version):
+            Path(parent).chmod(0o755)
+        if group is not None:
+            _share_with_group(version, group, is_read_only=True)
     except (OSError, ValueError):
         shutil.rmtree(version)
         raise
@@ -149,6 +184,28 @@ def write(directory: Path, files: Files) -> None:
             entry.unlink()
     for name in names.difference(entry.name for entry in directory.iterdir()):
         (directory / name).symlink_to(f"..data/{name}")
+
+
+def _write_file(path: Path, file: File) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(file.content)
+    path.chmod(file.mode & 0o777 | 0o400)
+    if file.user is not None:
+        shutil.chown(path, user=file.user)
+
+
+def _share_with_group(directory: Path, group: int, *, is_read_only: bool) -> None:
+    """Give a group access to the files in a directory, and to those that are created later, as ``fsGroup`` does."""
+    access = 0o440 if is_read_only else 0o660
+    for path in (directory, *directory.rglob("*")):
+        with suppress(FileNotFoundError):  # Another pod with the same claim has deleted it.
+            mode = path.lstat().st_mode
+            if stat.S_ISLNK(mode):
+                continue
+            if stat.S_ISDIR(mode):
+                mode |= stat.S_ISGID | 0o110
+            shutil.chown(path, group=group)
+            path.chmod(mode | access)
 
 
 def inside(directory: Path, name: str) -> Path:

@@ -12,15 +12,19 @@ import selectors
 import signal
 import socket
 import subprocess
+import sys
 import termios
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Final
 
 from crdkit.simulation.supervision import messages
-from crdkit.simulation.supervision.linux import namespaces
+from crdkit.simulation.supervision.linux import namespaces, users
 from crdkit.simulation.supervision.linux.file_tree import FileTree
-from crdkit.simulation.supervision.specs import ContainerSpec, Mount
+from crdkit.simulation.supervision.linux.namespaces import Namespace
+from crdkit.simulation.supervision.specs import ContainerSpec
+
+assert sys.platform == "linux"
 
 _FORWARDED_SIGNALS: Final = (
     signal.SIGHUP,
@@ -32,26 +36,29 @@ _FORWARDED_SIGNALS: Final = (
 )
 
 
-def run(spec: ContainerSpec, control: socket.socket, output: int) -> None:
-    """Run a container until its program exits or ``control`` is closed. This process must be in new namespaces.
+def run(spec: ContainerSpec, control: socket.socket, output: int, user_namespace: int) -> None:
+    """Run a container until its program exits or ``control`` is closed. Its programs are in ``user_namespace``.
 
-    The first message on ``control`` has the ``pid`` of this process on the machine, and the last the program's exit
-    ``status``. Raises `OSError` or `ValueError` if the program cannot be started.
+    This process must be in new PID and mount namespaces. The first message on ``control`` has the ``pid`` of this
+    process on the machine, and the last the program's exit ``status``. Raises `OSError` or `ValueError` if the program
+    cannot be started.
     """
     assert os.getpid() == 1  # Otherwise the signal to all other processes would reach the machine's.
     pid = int(Path("/proc/self").readlink().name)
-    socket.sethostname(spec.hostname)
-    tree = FileTree(Path(spec.staging))
+    tree = FileTree(Path(spec.staging), user_namespace)
     tree.add_container_directories()
     for path in spec.empty_directories:
         tree.add_empty_directory(path)
-    tree.add_volumes([Mount(*mount) for mount in spec.mounts], spec.keep)
+    tree.add_volumes(spec.mounts, spec.keep)
     tree.enter(Path(spec.working_directory), is_read_only=spec.has_read_only_root)
+    namespaces.enter(user_namespace)
+    # Linux locks the mounts that are copied to another user namespace, so no capability can make them writable.
+    namespaces.unshare(Namespace.MOUNT | Namespace.HOSTNAME | Namespace.IPC)
+    socket.sethostname(spec.hostname)
     # Hooks often write to /proc/1/fd/1, which they may only open if this process has no more privileges than they.
     os.dup2(output, 1)
     os.dup2(output, 2)
-    if os.getuid() != 0:
-        namespaces.drop_capabilities()
+    users.drop_privileges(spec.identity)
     init = _Init(spec, control, output)
     messages.send(control, {"pid": pid})
     status = init.supervise()

@@ -8,14 +8,18 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+import stat
+import sys
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.simulation.supervision.linux import namespaces
 from crdkit.simulation.supervision.linux.namespaces import MountFlag
 from crdkit.simulation.supervision.specs import Mount
+
+assert sys.platform == "linux"
 
 _SIZE: Final = "size=1g"
 """The limit of each file system in memory, such as the one that takes a container's writes to /tmp."""
@@ -30,14 +34,22 @@ _DEVICE_LINKS: Final = {
 }
 
 
+class _MountEntry(NamedTuple):
+    point: Path
+    file_system: str
+
+
 class FileTree:
     """A new root for this process, which is assembled in the directory ``staging``.
 
-    Call the ``add`` methods, and then `enter`. The methods raise `OSError` or `ValueError`.
+    Call the ``add`` methods, and then `enter`. The methods raise `OSError` or `ValueError`. Mounts that keep their
+    owners need the descriptor of the program's ``user_namespace``.
     """
 
-    def __init__(self, staging: Path) -> None:
-        self._machine_mounts = _mount_points()
+    def __init__(self, staging: Path, user_namespace: int | None = None) -> None:
+        self._user_namespace = user_namespace
+        self._machine_mounts = {mount.point for mount in _mount_table()}
+        self._is_container = False
         self._root = staging.resolve() / "root"
         self._overlays = staging.resolve() / "overlays"
         self._layers: dict[Path, Callable[[Path], None]] = {}
@@ -50,7 +62,8 @@ class FileTree:
         """The machine's files where a mount needs a directory, and its directories where a mount needs a file."""
 
     def add_container_directories(self) -> None:
-        """Add a container's own /dev and /proc, and make writes to the temporary directories private."""
+        """Add a container's own /dev and /proc, make the kernel's settings read-only, and temporary files private."""
+        self._is_container = True
         self._layers[Path("/dev")] = self._mount_devices
         self._layers[Path("/proc")] = self._mount_processes
         for name in filter(os.path.isdir, _TEMPORARY):
@@ -71,7 +84,8 @@ class FileTree:
             target = resolved[outer] / path.relative_to(outer) if outer else path.resolve()
             resolved[path] = target
             self._volumes[target] = mount
-            self._layers[target] = partial(_bind, Path(mount.source))
+            self._layers[target] = partial(self._mount_volume, mount)
+            self._machine_mounts.discard(Path(mount.source))  # It need not be visible at its source.
             existing = next(candidate for candidate in (target, *target.parents) if os.path.lexists(candidate))
             needs_directory = existing != target or Path(mount.source).is_dir()
             if existing.is_dir() != needs_directory:
@@ -81,6 +95,8 @@ class FileTree:
             outer = next((parent for parent in path.parents if parent in self._layers), None)
             if outer in self._volumes and path not in self._layers:
                 self._layers[path] = partial(self._show_privately, path)
+            elif outer is None and _is_reached_only_as_root(path):
+                self._open_way_to(path)
 
     def enter(self, working_directory: Path, *, is_read_only: bool = False) -> None:
         """Make the tree this process's root. With ``is_read_only``, only volumes and /dev can be written.
@@ -100,14 +116,40 @@ class FileTree:
             namespaces.set_read_only(self._root, recursive=True)
             for point in self._writable:
                 namespaces.set_read_only(point, is_read_only=False)
+        if self._is_container:
+            self._protect_kernel_settings()
         for target, mount in self._volumes.items():
-            if mount.is_read_only or is_read_only:
+            if mount.is_read_only or is_read_only or target.is_relative_to("/sys"):
                 namespaces.set_read_only(self._point(target), is_read_only=mount.is_read_only)
-        os.chdir(self._root)
-        # After a plain chroot, the program could not create user namespaces of its own.
-        namespaces.change_mount(Path("/"), MountFlag.MOVE, Path())
-        os.chroot(".")
+        # After a chroot, the machine's /proc would remain, and Linux would let the program mount a writable copy.
+        namespaces.change_root(self._root)
         os.chdir(working_directory)
+
+    def _open_way_to(self, path: Path) -> None:
+        """Replace the directories above a path with copies that every user can pass, as those above a layer are."""
+        if not any(layer.is_relative_to(path) for layer in self._layers):
+            self._layers[path] = partial(_bind, path)
+
+    def _protect_kernel_settings(self) -> None:
+        """Make /sys read-only, all of /proc that is not about a process, and any other mounts of the two."""
+        processes = self._point(Path("/proc"))
+        for mount in _mount_table():
+            is_in_tree = self._root in mount.point.parents and os.path.exists(mount.point)  # noqa: PTH110 (no error)
+            if is_in_tree and mount.file_system in ("proc", "sysfs") and mount.point != processes:
+                namespaces.set_read_only(mount.point, recursive=True)
+        settings = [entry for entry in processes.iterdir() if not entry.name.isdigit() and not entry.is_symlink()]
+        for point in filter(Path.exists, [*settings, self._point(Path("/sys"))]):
+            namespaces.bind(point, point)
+            namespaces.set_read_only(point, recursive=True)
+
+    def _mount_volume(self, mount: Mount, point: Path) -> None:
+        source = Path(mount.source)
+        if not mount.keeps_owners:
+            _bind(source, point)
+            return
+        assert self._user_namespace is not None
+        _create_mount_point(source, point)
+        namespaces.bind_with_owners(source, point, self._user_namespace)
 
     def _point(self, path: Path) -> Path:
         return self._root / path.relative_to("/")
@@ -191,16 +233,32 @@ def _mount_memory(point: Path) -> None:
 
 
 def _bind(source: Path, point: Path) -> None:
+    _create_mount_point(source, point)
+    namespaces.bind(source, point)
+
+
+def _create_mount_point(source: Path, point: Path) -> None:
     if not point.exists():
         point.parent.mkdir(parents=True, exist_ok=True)
         if source.is_dir():
             point.mkdir()
         else:
             point.touch()
-    namespaces.bind(source, point)
 
 
-def _mount_points() -> list[Path]:
-    """Return the mount points of this process. See proc_pid_mountinfo(5)."""
-    fields = [line.split()[4] for line in Path("/proc/self/mountinfo").read_bytes().splitlines()]
-    return [Path(os.fsdecode(field.decode("unicode_escape").encode("latin-1"))) for field in fields]
+def _is_reached_only_as_root(path: Path) -> bool:
+    """Return whether this process needs root's capabilities to reach a path, as in the home of a user of sudo."""
+    if os.getuid() != 0:
+        return False
+    statuses = [parent.stat() for parent in path.parents]
+    return any(status.st_uid != 0 and not status.st_mode & stat.S_IXOTH for status in statuses)
+
+
+def _mount_table() -> list[_MountEntry]:
+    """Return the mounts of this process. See proc_pid_mountinfo(5)."""
+    entries = []
+    for line in Path("/proc/self/mountinfo").read_bytes().splitlines():
+        fields = line.split()
+        point = os.fsdecode(fields[4].decode("unicode_escape").encode("latin-1"))
+        entries.append(_MountEntry(Path(point), os.fsdecode(fields[fields.index(b"-") + 1])))
+    return entries

@@ -1,22 +1,36 @@
-"""The Linux system calls for namespaces and mounts, which Python 3.11 lacks. Each function raises `OSError`.
+"""The Linux system calls for namespaces, mounts and capabilities, which Python 3.11 lacks.
 
-See namespaces(7), user_namespaces(7) and mount(2).
+Each function raises `OSError`. See namespaces(7), user_namespaces(7) and mount(2).
 """
 
 from __future__ import annotations
 
 import ctypes
+import errno
+import itertools
 import os
 import sys
+from collections.abc import Collection
 from enum import IntFlag
 from pathlib import Path
 from typing import Final
 
+assert sys.platform == "linux"
+
 _AT_FDCWD: Final = -100
+_AT_EMPTY_PATH: Final = 0x1000
 _AT_RECURSIVE: Final = 0x8000
 _MOUNT_ATTR_RDONLY: Final = 1
+_MOUNT_ATTR_IDMAP: Final = 0x100000
+_OPEN_TREE_CLONE: Final = 1
+_MOVE_MOUNT_F_EMPTY_PATH: Final = 4
+_MNT_DETACH: Final = 2
+_SYS_OPEN_TREE: Final = 428
+_SYS_MOVE_MOUNT: Final = 429
 _SYS_MOUNT_SETATTR: Final = 442
+_PR_CAPBSET_DROP: Final = 24
 _PR_SET_CHILD_SUBREAPER: Final = 36
+_PR_SET_NO_NEW_PRIVS: Final = 38
 _CAPABILITY_VERSION: Final = 0x20080522
 _LIBC: Final = ctypes.CDLL(None, use_errno=True)
 
@@ -39,7 +53,6 @@ class MountFlag(IntFlag):
     NO_DEVICES = 0x4
     NO_EXEC = 0x8
     BIND = 0x1000
-    MOVE = 0x2000
     RECURSIVE = 0x4000
     UNBINDABLE = 0x20000
     SLAVE = 0x80000
@@ -47,8 +60,6 @@ class MountFlag(IntFlag):
 
 def unshare(namespaces: Namespace) -> None:
     """Move this process into new namespaces. Unless it is root, it gets a user namespace too, with the same IDs."""
-    if sys.platform != "linux":
-        raise OSError(f"{sys.platform} has no namespaces")
     user = os.getuid()
     group = os.getgid()
     if _LIBC.unshare(int(namespaces)):
@@ -76,13 +87,32 @@ def join(pid: int) -> None:
 
 def adopt_orphans() -> None:
     """Make this process the parent of its descendants whose own parent exits."""
-    _check(_LIBC.prctl(_PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1), 0, 0, 0))
+    _prctl(_PR_SET_CHILD_SUBREAPER, 1)
 
 
-def drop_capabilities() -> None:
-    """Give up the capabilities that this process has got with its user namespace. See capset(2)."""
+def limit_bounding_set(capabilities: Collection[int]) -> None:
+    """Keep this process's descendants from ever getting other capabilities than those with some numbers."""
+    for number in itertools.count():
+        if number in capabilities:
+            continue
+        try:
+            _prctl(_PR_CAPBSET_DROP, number)
+        except OSError as error:
+            if error.errno == errno.EINVAL:  # The kernel has no more capabilities.
+                return
+            raise
+
+
+def set_capabilities(capabilities: Collection[int]) -> None:
+    """Give up all capabilities of this process except those with some numbers. See capset(2)."""
     header = (ctypes.c_uint32 * 2)(_CAPABILITY_VERSION, 0)
-    _check(_LIBC.capset(header, (ctypes.c_uint32 * 6)()))
+    high, low = divmod(sum(1 << number for number in capabilities), 2**32)
+    _check(_LIBC.capset(header, (ctypes.c_uint32 * 6)(low, low, 0, high, high, 0)))  # effective, permitted, inheritable
+
+
+def forbid_new_privileges() -> None:
+    """Keep this process and its descendants from gaining privileges when they execute a file."""
+    _prctl(_PR_SET_NO_NEW_PRIVS, 1)
 
 
 def mount(file_system: str, point: Path, options: str = "", flags: int = 0) -> None:
@@ -94,6 +124,40 @@ def mount(file_system: str, point: Path, options: str = "", flags: int = 0) -> N
 def bind(source: Path, point: Path) -> None:
     """Make a file or directory, with the mounts below it, appear at an existing path too."""
     change_mount(point, MountFlag.BIND | MountFlag.RECURSIVE, source)
+
+
+def bind_with_owners(source: Path, point: Path, user_namespace: int) -> None:
+    """Make a file or directory appear at an existing path too, as a mount from `clone_with_owners`."""
+    clone = clone_with_owners(source, user_namespace)
+    try:
+        result = _LIBC.syscall(_SYS_MOVE_MOUNT, clone, b"", _AT_FDCWD, os.fsencode(point), _MOVE_MOUNT_F_EMPTY_PATH)
+        _check(result, point)
+    finally:
+        os.close(clone)
+
+
+def clone_with_owners(source: Path, user_namespace: int) -> int:
+    """Return the descriptor of a new, detached mount of a path, on which a user namespace sees the real owners.
+
+    See "ID-mapped mounts" in mount_setattr(2).
+    """
+    clone: int = _LIBC.syscall(_SYS_OPEN_TREE, _AT_FDCWD, os.fsencode(source), _OPEN_TREE_CLONE | os.O_CLOEXEC)
+    _check(clone, source)
+    attributes = (ctypes.c_uint64 * 4)(_MOUNT_ATTR_IDMAP, 0, 0, user_namespace)
+    size = ctypes.c_size_t(ctypes.sizeof(attributes))
+    try:
+        _check(_LIBC.syscall(_SYS_MOUNT_SETATTR, clone, b"", _AT_EMPTY_PATH, attributes, size), source)
+    except OSError:
+        os.close(clone)
+        raise
+    return clone
+
+
+def change_root(point: Path) -> None:
+    """Make a mount the root of this mount namespace, and remove all mounts outside it. See pivot_root(2)."""
+    os.chdir(point)
+    _check(_LIBC.pivot_root(b".", b"."), point)
+    _check(_LIBC.umount2(b".", _MNT_DETACH), point)
 
 
 def change_mount(point: Path, flags: MountFlag, source: Path = Path("none")) -> None:
@@ -110,7 +174,12 @@ def set_read_only(point: Path, *, is_read_only: bool = True, recursive: bool = F
     _check(_LIBC.syscall(_SYS_MOUNT_SETATTR, _AT_FDCWD, os.fsencode(point), flags, attributes, size), point)
 
 
+def _prctl(option: int, value: int) -> None:
+    zero = ctypes.c_ulong(0)
+    _check(_LIBC.prctl(option, ctypes.c_ulong(value), zero, zero, zero))
+
+
 def _check(result: int, path: Path | None = None) -> None:
-    if result:
+    if result < 0:
         number = ctypes.get_errno()
         raise OSError(number, os.strerror(number), path and str(path))

@@ -8,7 +8,10 @@ from __future__ import annotations
 import os
 import socket
 import struct
+import sys
 from typing import Final
+
+assert sys.platform == "linux"
 
 LOOPBACK_INDEX: Final = 1
 POD_INDEX: Final = 2

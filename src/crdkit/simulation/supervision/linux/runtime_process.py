@@ -11,17 +11,23 @@ import os
 import shutil
 import signal
 import socket
+import sys
 from collections.abc import Iterator
+from functools import partial
 from itertools import count
 from pathlib import Path
 from typing import Any, Final
 
 from crdkit.simulation.supervision import messages
-from crdkit.simulation.supervision.linux import container_init, namespaces, netlink
-from crdkit.simulation.supervision.linux.namespaces import Namespace
-from crdkit.simulation.supervision.specs import GATEWAY, ContainerSpec
+from crdkit.simulation.supervision.linux import container_init, namespaces, netlink, users
+from crdkit.simulation.supervision.linux.namespaces import MountFlag, Namespace
+from crdkit.simulation.supervision.specs import GATEWAY, ContainerSpec, Identity, Mount
+
+assert sys.platform == "linux"
 
 _OWN_NETWORK: Final = "/proc/self/ns/net"
+_POD_NAMESPACES: Final = ("net", "mnt", "user")
+"""The namespaces that the containers of a pod start from, in the order of their descriptors in a message."""
 
 
 def main(descriptor: str, temporary: str) -> int:
@@ -66,7 +72,7 @@ class _Node:
         """Carry out one request. Raises `OSError`."""
         match request["operation"]:
             case "socket":
-                with self._visiting(*attached), socket.socket(type=request["type"]) as created:
+                with self._visiting(*attached[:1]), socket.socket(type=request["type"]) as created:
                     messages.send(responses, {}, [created.fileno()])
             case "address":
                 netlink.add_address(netlink.LOOPBACK_INDEX, request["address"])
@@ -76,7 +82,9 @@ class _Node:
                 netlink.accept_all_addresses()
                 messages.send(responses, {})
             case "network":
-                self._create_pod_network(request["address"], responses)
+                self._create_pod_network(request["address"], Path(request["shared_memory"]), responses)
+            case "owners":
+                messages.send(responses, {"can_keep": users.can_keep_owners(Path(request["directory"]))})
             case "container":
                 _start_container(responses, *attached)
 
@@ -90,11 +98,12 @@ class _Node:
         finally:
             namespaces.enter(self._network)
 
-    def _create_pod_network(self, address: str, responses: socket.socket) -> None:
-        with self._visiting():
-            namespaces.unshare(Namespace.NETWORK)
-            network = os.open(_OWN_NETWORK, os.O_RDONLY)
-        try:
+    def _create_pod_network(self, address: str, shared_memory: Path, responses: socket.socket) -> None:
+        prepare = partial(_mount_shared_memory, shared_memory)
+        with contextlib.ExitStack() as files:
+            with users.new_user_namespace(0, 0, owning=Namespace.NETWORK, prepare=prepare) as created:
+                descriptors = [files.enter_context((created / name).open("rb")).fileno() for name in _POD_NAMESPACES]
+            network = descriptors[0]
             index = next(self._link_indexes)
             netlink.add_pod_link(index, network)
             with self._visiting(network):
@@ -103,9 +112,13 @@ class _Node:
                 netlink.add_address(netlink.POD_INDEX, address)
                 netlink.add_default_route(netlink.POD_INDEX, GATEWAY)
             netlink.add_pod_route(index, address)
-            messages.send(responses, {}, [network])
-        finally:
-            os.close(network)
+            messages.send(responses, {}, descriptors)
+
+
+def _mount_shared_memory(point: Path) -> None:
+    """Move this process into a new mount namespace, which has the file system for a pod's /dev/shm at ``point``."""
+    namespaces.unshare(Namespace.MOUNT)
+    namespaces.mount("tmpfs", point, "size=64m", MountFlag.NO_SETUID | MountFlag.NO_DEVICES | MountFlag.NO_EXEC)
 
 
 def _set_up_loopback() -> None:
@@ -124,21 +137,39 @@ def _give_pods_own_tcp_tables() -> None:
         Path("/proc/sys/net/ipv4/tcp_child_ehash_entries").write_text("1024", encoding="ascii")
 
 
-def _start_container(control: socket.socket, spec_file: int, network: int, output: int) -> None:
+def _start_container(control: socket.socket, spec_file: int, output: int, *pod_namespaces: int) -> None:
     """Start the first process of a container. It takes two forks, since a PID namespace applies only to children."""
     if os.fork():
         return
     try:
+        network, mounts, pod_users = pod_namespaces
+        spec = _read_spec(spec_file)
+        user_namespace = _user_namespace_for(spec.identity, pod_users)
         namespaces.enter(network)
-        namespaces.unshare(Namespace.PID | Namespace.MOUNT | Namespace.HOSTNAME | Namespace.IPC)
+        namespaces.enter(mounts)
+        namespaces.unshare(Namespace.PID | Namespace.MOUNT)
         if not os.fork():
-            with os.fdopen(spec_file, "rb") as file:
-                spec = ContainerSpec(*json.load(file))
-            container_init.run(spec, control, output)
+            container_init.run(spec, control, output, user_namespace)
     except (OSError, ValueError) as error:
         _report_error(control, error)
     finally:
         os._exit(0)
+
+
+def _read_spec(descriptor: int) -> ContainerSpec:
+    with os.fdopen(descriptor, "rb") as file:
+        spec = ContainerSpec(*json.load(file))
+    return spec._replace(mounts=[Mount(*mount) for mount in spec.mounts], identity=Identity(*spec.identity))
+
+
+def _user_namespace_for(identity: Identity, pod_users: int) -> int:
+    """Return the descriptor of a container's user namespace. Root gets the pod's, which owns the pod's network."""
+    user = os.getuid() if identity.user is None else identity.user
+    group = os.getgid() if identity.group is None else identity.group
+    if user == 0 and group == 0:
+        return pod_users
+    with users.new_user_namespace(user, group) as created:
+        return os.open(created / "user", os.O_RDONLY)
 
 
 def _report_error(channel: socket.socket, error: Exception) -> None:
