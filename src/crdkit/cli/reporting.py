@@ -38,6 +38,12 @@ def fail(message: str) -> NoReturn:
     sys.exit(EXIT_CANNOT_RUN)
 
 
+def require_unix(feature: str) -> None:
+    """Exit with status 2 on Windows, after saying which systems a command or option needs."""
+    if sys.platform == "win32":
+        fail(f"{feature} needs Linux, macOS or WSL")
+
+
 def warn(message: str) -> None:
     """Print a message that may quote a manifest on standard error."""
     click.echo("\n".join(map(formats.printable, message.split("\n"))), err=True)

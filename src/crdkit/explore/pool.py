@@ -24,7 +24,9 @@ class WorkerProcess:
         context = multiprocessing.get_context("forkserver")
         context.set_forkserver_preload(_PRELOADED)
         self.connection, remote = context.Pipe()
-        self.process = context.Process(target=worker.main, args=(remote, setup), name="crdkit explore worker")
+        self.process = context.Process(  # type: ignore[attr-defined, unused-ignore]  # Windows has no fork server.
+            target=worker.main, args=(remote, setup), name="crdkit explore worker"
+        )
         self.process.start()
         remote.close()
         self.job: Job | None = None

@@ -24,6 +24,7 @@ from tests.simulation.programs.conftest import (
     shell,
 )
 from tests.support.programs import needs_kubectl, require_user_namespaces
+from tests.support.requirements import Requirement
 from tests.support.waiting import TIMEOUT, wait_until
 
 pytestmark = [pytest.mark.slow, needs_kubectl]
@@ -195,3 +196,25 @@ def test_only_the_command_line_names_programs() -> None:
     assert (result.returncode, "unknown option 'exec'" in result.stderr) == (2, True)
     serve = subprocess.run([*CRDKIT, "serve", SHELL], capture_output=True, text=True, check=False)
     assert "No such option" in serve.stderr
+
+
+@pytest.mark.parametrize("is_privileged", [True, False])
+def test_privileged_container_does_not_run_as_root_without_user_namespaces(*, is_privileged: bool) -> None:
+    if not os.access("/proc/sys/vm/max_map_count", os.W_OK):
+        Requirement.ROOT.skip()
+    file = write("in.yaml", pod(shell(FOREVER, securityContext={"privileged": is_privileged}), restartPolicy="Always"))
+    result = run(SHELL, file, script="echo ran", prefix=WITHOUT_NAMESPACES)
+    assert ("could change this machine's sysctls" in result.stderr) == is_privileged
+    assert (result.stdout == "") == is_privileged
+
+
+def test_ordinary_user_gets_the_identity_and_one_warning() -> None:
+    context = {"runAsUser": 101, "runAsGroup": 103, "fsGroup": 103}
+    file = write(
+        "in.yaml", pod(shell(FOREVER, securityContext={"capabilities": {"drop": ["ALL"]}}), securityContext=context)
+    )
+    script = "kubectl exec app -- sh -c 'id -u; id -g; grep CapBnd /proc/self/status; test -w /proc/sys/vm/swappiness'"
+    result = run(SHELL, file, script=script, prefix=("unshare", "-U", "--map-user=1000", "--map-group=1000"))
+    assert (result.returncode, result.stdout.split()) == (1, ["101", "103", "CapBnd:", "0" * 16])
+    (warning,) = [line for line in result.stderr.splitlines() if "warning" in line]
+    assert "File ownership without root" in warning

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import os
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -13,7 +12,7 @@ import click
 
 from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
 from crdkit.apiserver.directories import default_cache_directory
-from crdkit.cli import options, server_options
+from crdkit.cli import options, reporting, server_options
 from crdkit.cli.commands.serve import serve
 
 _OLDEST: Final = min(SUPPORTED)
@@ -67,8 +66,7 @@ def envtest(
     The server options apply to every server that the tests start. The exit status is that of COMMAND, or 1
     if it succeeds without starting crdkit.
     """
-    if os.name != "posix":
-        raise click.ClickException("crdkit envtest needs Linux or macOS; on Windows, use WSL")
+    reporting.require_unix("envtest")
     from crdkit.testing.envtest import assets, runner  # noqa: PLC0415 (needs fcntl)
 
     if print_path == bool(command):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import signal
 import sys
 from collections.abc import Iterator, Sequence
@@ -160,6 +159,8 @@ def explore(  # noqa: PLR0913 (one parameter per option)
 
     Exits with 0 if nothing was found, 1 on findings, and 2 if the operator could not be explored.
     """
+    if not load:
+        reporting.require_unix("explore")
     from crdkit.explore.report.report import ExplorationReport
     from crdkit.explore.scenario import ExploreError
     from crdkit.explore.verdicts.evaluator import Evaluator
@@ -245,8 +246,6 @@ def _explore(run_options: _RunOptions, ignore: list[str], disabled: frozenset[st
 def _check_usage(given: _RunOptions) -> None:
     from crdkit.simulation.programs.options import parse_commands, resolve_commands
 
-    if os.name != "posix":
-        raise click.ClickException("crdkit explore needs Linux or macOS; on Windows, use WSL")
     if not given.paths:
         raise click.UsageError("give a scenario or manifests as PATH, or traces with --load")
     if bool(given.command) == bool(given.commands):

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
-import os
+import sys
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
@@ -24,7 +23,7 @@ from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import ServerFlags, temporary_server_options
-from crdkit.simulation.supervision.command import Command, forwarded_signals
+from crdkit.simulation.supervision.command import run_in_foreground
 from crdkit.simulation.supervision.environment import client_environment
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 
@@ -77,8 +76,12 @@ def run(  # noqa: PLR0913 (one parameter per option)
     The exit status is that of COMMAND. It is 2 if a manifest cannot be applied or a program cannot become ready, and 1
     if COMMAND succeeds although no container has matched any --exec.
     """
-    if os.name != "posix":
-        raise click.ClickException("crdkit run needs Linux or macOS; on Windows, use WSL")
+    if commands:
+        reporting.require_unix("--exec")
+    if fake_kind:
+        reporting.require_unix("--fake-kind")
+    if in_cluster and sys.platform != "linux":
+        reporting.fail("--in-cluster needs Linux or WSL")
     if not command:
         raise click.UsageError("expected a command after --, as in: crdkit run config/crd -- pytest")
     if routes and not commands:
@@ -94,11 +97,7 @@ def run(  # noqa: PLR0913 (one parameter per option)
             await install(server.registry, address.kubeconfig)
         if failure := await _prepare(server, simulation, manifests):
             return failure
-        with _start(command, address.kubeconfig, in_cluster, is_temporary=not flags.data_dir) as child:
-            # The server keeps running after a signal, so that the command can clean up.
-            for number in forwarded_signals():
-                asyncio.get_running_loop().add_signal_handler(number, child.forward, number)
-            status = await asyncio.to_thread(child.wait)
+        status = await _run_command(command, address.kubeconfig, in_cluster, is_temporary=not flags.data_dir)
         return await _summarize(simulation, status)
 
     with serving.configured(flags, temporary=True, programs=programs) as settings:
@@ -204,8 +203,8 @@ async def _apply(applier: Applier, manifests: Sequence[Input]) -> bool:
     return True
 
 
-def _start(command: Sequence[str], kubeconfig: Path, in_cluster: bool | None, *, is_temporary: bool) -> Command:
+async def _run_command(command: Sequence[str], kubeconfig: Path, in_cluster: bool | None, *, is_temporary: bool) -> int:
     environment = client_environment(kubeconfig, kubeconfig.with_name("cache"), patch_python=in_cluster is None)
     files, variables = (in_cluster and write_service_account(str(kubeconfig))) or ("", {})
     temporary = kubeconfig.parent if is_temporary else None
-    return Command(command, environment | variables, temporary=temporary, service_account=files)
+    return await run_in_foreground(command, environment | variables, temporary=temporary, service_account=files)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import signal
 import time
 from collections.abc import Iterable
 from typing import Final
@@ -13,11 +12,11 @@ from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.requests import Request, Target
+from crdkit.simulation.supervision.runtime import KILLED
 
 _START_SECONDS: Final = 120.0
 _LAUNCH_SECONDS: Final = 10.0
 _MAX_RESTARTS: Final = 8
-_KILLED: Final = 128 + signal.SIGKILL
 
 
 class Crashed(ExploreError):
@@ -114,7 +113,7 @@ class Operator:
         self.is_starting = False
         if self.stays_down and self.has_met_fault:
             return
-        if status != _KILLED and not is_deliberate:
+        if status != KILLED and not is_deliberate:
             self.exits.append((self._cluster.journal.seconds, status))
         while self.faults_at_restart:
             self._cluster.monitor.inject(self.faults_at_restart.pop())

@@ -71,7 +71,7 @@ class Programs:
 def resolve_commands(commands: Mapping[str, CommandLine]) -> list[tuple[str, list[str]]]:
     """Return each image pattern with the words of its command, whose program is looked up. Raises `ValueError`."""
     if commands and os.name != "posix":
-        raise ValueError("running programs in pods needs Linux or macOS; on Windows, use WSL")
+        raise ValueError("running programs in pods needs Linux, macOS or WSL")
     return [(image, _resolve_command(image, command)) for image, command in commands.items()]
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import os
 import signal
@@ -76,7 +77,7 @@ class Command:
     def forward(self, number: int, _frame: object = None) -> None:
         """Pass on a signal that crdkit received. Install this as the handler of each of `forwarded_signals`."""
         # The terminal has already sent Ctrl-C to the program, and a second one makes Ginkgo skip its cleanup.
-        if number not in (signal.SIGINT, signal.SIGQUIT) or not _is_in_foreground():
+        if not _has_come_from_terminal(number):
             self.send_signal(number)
 
     def stop(self) -> int:
@@ -93,13 +94,36 @@ class Command:
         self.stop()
 
 
+async def run_in_foreground(
+    arguments: Sequence[str], environment: Mapping[str, str], *, temporary: Path | None, service_account: str
+) -> int:
+    """Run a program on any platform, and return its exit status. The arguments are those of `Command`.
+
+    A signal to stop is left to the program, so that it can still use the server while it cleans up.
+    """
+    if sys.platform == "win32":
+        from crdkit.simulation.supervision import windows  # noqa: PLC0415 (Windows only)
+
+        return await windows.run(arguments, environment)
+    with Command(arguments, environment, temporary=temporary, service_account=service_account) as command:
+        for number in forwarded_signals():
+            asyncio.get_running_loop().add_signal_handler(number, command.forward, number)
+        return await asyncio.to_thread(command.wait)
+
+
 def forwarded_signals() -> list[int]:
     """Return the signals that ask a program to stop, except those that are ignored, as under nohup."""
+    if sys.platform == "win32":
+        raise NotImplementedError
     numbers = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT)
     return [number for number in numbers if signal.getsignal(number) != signal.SIG_IGN]
 
 
-def _is_in_foreground() -> bool:
+def _has_come_from_terminal(number: int) -> bool:
+    if sys.platform == "win32":
+        raise NotImplementedError
+    if number not in (signal.SIGINT, signal.SIGQUIT):
+        return False
     try:
         with Path("/dev/tty").open("rb", buffering=0) as terminal:
             return os.tcgetpgrp(terminal.fileno()) == os.getpgrp()

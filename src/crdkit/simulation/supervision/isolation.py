@@ -13,8 +13,6 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from crdkit.simulation.supervision.linux import namespaces
-from crdkit.simulation.supervision.linux.file_tree import FileTree
 from crdkit.simulation.supervision.specs import Mount
 
 _IMPORT_ROOT: Final = str(Path(__file__).parents[3])
@@ -44,12 +42,12 @@ def isolated(
 
 def main(request_file: str) -> int:
     """Become the program in a file from `isolated`. Return an exit status if that fails."""
+    if sys.platform == "win32":
+        raise NotImplementedError
     request = json.loads(Path(request_file).read_bytes())
     try:
-        if request["network_of"]:
-            namespaces.join(request["network_of"])
-        if request["mounts"]:
-            _mount(Path(request_file).parent, [Mount(*mount) for mount in request["mounts"]])
+        if request["network_of"] or request["mounts"]:
+            _isolate(Path(request_file).parent, [Mount(*mount) for mount in request["mounts"]], request["network_of"])
     except (OSError, ValueError) as error:
         sys.stderr.write(f"crdkit: cannot mount the program's files, which needs Linux user namespaces: {error}\n")
         return 2
@@ -62,8 +60,15 @@ def main(request_file: str) -> int:
         return 127 if isinstance(error, FileNotFoundError) else 126
 
 
-def _mount(staging: Path, mounts: Sequence[Mount]) -> None:
-    namespaces.unshare(namespaces.Namespace.MOUNT)
-    tree = FileTree(staging)
-    tree.add_volumes(mounts)
-    tree.enter(Path.cwd())
+def _isolate(staging: Path, mounts: Sequence[Mount], network_of: int | None) -> None:
+    if sys.platform != "linux":
+        raise OSError(f"{sys.platform} has no namespaces")
+    from crdkit.simulation.supervision.linux import file_tree, namespaces  # noqa: PLC0415 (Linux only)
+
+    if network_of:
+        namespaces.join(network_of)
+    if mounts:
+        namespaces.unshare(namespaces.Namespace.MOUNT)
+        tree = file_tree.FileTree(staging)
+        tree.add_volumes(mounts)
+        tree.enter(Path.cwd())

@@ -7,7 +7,6 @@ the end of the pipe means that crdkit has died. On Linux, the reaper adopts orph
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import os
 import selectors
 import shutil
@@ -18,9 +17,10 @@ import time
 from pathlib import Path
 from typing import Final
 
+assert sys.platform != "win32"
+
 GRACE_SECONDS: Final = 5.0
 _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
-_LIBC: Final = ctypes.CDLL(None, use_errno=True)
 
 
 def main(lifeline: int, temporary: str, arguments: list[str]) -> int:
@@ -33,8 +33,15 @@ def main(lifeline: int, temporary: str, arguments: list[str]) -> int:
         if number == signal.SIGCHLD or signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, lambda *_: None)  # The program would inherit SIG_IGN.
     _prctl(_PR_SET_CHILD_SUBREAPER, 1)
+    # Without adoption, a process group holds the descendants. A program on a terminal must stay in crdkit's group.
+    has_group = sys.platform != "linux" and os.getsid(0) == os.getpid()
     try:
-        program = subprocess.Popen(arguments, close_fds=False, preexec_fn=lambda: _prctl(_PR_SET_PDEATHSIG, 9))  # noqa: S603, PLW1509
+        program = subprocess.Popen(  # noqa: S603
+            arguments,
+            close_fds=False,
+            process_group=0 if has_group else None,
+            preexec_fn=lambda: _prctl(_PR_SET_PDEATHSIG, signal.SIGKILL),  # noqa: PLW1509 (there are no threads)
+        )
     except OSError as error:
         sys.stderr.write(f"crdkit: cannot run {arguments[0]}: {error.strerror}\n")
         return 127 if isinstance(error, FileNotFoundError) else 126
@@ -47,6 +54,9 @@ def main(lifeline: int, temporary: str, arguments: list[str]) -> int:
         elif request := os.read(lifeline, 1):
             os.kill(program.pid, request[0])
     _stop_descendants(program)
+    if has_group:
+        with contextlib.suppress(ProcessLookupError, PermissionError):  # The group is empty, or has only zombies.
+            os.killpg(program.pid, signal.SIGKILL)
     if temporary and request == b"":
         _remove(temporary)
     status = -signal.SIGKILL if program.returncode is None else program.returncode
@@ -65,7 +75,9 @@ def _remove(directory: str) -> None:
 
 def _prctl(option: int, value: int) -> None:
     if sys.platform == "linux":
-        _LIBC.prctl(option, ctypes.c_ulong(value), 0, 0, 0)
+        import ctypes  # noqa: PLC0415 (Linux only)
+
+        ctypes.CDLL(None).prctl(option, ctypes.c_ulong(value), 0, 0, 0)
 
 
 def _reap(program: subprocess.Popen[bytes]) -> bool:

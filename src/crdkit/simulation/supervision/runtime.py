@@ -1,6 +1,7 @@
 """`Runtime`, which creates private networks and containers with Linux namespaces, through a helper process.
 
 A socket belongs to the network in which it was created. So the helper stays inside, and hands sockets out.
+This module can be imported on any system. Only the helper imports the package ``linux``.
 """
 
 from __future__ import annotations
@@ -9,7 +10,6 @@ import asyncio
 import contextlib
 import json
 import os
-import signal
 import socket
 import subprocess
 import tempfile
@@ -24,7 +24,8 @@ from crdkit.simulation.supervision.isolation import helper_command
 from crdkit.simulation.supervision.network import Network
 from crdkit.simulation.supervision.specs import ContainerSpec
 
-KILLED: Final = 128 + signal.SIGKILL
+KILLED: Final = 137
+"""The exit status of a process after SIGKILL."""
 _SEND_SECONDS: Final = 30
 
 

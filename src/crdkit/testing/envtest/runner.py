@@ -8,6 +8,7 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Callable, Sequence
@@ -100,6 +101,8 @@ class _RunLog:
             self._seen.add(line)
 
     def _try_lock(self) -> bool:
+        if sys.platform == "win32":
+            raise NotImplementedError
         try:
             fcntl.flock(self._file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:

@@ -18,13 +18,14 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Final
 
+assert sys.platform == "linux"
+
+# ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
 from crdkit.simulation.supervision import messages
 from crdkit.simulation.supervision.linux import namespaces, users
 from crdkit.simulation.supervision.linux.file_tree import FileTree
 from crdkit.simulation.supervision.linux.namespaces import Namespace
 from crdkit.simulation.supervision.specs import ContainerSpec
-
-assert sys.platform == "linux"
 
 _FORWARDED_SIGNALS: Final = (
     signal.SIGHUP,

@@ -15,11 +15,12 @@ from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
+assert sys.platform == "linux"
+
+# ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
 from crdkit.simulation.supervision.linux import namespaces
 from crdkit.simulation.supervision.linux.namespaces import MountFlag
 from crdkit.simulation.supervision.specs import Mount
-
-assert sys.platform == "linux"
 
 _SIZE: Final = "size=1g"
 """The limit of each file system in memory, such as the one that takes a container's writes to /tmp."""
@@ -133,14 +134,16 @@ class FileTree:
     def _protect_kernel_settings(self) -> None:
         """Make /sys read-only, all of /proc that is not about a process, and any other mounts of the two."""
         processes = self._point(Path("/proc"))
-        for mount in _mount_table():
-            is_in_tree = self._root in mount.point.parents and os.path.exists(mount.point)  # noqa: PTH110 (no error)
-            if is_in_tree and mount.file_system in ("proc", "sysfs") and mount.point != processes:
-                namespaces.set_read_only(mount.point, recursive=True)
-        settings = [entry for entry in processes.iterdir() if not entry.name.isdigit() and not entry.is_symlink()]
-        for point in filter(Path.exists, [*settings, self._point(Path("/sys"))]):
-            namespaces.bind(point, point)
-            namespaces.set_read_only(point, recursive=True)
+        devices = self._point(Path("/sys"))
+        for point, file_system in _mount_table():
+            has_settings = file_system in ("proc", "sysfs") or point.is_relative_to(devices)
+            is_in_tree = self._root in point.parents and os.path.exists(point)  # noqa: PTH110 (it may be out of reach)
+            if has_settings and is_in_tree and point != processes:
+                namespaces.set_read_only(point, recursive=True)
+        for point in processes.iterdir():
+            if not point.name.isdigit() and not point.is_symlink():
+                namespaces.bind(point, point)
+                namespaces.set_read_only(point, recursive=True)
 
     def _mount_volume(self, mount: Mount, point: Path) -> None:
         source = Path(mount.source)

@@ -18,12 +18,13 @@ from itertools import count
 from pathlib import Path
 from typing import Any, Final
 
+assert sys.platform == "linux"
+
+# ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
 from crdkit.simulation.supervision import messages
 from crdkit.simulation.supervision.linux import container_init, namespaces, netlink, users
 from crdkit.simulation.supervision.linux.namespaces import MountFlag, Namespace
 from crdkit.simulation.supervision.specs import GATEWAY, ContainerSpec, Identity, Mount
-
-assert sys.platform == "linux"
 
 _OWN_NETWORK: Final = "/proc/self/ns/net"
 _POD_NAMESPACES: Final = ("net", "mnt", "user")

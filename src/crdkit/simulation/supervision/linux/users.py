@@ -13,12 +13,13 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
+assert sys.platform == "linux"
+
+# ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
 from crdkit.simulation.supervision import messages
 from crdkit.simulation.supervision.linux import namespaces
 from crdkit.simulation.supervision.linux.namespaces import Namespace
 from crdkit.simulation.supervision.specs import CAPABILITIES, Identity
-
-assert sys.platform == "linux"
 
 _NUMBER_OF_IDS: Final = 2**32 - 1
 
