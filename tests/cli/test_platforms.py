@@ -18,7 +18,10 @@ pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reas
 
 REAPER = Path(supervision.__file__).with_name("reaper.py")
 # The modules that look at sys.platform when they are imported get the real one.
-PRELUDE = "import asyncio, click, ctypes, multiprocessing.connection, os, psutil, signal, socket, ssl, sys, zoneinfo\n"
+PRELUDE = """
+import asyncio, click, ctypes, filelock, multiprocessing.connection, os, psutil, signal, socket, sys
+import urllib.request, zoneinfo
+"""
 WITHOUT_UNIX = """
 sys.modules.update(dict.fromkeys(["fcntl", "grp", "pty", "pwd", "resource", "termios", "tty", "uvloop"]))
 for name in ("fork", "getuid", "getgid", "killpg", "openpty", "setsid", "O_CLOEXEC", "O_NONBLOCK", "WNOHANG"):
@@ -35,7 +38,7 @@ for name in ("crdkit.cli.commands", "crdkit.explore", "crdkit.simulation"):
             importlib.import_module(module.name)
 """
 MAIN = "from crdkit.cli.main import main; main()"
-AS_ON_WINDOWS = f"{WITHOUT_UNIX}\nsys.platform = 'win32'\n{MAIN}"
+AS_ON_WINDOWS = f"{WITHOUT_UNIX}\nsys.platform = 'win32'\nsignal.SIGBREAK = signal.SIGTRAP\n{MAIN}"
 AS_ON_MACOS = f"sys.platform = 'darwin'\ndel ctypes.CDLL, socket.AF_NETLINK, socket.MSG_CMSG_CLOEXEC\n{MAIN}"
 
 

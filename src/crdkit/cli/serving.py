@@ -38,10 +38,11 @@ def configured(
     gc.disable()  # Imports create no garbage, and the server enables collection again.
     if flags.port is None:
         flags.port = 0 if temporary else DEFAULT_PORT
-    with _reporting_errors(f"{flags.host}:{flags.port}"), contextlib.ExitStack() as cleanup:
+    with _reporting_errors(f"{flags.host}:{flags.port}"):
         if temporary and not flags.data_dir:
             flags.memory = True
-            directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="crdkit-")))
+            # The context releases the directory's lock first. Windows cannot delete a file that is open.
+            directory = Path(click.get_current_context().with_resource(tempfile.TemporaryDirectory(prefix="crdkit-")))
         else:  # --memory has its own default, so that it does not overwrite the kubeconfig of a persistent server.
             directory = flags.data_dir or default_data_directory() / ("memory" if flags.memory else "")
         yield server_options.settings(flags, directory.absolute(), programs)
