@@ -92,7 +92,10 @@ class Server(socketserver.ThreadingTCPServer):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(f"{self.cert_dir}/tls.crt", f"{self.cert_dir}/tls.key")
         # A client may connect only to see whether the port is open.
-        with suppress(ssl.SSLEOFError, ConnectionError), context.wrap_socket(request, server_side=True) as connection:
+        with (
+            suppress(ssl.SSLEOFError, ssl.SSLZeroReturnError, ConnectionError),
+            context.wrap_socket(request, server_side=True) as connection,
+        ):
             super().finish_request(connection, address)
 
 

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import os
+import asyncio
 import shutil
 import tempfile
 from pathlib import Path
 
 import pytest
 
+from crdkit.simulation.programs.network.node import detect_isolation
 from crdkit.simulation.programs.sandboxes import security
 from crdkit.testing import Server
 from tests.simulation.programs.conftest import (
@@ -26,7 +27,7 @@ from tests.simulation.programs.conftest import (
 )
 from tests.support.requirements import Requirement
 
-needs_root = Requirement.ROOT.skip_unless(os.name == "posix" and os.getuid() == 0)
+needs_root = pytest.mark.usefixtures("owners")
 ROOT = {"runAsUser": 0}
 PRIVILEGED = ROOT | {"privileged": True}
 SPILO = {"runAsUser": 101, "runAsGroup": 103, "fsGroup": 103}
@@ -45,6 +46,13 @@ for name in [*names, "/tmp/new/sys/vm/max_map_count", "/tmp/new/bus/cpu/uevent"]
         pass
 print([name for name in names if os.path.exists(name) and not os.statvfs(name).f_flag & os.ST_RDONLY])
 """
+
+
+@pytest.fixture(scope="module")
+def owners(tmp_path_factory: pytest.TempPathFactory) -> None:
+    """Skip the test unless the files in volumes can have owners."""
+    if not asyncio.run(detect_isolation(tmp_path_factory.mktemp("pods"))).has_owners:
+        Requirement.ROOT.skip()
 
 
 @pytest.mark.parametrize(
