@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import ExecRequest, Server
-from tests.simulation.conftest import annotate, cluster, simulating_server, start
 from tests.support.programs import KUBECTL, needs_kubectl
+from tests.support.simulation.cluster import annotate, cluster, simulating_server, start
 from tests.support.waiting import TIMEOUT
 
 __all__ = ["cluster", "simulating_server"]

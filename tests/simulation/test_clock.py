@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.simulation import clock
 from crdkit.testing import Server
-from tests.simulation.conftest import conditions, start, status
+from tests.support.simulation.cluster import conditions, start, status
 
 
 def test_progress_deadline(cluster: Server) -> None:

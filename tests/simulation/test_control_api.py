@@ -6,7 +6,7 @@ import httpx2
 import pytest
 
 from crdkit.testing import Server
-from tests.simulation.conftest import cluster, simulating_server, start, status
+from tests.support.simulation.cluster import cluster, simulating_server, start, status
 
 __all__ = ["cluster", "simulating_server"]
 

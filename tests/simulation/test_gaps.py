@@ -10,7 +10,7 @@ import pytest
 from crdkit.simulation import reconciler
 from crdkit.simulation.gaps import GAPS
 from crdkit.testing import Server
-from tests.simulation.conftest import conditions, messages, start
+from tests.support.simulation.cluster import conditions, messages, start
 
 REFERENCE = Path(__file__).parents[2] / "docs/reference/simulation.md"
 SPREAD = {"maxSkew": 1, "topologyKey": "zone", "whenUnsatisfiable": "DoNotSchedule"}

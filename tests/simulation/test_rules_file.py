@@ -9,7 +9,7 @@ import pytest
 from crdkit.simulation.control_api import load_rules
 from crdkit.simulation.simulation import Simulation
 from crdkit.testing import Server
-from tests.simulation.conftest import conditions, start
+from tests.support.simulation.cluster import conditions, start
 
 RULES = """
 - {behavior: unready, image: "app:*"}

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from tests.support.apiserver.registry import (
-    api,  # noqa: F401 (a fixture)
-    kube,  # noqa: F401 (a fixture)
-    registry,  # noqa: F401 (a fixture)
+    api,
+    kube,
+    registry,
 )
+
+__all__ = ["api", "kube", "registry"]

@@ -12,8 +12,8 @@ from pathlib import Path
 import psutil
 import pytest
 
-from tests.simulation.supervision.test_command import DAEMON, daemon_pid
 from tests.support.programs import require_user_namespaces
+from tests.support.simulation.daemons import DAEMON, daemon_pid
 from tests.support.waiting import TIMEOUT, wait_until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs setsid and adoption of orphans")

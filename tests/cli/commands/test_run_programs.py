@@ -12,7 +12,9 @@ from pathlib import Path
 import psutil
 import pytest
 
-from tests.simulation.programs.conftest import (
+from tests.support.programs import needs_kubectl, require_user_namespaces
+from tests.support.requirements import Requirement
+from tests.support.simulation.programs import (
     ADMINISTRATOR,
     CHECKED,
     FOREVER,
@@ -23,8 +25,6 @@ from tests.simulation.programs.conftest import (
     pod,
     shell,
 )
-from tests.support.programs import needs_kubectl, require_user_namespaces
-from tests.support.requirements import Requirement
 from tests.support.waiting import TIMEOUT, wait_until
 
 pytestmark = [pytest.mark.slow, needs_kubectl]

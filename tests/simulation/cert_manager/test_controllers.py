@@ -13,8 +13,8 @@ import pytest
 from cryptography import x509
 
 from crdkit.testing import Server
-from tests.simulation.cert_manager.conftest import SELF_SIGNED, Object, certificate, custom, files, settle
-from tests.simulation.conftest import conditions, messages, status
+from tests.support.simulation.cert_manager import SELF_SIGNED, Object, certificate, custom, files, settle
+from tests.support.simulation.cluster import conditions, messages, status
 
 FAST = {"algorithm": "ECDSA"}
 APPLY = "application/apply-patch+yaml"

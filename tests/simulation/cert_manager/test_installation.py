@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import Rejected, Server
-from tests.simulation.cert_manager.conftest import SELF_SIGNED, Object, certificate, settle
-from tests.simulation.conftest import conditions
 from tests.support.programs import HELM_4, needs_kubectl
+from tests.support.simulation.cert_manager import SELF_SIGNED, Object, certificate, settle
+from tests.support.simulation.cluster import conditions
 
 NAME = "certificates.cert-manager.io"
 PATH = f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{NAME}"

@@ -9,7 +9,7 @@ import pytest
 from crdkit.simulation.controllers.cron_jobs import run_times
 from crdkit.simulation.objects import seconds_of
 from crdkit.testing import Server
-from tests.simulation.conftest import start
+from tests.support.simulation.cluster import start
 
 
 @pytest.mark.parametrize(

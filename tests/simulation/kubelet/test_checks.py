@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.simulation.kubelet.checks import image_fault
 from crdkit.testing import Server
-from tests.simulation.conftest import conditions, start, status
+from tests.support.simulation.cluster import conditions, start, status
 
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "2Gi"}}}
 MOUNTED = {

@@ -11,7 +11,7 @@ import pytest
 from crdkit.simulation.kubelet.behavior import parse_behavior
 from crdkit.testing import Server
 from scripts.workloads.steps import manifest
-from tests.simulation.conftest import annotate, conditions, messages, start, status
+from tests.support.simulation.cluster import annotate, conditions, messages, start, status
 
 
 def container(cluster: Server, pod: str) -> dict[str, Any]:

@@ -9,7 +9,7 @@ import psutil
 import pytest
 
 from crdkit.testing import Server
-from tests.simulation.programs.conftest import (
+from tests.support.simulation.programs import (
     FOREVER,
     SCRATCH,
     container_status,

@@ -7,7 +7,7 @@ import pytest
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.simulation.programs.options import Programs
 from crdkit.simulation.programs.ordering import follow_their_webhook
-from tests.simulation.programs.conftest import Object, resource, shell, workload
+from tests.support.simulation.programs import Object, resource, shell, workload
 
 PROGRAMS = Programs([("shell:*#main", ["sh"])], [])
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from crdkit.testing import Server
-from tests.simulation.conftest import messages, start
+from tests.support.simulation.cluster import messages, start
 
 
 def test_replicas_are_spread_over_the_nodes(cluster: Server) -> None:

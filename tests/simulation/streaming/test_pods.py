@@ -10,8 +10,8 @@ import pytest
 
 from crdkit.simulation.streaming.spdy import DICTIONARY
 from crdkit.testing import Server
-from tests.simulation.conftest import annotate, cluster, simulating_server, start
 from tests.support.apiserver.client import Client
+from tests.support.simulation.cluster import annotate, cluster, simulating_server, start
 
 __all__ = ["cluster", "simulating_server"]
 

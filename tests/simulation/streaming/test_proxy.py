@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from crdkit.testing import Server
-from tests.simulation.programs.conftest import pod, service, workload
+from tests.support.simulation.programs import pod, service, workload
 
 PREFIX = "/api/v1/namespaces/default"
 

@@ -14,10 +14,9 @@ import pytest
 from crdkit.simulation.supervision.command import Command
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
 from tests.support.programs import require_user_namespaces
-from tests.support.waiting import wait_until
+from tests.support.simulation.daemons import DAEMON, daemon_pid
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux lets a process adopt orphans")
-DAEMON = "(setsid sh -c 'echo $$ > pid.new; mv pid.new pid; exec sleep 600' &); until [ -e pid ]; do sleep 0.01; done"
 
 
 @pytest.fixture(autouse=True)
@@ -27,11 +26,6 @@ def in_temporary_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> N
 
 def shell(script: str, **options) -> Command:
     return Command(["sh", "-c", script], os.environ, **options)
-
-
-def daemon_pid() -> int:
-    wait_until(Path("pid").exists)
-    return int(Path("pid").read_text())
 
 
 def test_a_program_runs_while_many_files_are_open() -> None:

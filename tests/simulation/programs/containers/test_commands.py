@@ -10,7 +10,7 @@ from kubernetes import client, config
 from kubernetes.stream import stream
 
 from crdkit.testing import Server
-from tests.simulation.programs.conftest import FOREVER, SCRATCH, pod, shell
+from tests.support.simulation.programs import FOREVER, SCRATCH, pod, shell
 from tests.support.waiting import TIMEOUT
 
 pytestmark = pytest.mark.slow

@@ -13,7 +13,7 @@ from crdkit.simulation.programs.network.dns_messages import respond
 from crdkit.simulation.programs.network.records import Record, Records
 from crdkit.simulation.programs.network.resolver_files import files_of
 from crdkit.testing import Server
-from tests.simulation.programs.conftest import Object, pod, resource, service, shell, workload
+from tests.support.simulation.programs import Object, pod, resource, service, shell, workload
 
 DOMAIN = "default.svc.cluster.local"
 

@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
 from crdkit.testing import Rejected, Server
-from tests.simulation.programs.conftest import (
+from tests.support.simulation.programs import (
     CHECKED,
     LISTENS,
     SERVE_HOSTNAME,

@@ -11,7 +11,7 @@ from crdkit.simulation.programs.sandboxes import mounts
 from crdkit.simulation.programs.sandboxes.shared import rewrite
 from crdkit.simulation.supervision.specs import Mount
 from crdkit.testing import Server
-from tests.simulation.programs.conftest import SCRATCH, container_status, output, pod, shell
+from tests.support.simulation.programs import SCRATCH, container_status, output, pod, shell
 
 
 @pytest.mark.parametrize("target", ["/", "/usr", "/bin", "/usr/lib", "/dev", "/proc/sys"])

@@ -12,7 +12,8 @@ import pytest
 from crdkit.simulation.programs.network.node import detect_isolation
 from crdkit.simulation.programs.sandboxes import security
 from crdkit.testing import Server
-from tests.simulation.programs.conftest import (
+from tests.support.requirements import Requirement
+from tests.support.simulation.programs import (
     FOREVER,
     SCRATCH,
     Object,
@@ -25,7 +26,6 @@ from tests.simulation.programs.conftest import (
     shell,
     wait_for_log,
 )
-from tests.support.requirements import Requirement
 
 needs_root = pytest.mark.usefixtures("owners")
 ROOT = {"runAsUser": 0}

@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.simulation.programs.sandboxes.variables import expand, service_variables, with_machine_variables
 from crdkit.testing import Server
-from tests.simulation.programs.conftest import container_status, output, pod, resource, service, shell
+from tests.support.simulation.programs import container_status, output, pod, resource, service, shell
 
 
 @pytest.mark.parametrize(

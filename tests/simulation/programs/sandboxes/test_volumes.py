@@ -10,7 +10,7 @@ import pytest
 from crdkit.simulation.programs.sandboxes import volumes
 from crdkit.simulation.programs.sandboxes.mounts import mounts_of
 from crdkit.testing import Server
-from tests.simulation.programs.conftest import SCRATCH, container_status, output, pod, resource, shell, wait_for_log
+from tests.support.simulation.programs import SCRATCH, container_status, output, pod, resource, shell, wait_for_log
 
 
 @pytest.mark.parametrize("name", ["../escaped", "a/../../../escaped", "{tmp}/escaped"])

@@ -8,7 +8,8 @@ from collections.abc import Iterator
 import pytest
 
 from crdkit.testing import NotReady, Rejected, Server
-from tests.simulation.programs.conftest import (
+from tests.support.programs import require_user_namespaces
+from tests.support.simulation.programs import (
     ADMINISTRATOR,
     CHECKED,
     FOREVER,
@@ -28,7 +29,6 @@ from tests.simulation.programs.conftest import (
     shell,
     workload,
 )
-from tests.support.programs import require_user_namespaces
 
 pytestmark = pytest.mark.slow
 CLIENT = """

@@ -68,7 +68,7 @@ class Sources:
         if entry is None and not link.get("optional"):
             raise ValueError(f"{kind.kind.lower()} {fmt.quote(name or '')} not found")
         data = _contents(entry.value, is_secret=kind is SECRET, binary=binary) if entry else {}
-        for key in (each["key"] for each in (link, *link.get("items", ())) if "key" in each):
+        for key in (entry["key"] for entry in (link, *link.get("items", ())) if "key" in entry):
             if key not in data and not link.get("optional"):
                 raise ValueError(f"couldn't find key {key} in {kind.kind} {namespace_of(self.pod)}/{name}")
         return data
@@ -76,7 +76,7 @@ class Sources:
     def downward(self, source: JsonObject, container: str = "") -> str:
         """Return the value of the ``fieldRef`` or ``resourceFieldRef`` in ``source``."""
         if link := source.get("resourceFieldRef"):
-            specs = {each.name: each.spec for each in containers_of(self.pod)}
+            specs = {member.name: member.spec for member in containers_of(self.pod)}
             bound, _, name = link["resource"].partition(".")
             given = specs.get(link.get("containerName") or container, {}).get("resources", {}).get(bound, {})
             amount = given.get(name, self.allocatable.get(name, "0") if bound == "limits" else "0")
@@ -88,7 +88,7 @@ class Sources:
             return str((value or {}).get(key.removesuffix("']"), ""))
         if isinstance(value, dict):
             return "\n".join(f"{name}={fmt.quote(text)}" for name, text in sorted(value.items()))
-        return value if isinstance(value, str) else ",".join(each["ip"] for each in value)
+        return value if isinstance(value, str) else ",".join(entry["ip"] for entry in value)
 
     def variables(self, container: JsonObject, api_variables: Mapping[str, str]) -> dict[str, str]:
         """Return the variables of a container. They may override and refer to those of Services and of the API."""
