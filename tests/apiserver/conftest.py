@@ -1,4 +1,4 @@
-"""A test server, a raw-socket client and a sample CRD."""
+"""The fixtures of a test server and its client."""
 
 from __future__ import annotations
 

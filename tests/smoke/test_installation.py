@@ -61,6 +61,11 @@ spec:
 KITE = "apiVersion: example.com/v1\nkind: Kite\nmetadata: {name: red}\nspec: {}\n"
 INVALID_KITE = KITE.replace("{}", "{lines: 5}")
 SERVICE = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {ports: [{port: 80}]}\n"
+LEAVE_A_PROCESS = """
+import subprocess, sys
+subprocess.Popen([sys.executable, "-c", "import time; time.sleep(600)"], stdout=sys.stdout, stderr=sys.stderr)
+open("started", "w").close()
+"""
 KITES = "/apis/example.com/v1/kites"
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 
@@ -164,6 +169,13 @@ def test_offline_command(arguments: str, status: int, expected: str) -> None:
 def test_run_a_command_against_a_server(options: str) -> None:
     command = f"run crd.yaml kite.yaml {options} -- crdkit validate invalid.yaml --crds cluster:"
     assert MESSAGE in crdkit(command, 1)
+
+
+@pytest.mark.skipif(sys.platform == "darwin", reason="macOS has no way to find such a process")
+def test_run_stops_what_its_command_leaves_behind() -> None:
+    Path("start.py").write_text(LEAVE_A_PROCESS, encoding="utf-8")
+    crdkit("run crd.yaml -- python start.py")  # This would wait for the process, which has inherited the output.
+    assert Path("started").exists()
 
 
 @pytest.mark.skipif(not WINDOWS, reason="only Windows lacks these commands")

@@ -1,4 +1,4 @@
-"""An in-memory registry and a small client that calls it directly."""
+"""The fixtures of an in-memory registry and its client."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A server that accepts tokens and client certificates, and a client that asks it who the user is."""
+"""A server that accepts tokens and client certificates."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A server whose pods run shell scripts and a small webhook, and builders for those pods."""
+"""A server whose pods run shell scripts and a small webhook."""
 
 from __future__ import annotations
 

@@ -1,3 +1,0 @@
-"""Builders for cert-manager's objects."""
-
-from __future__ import annotations
