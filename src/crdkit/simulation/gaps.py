@@ -126,8 +126,10 @@ PROGRAM_PROFILE: Final = Gap("A program's security profile or sysctl", "it is no
 PROGRAM_PRIVILEGES: Final = Gap("A program's privilege on its Node", "/proc/sys and /sys stay read-only")
 PROGRAM_OWNERS: Final = Gap(
     "File ownership without root and ID-mapped mounts",
-    "a program owns all files in its volumes, and gets no supplemental groups",
+    "a program owns the files in its volumes until one is given away, and gets no supplemental groups",
 )
+PROGRAM_IMAGE_FILES: Final = Gap("File ownership in a program's image", "its user can write wherever you can")
+PROGRAM_LOW_PORT: Final = Gap("A port below 1024 with a read-only /proc/sys", "only user and group 0 can use it")
 PROGRAM_LIMITS: Final = Gap("A limit on a program's resources or emptyDir", "it is not enforced")
 PROGRAM_VOLUME: Final = Gap("A program's hostPath, CSI, network or block volume", "it is an empty directory, or absent")
 PROGRAM_DIRECTORY: Final = Gap("A working directory in a program's image", "it starts in that of crdkit")
@@ -149,6 +151,8 @@ GAPS: Final = (
     PROGRAM_PROFILE,
     PROGRAM_PRIVILEGES,
     PROGRAM_OWNERS,
+    PROGRAM_IMAGE_FILES,
+    PROGRAM_LOW_PORT,
     PROGRAM_LIMITS,
     PROGRAM_VOLUME,
     PROGRAM_DIRECTORY,

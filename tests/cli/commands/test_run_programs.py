@@ -210,9 +210,8 @@ def test_privileged_container_does_not_run_as_root_without_user_namespaces(*, is
 
 def test_ordinary_user_gets_the_identity_and_one_warning() -> None:
     context = {"runAsUser": 101, "runAsGroup": 103, "fsGroup": 103}
-    file = write(
-        "in.yaml", pod(shell(FOREVER, securityContext={"capabilities": {"drop": ["ALL"]}}), securityContext=context)
-    )
+    container = shell(FOREVER, securityContext={"capabilities": {"drop": ["ALL"]}, "readOnlyRootFilesystem": True})
+    file = write("in.yaml", pod(container, securityContext=context))
     script = "kubectl exec app -- sh -c 'id -u; id -g; grep CapBnd /proc/self/status; test -w /proc/sys/vm/swappiness'"
     result = run(SHELL, file, script=script, prefix=("unshare", "-U", "--map-user=1000", "--map-group=1000"))
     assert (result.returncode, result.stdout.split()) == (1, ["101", "103", "CapBnd:", "0" * 16])

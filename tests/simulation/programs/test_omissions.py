@@ -17,7 +17,9 @@ MOUNT = {"volumeMounts": [{"name": "a", "mountPath": "/a"}]}
 @pytest.mark.parametrize(
     ("fields", "spec", "gap"),
     [
-        ({"securityContext": {"runAsUser": 1}}, {"securityContext": {"fsGroup": 1}}, None),
+        ({"securityContext": {"runAsUser": 0}}, {"securityContext": {"fsGroup": 1}}, None),
+        ({"securityContext": {"runAsUser": 1}}, {}, gaps.PROGRAM_IMAGE_FILES),
+        ({"securityContext": {"runAsUser": 1, "readOnlyRootFilesystem": True}}, {}, None),
         ({}, {"securityContext": {"seccompProfile": {"type": "RuntimeDefault"}}}, gaps.PROGRAM_PROFILE),
         ({"securityContext": {"privileged": True}}, {}, gaps.PROGRAM_PRIVILEGES),
         ({"securityContext": {"capabilities": {"add": ["SYS_TIME"]}}}, {}, gaps.PROGRAM_PRIVILEGES),
@@ -46,7 +48,7 @@ def test_gaps(fields: Object, spec: Object, gap: gaps.Gap | None) -> None:
     ("context", "without_owners", "without_namespaces"),
     [
         ({"runAsUser": 0}, [gaps.PROGRAM_OWNERS], [gaps.SHARED_IDENTITY]),
-        ({"runAsNonRoot": True}, [gaps.PROGRAM_OWNERS], [gaps.SHARED_IDENTITY]),
+        ({"runAsNonRoot": True}, [gaps.PROGRAM_OWNERS, gaps.PROGRAM_IMAGE_FILES], [gaps.SHARED_IDENTITY]),
         ({"fsGroup": 1}, [gaps.PROGRAM_OWNERS], [gaps.SHARED_IDENTITY]),
         ({"capabilities": {"drop": ["ALL"]}}, [], [gaps.SHARED_IDENTITY]),
         ({"allowPrivilegeEscalation": False}, [], [gaps.SHARED_IDENTITY]),
@@ -59,6 +61,12 @@ def test_identity_that_cannot_be_enforced(
     container = shell("", securityContext=context)
     assert list(gaps_of(pod(container), [container], [], Isolation())) == without_owners
     assert list(gaps_of(pod(container), [container], [], Isolation(error="none"))) == without_namespaces
+
+
+@pytest.mark.parametrize(("port", "expected"), [(443, [gaps.PROGRAM_LOW_PORT]), (1024, [])])
+def test_low_port_that_cannot_be_opened(port: int, expected: list[gaps.Gap]) -> None:
+    container = shell("", ports=[{"containerPort": port}])
+    assert list(gaps_of(pod(container), [container], [], Isolation(has_low_ports=False))) == expected
 
 
 @pytest.mark.parametrize(("selector", "expected"), [({}, [gaps.NETWORK_POLICY]), ({"matchLabels": {"a": "b"}}, [])])

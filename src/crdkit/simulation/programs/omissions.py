@@ -36,7 +36,7 @@ def gaps_of(
     volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
     for container in containers:
         yield from _security_gaps(security.context_of(spec, container), isolation)
-        yield from _container_gaps(container, is_isolated=not isolation.error)
+        yield from _container_gaps(container, isolation)
         for mount in container.get("volumeMounts", ()):
             yield from _volume_gaps(volumes[mount["name"]])
 
@@ -54,15 +54,19 @@ def _security_gaps(context: JsonObject, isolation: Isolation) -> Iterator[gaps.G
         return
     if has_users and not isolation.has_owners:
         yield gaps.PROGRAM_OWNERS
+    if identity.user and not context.get("readOnlyRootFilesystem"):
+        yield gaps.PROGRAM_IMAGE_FILES
     if set(identity.capabilities).difference(DEFAULT_CAPABILITIES) or context.get("procMount") == "Unmasked":
         yield gaps.PROGRAM_PRIVILEGES
 
 
-def _container_gaps(container: JsonObject, *, is_isolated: bool) -> Iterator[gaps.Gap]:
+def _container_gaps(container: JsonObject, isolation: Isolation) -> Iterator[gaps.Gap]:
     if container.get("resources", {}).get("limits"):
         yield gaps.PROGRAM_LIMITS
     if any(port.get("hostPort") for port in container.get("ports", ())):
         yield gaps.PROGRAM_NAMESPACES
+    if not isolation.has_low_ports and any(port["containerPort"] < 1024 for port in container.get("ports", ())):
+        yield gaps.PROGRAM_LOW_PORT
     if any("grpc" in container.get(probe, ()) for probe in PROBES):
         yield gaps.PROGRAM_GRPC_PROBE
     if container.get("stdin") or container.get("tty"):
@@ -71,7 +75,7 @@ def _container_gaps(container: JsonObject, *, is_isolated: bool) -> Iterator[gap
         yield gaps.PROGRAM_VOLUME
     if "workingDir" in container:
         targets = [Mount("", mounts.absolute(mount["mountPath"])) for mount in container.get("volumeMounts", ())]
-        if not is_isolated or not mounts.is_provided(container["workingDir"], targets):
+        if isolation.error or not mounts.is_provided(container["workingDir"], targets):
             yield gaps.PROGRAM_DIRECTORY
 
 

@@ -43,6 +43,8 @@ class Isolation(NamedTuple):
     """Why pods cannot have namespaces, or an empty string if they can."""
     has_owners: bool = False
     """Whether the files in volumes can have owners, and programs can have supplemental groups."""
+    has_low_ports: bool = True
+    """Whether every user of a pod can listen on ports below 1024."""
 
 
 @record(frozen=False)

@@ -190,9 +190,9 @@ def test_project_in_the_home_of_a_user_of_sudo(cluster: Server, monkeypatch: pyt
 
 @needs_root
 def test_supplemental_groups(cluster: Server) -> None:
-    assert output(cluster, pod(shell("id -G"), securityContext=SPILO | {"fsGroup": 7, "supplementalGroups": [9]})) == (
-        "103 7 9\n"
-    )
+    container = shell("id -G", securityContext={"readOnlyRootFilesystem": True})
+    context = SPILO | {"fsGroup": 7, "supplementalGroups": [9]}
+    assert output(cluster, pod(container, securityContext=context)) == "103 7 9\n"
     assert cluster.simulation.gaps() == []
 
 
@@ -255,6 +255,15 @@ def test_fs_group_changes_the_files_of_a_claim(cluster: Server, policy: str, mod
     context = SPILO | {"fsGroupChangePolicy": policy}
     modes = [output(cluster, pod(container, name, securityContext=context, volumes=volumes)) for name in "ab"]
     assert modes == ["600\n", f"{mode}\n"]
+
+
+@needs_root
+def test_parents_of_a_mount_inside_a_volume_belong_to_root(cluster: Server) -> None:
+    mounts = [*IN_SCRATCH, {"name": "inner", "mountPath": "/data/conf/inner"}]
+    script = "stat -c '%u %a' /data/conf; touch /data/conf/a 2> /dev/null || echo denied; touch /data/a && echo written"
+    container = shell(script, volumeMounts=mounts, securityContext={"runAsUser": 1000})
+    volumes = [SCRATCH, {"name": "inner", "emptyDir": {}}]
+    assert output(cluster, pod(container, volumes=volumes)) == "0 755\ndenied\nwritten\n"
 
 
 @needs_root

@@ -30,11 +30,23 @@ def mounts_of(container: JsonObject, volumes: Mapping[str, Volume], variables: M
             _create_sub_path(source, volume.directory.stat().st_mode)
         is_read_only = volume.is_read_only or mount.get("readOnly", False)
         mounts.append(Mount(str(source), absolute(mount["mountPath"]), is_read_only))
+    for inner in mounts:
+        _create_parents(inner, mounts)
     return mounts
 
 
+def _create_parents(inner: Mount, mounts: Sequence[Mount]) -> None:
+    """Create the directories in a volume that lead to a mount inside it. As on a cluster, they belong to root."""
+    parent = PurePosixPath(inner.target).parent
+    outers = [mount for mount in mounts if parent.is_relative_to(mount.target) and mount is not inner]
+    if outer := max(outers, key=lambda mount: len(mount.target), default=None):
+        directory = Path(outer.source).resolve() / parent.relative_to(outer.target)
+        if os.path.realpath(directory) == str(directory):  # The container rejects a mount behind a symbolic link.
+            _create_sub_path(directory, 0o755)
+
+
 def _create_sub_path(directory: Path, mode: int) -> None:
-    """Create a directory and its missing parents with the mode of their volume, as a kubelet does."""
+    """Create a directory and its missing parents with a mode, as a kubelet does."""
     for path in (*reversed(directory.parents), directory):
         if not path.exists():
             path.mkdir()

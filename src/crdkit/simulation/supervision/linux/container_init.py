@@ -46,6 +46,7 @@ def run(spec: ContainerSpec, control: socket.socket, output: int, user_namespace
     """
     assert os.getpid() == 1  # Otherwise the signal to all other processes would reach the machine's.
     pid = int(Path("/proc/self").readlink().name)
+    os.umask(0o022)  # as in a container, whatever the user's is
     tree = FileTree(Path(spec.staging), user_namespace)
     tree.add_container_directories()
     for path in spec.empty_directories:
