@@ -4,18 +4,26 @@ from __future__ import annotations
 
 import sys
 import tempfile
+from collections.abc import Iterable
 from pathlib import Path
 
 from crdkit.explore.traces import archive
 from tests.support.explore.kites import CASES, RECORDINGS, record
 
-for name in sys.argv[1:] or CASES:
-    with tempfile.TemporaryDirectory() as directory:
-        exploration = archive.load(record(CASES[name], Path(directory)))
-    # These name paths on this machine.
-    exploration.paths = ["scenario.yaml"]
-    exploration.options = []
-    exploration.settings["setup"] = ["crd.yaml"]
-    exploration.command = ["operator", *CASES[name].bugs.split()]
-    archive.save(exploration, RECORDINGS / f"{name}.json.gz")
-    print(name, flush=True)
+
+def main(names: Iterable[str]) -> None:
+    """Record some cases again."""
+    for name in names:
+        with tempfile.TemporaryDirectory() as directory:
+            exploration = archive.load(record(CASES[name], Path(directory)))
+        # These name paths on this machine.
+        exploration.paths = ["scenario.yaml"]
+        exploration.options = []
+        exploration.settings["setup"] = ["crd.yaml"]
+        exploration.command = ["operator", *CASES[name].bugs.split()]
+        archive.save(exploration, RECORDINGS / f"{name}.json.gz")
+        print(name, flush=True)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:] or CASES)

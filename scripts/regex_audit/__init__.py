@@ -1,1 +1,1 @@
-"""Checks that every `re` pattern in crdkit runs in linear time. Run it with ``python -m tests.regex_audit``."""
+"""Checks that every `re` pattern in crdkit runs in linear time. Run it with ``python -m scripts.regex_audit``."""

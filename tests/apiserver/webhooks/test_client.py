@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import base64
 import re
+import threading
 from dataclasses import replace
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
@@ -45,6 +47,30 @@ async def test_posts_json_with_the_timeout(caller, authority, context):
     assert request.headers["content-type"] == "application/json"
     assert request.headers["accept"] == "application/json, */*"
     assert request.headers["host"] == server.host
+
+
+@pytest.mark.parametrize("has_length", [True, False])
+def test_large_response_is_complete_if_the_webhook_closes_at_once(authority, context, has_length):
+    uvloop = pytest.importorskip("uvloop")
+    body = b"a" * 1_000_000
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            self.rfile.read(2)
+            self.wfile.write(http_response(body) if has_length else b"HTTP/1.0 200 OK\r\n\r\n" + body)
+
+    async def call(port: int) -> int:
+        caller = HttpCaller()
+        config = ClientConfig(f"127.0.0.1:{port}", "/", ca_bundle=authority.bundle)
+        try:
+            return len((await caller.post(config, b"{}", timeout_seconds=30)).body)
+        finally:
+            await caller.close()
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.handle_request).start()
+        assert uvloop.run(call(server.server_port)) == len(body)
 
 
 async def test_connections_are_reused(caller, authority, context):

@@ -15,6 +15,7 @@ from crdkit.apiserver.http_client import Exchange
 
 MAX_CONNECTIONS_PER_WEBHOOK: Final = 256
 """There is no overall limit, so that a hanging webhook cannot starve the others."""
+MAX_RESPONSE_BYTES: Final = 64 * 1024 * 1024
 _MAX_OVERHEAD_BYTES: Final = 1024 * 1024
 _CONNECT_SECONDS: Final = 10
 _IDLE_SECONDS: Final = 60
@@ -42,7 +43,8 @@ class _Connection(asyncio.StreamReaderProtocol):
     writer: asyncio.StreamWriter
 
     def __init__(self, idle: dict[Destination, list[_Connection]], destination: Destination) -> None:
-        self.reader = asyncio.StreamReader()
+        # A reader pauses at twice its limit, and a paused TLS connection loses the rest if the server closes it.
+        self.reader = asyncio.StreamReader(limit=MAX_RESPONSE_BYTES // 2)
         super().__init__(self.reader)
         self.unread_bytes = 0
         self._idle = idle

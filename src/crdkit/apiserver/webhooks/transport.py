@@ -17,10 +17,9 @@ from crdkit.apiserver.webhooks.caller import JSON, CallFailed, ConnectFailed, We
 from crdkit.apiserver.webhooks.certificates import create_tls_context, explain_certificate_error, namesake_of_ca
 from crdkit.apiserver.webhooks.client_config import ClientConfig
 from crdkit.apiserver.webhooks.network_errors import describe_connect_error, describe_read_error, post_failed
-from crdkit.apiserver.webhooks.pool import Destination, DialError, Pool
+from crdkit.apiserver.webhooks.pool import MAX_RESPONSE_BYTES, Destination, DialError, Pool
 from crdkit.apiserver.webhooks.services import ServiceResolver
 
-MAX_RESPONSE_BYTES: Final = 64 * 1024 * 1024
 _TLS_CACHE_BYTES: Final = 16 * 1024 * 1024
 _DEFAULT_PORTS: Final = {"http": 80, "https": 443}
 
