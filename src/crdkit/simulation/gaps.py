@@ -126,7 +126,7 @@ PROGRAM_PROFILE: Final = Gap("A program's security profile or sysctl", "it is no
 PROGRAM_PRIVILEGES: Final = Gap("A program's privilege on its Node", "/proc/sys and /sys stay read-only")
 PROGRAM_OWNERS: Final = Gap(
     "File ownership without root and ID-mapped mounts",
-    "a program owns the files in its volumes until one is given away, and gets no supplemental groups",
+    "a program owns the files in its volumes, chown does not work, and there are no supplemental groups",
 )
 PROGRAM_IMAGE_FILES: Final = Gap("File ownership in a program's image", "its user can write wherever you can")
 PROGRAM_LOW_PORT: Final = Gap("A port below 1024 with a read-only /proc/sys", "only user and group 0 can use it")

@@ -31,9 +31,9 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
 _MAX_SEARCHED_BYTES: Final = 8 << 20
-_TEMPLATE_SUFFIXES: Final = (".erb", ".gotmpl", ".j2", ".jinja", ".jinja2", ".template", ".tftpl", ".tmpl", ".tpl")
-_OTHER_SUFFIXES: Final = (".adoc", ".go", ".html", ".js", ".md", ".py", ".rst", ".sh", ".ts", ".txt")
-"""The suffixes that make a template one of a page or a program, as in README.md.gotmpl."""
+_TEMPLATES: Final = (".erb", ".gotmpl", ".in", ".j2", ".jinja", ".jinja2", ".template", ".tftpl", ".tmpl", ".tpl")
+_OTHER_LANGUAGES: Final = (".adoc", ".go", ".html", ".js", ".md", ".py", ".rst", ".sh", ".ts", ".txt")
+"""The suffixes of templates, and those of pages and programs. README.md.gotmpl is the template of a page."""
 _FIRST_FIELD: Final = re.compile(rb"""(?:#.*+|[-\s[{"])*+(?:apiVersion|kind)"?:""")
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
@@ -148,17 +148,17 @@ def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
 
 def _is_unread_manifest(tree: Tree, path: Path) -> bool:
     """Return whether a file has objects or templates of them, and does not only quote them as a README does."""
-    suffixes = {suffix.lower() for suffix in path.suffixes}
-    is_yaml = not suffixes.isdisjoint(files.SUFFIXES)
-    has_suffix = is_yaml or (suffixes.isdisjoint(_OTHER_SUFFIXES) and not suffixes.isdisjoint(_TEMPLATE_SUFFIXES))
+    suffixes = [suffix.lower() for suffix in path.suffixes]
+    language = next((suffix for suffix in reversed(suffixes) if suffix not in _TEMPLATES), "")
+    has_suffix = language not in _OTHER_LANGUAGES and not set(suffixes).isdisjoint((*files.SUFFIXES, *_TEMPLATES))
     if path.is_symlink() and not files.Checkout.around(path.parent).contains(path):
         return has_suffix or path.is_dir()  # The target must not be read, so it may have any content.
     if not files.is_file(path) or not os.access(path, os.R_OK):
         return False
     with path.open("rb") as file:
-        text = documents.to_utf8(file.read(documents.MAX_BYTES if is_yaml else _MAX_SEARCHED_BYTES))
-    if not is_yaml:
-        text = text.partition(b"```")[0]  # What follows is a block of code in Markdown.
+        text = documents.to_utf8(file.read(documents.MAX_BYTES if has_suffix else _MAX_SEARCHED_BYTES))
+    if language not in files.SUFFIXES:
+        text = text.partition(b"\n```")[0]  # What follows is a block of code in Markdown.
     if b"apiVersion" not in text:
         return False
     looks_like_manifest = has_suffix or bool(_FIRST_FIELD.match(text))
