@@ -46,6 +46,13 @@ def pytest_make_parametrize_id(val: object, argname: str) -> str | None:
     return None
 
 
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Leave the tests of memory use to a run without coverage, whose own allocations they would count."""
+    if "SLIPCOVER_ENABLED" in os.environ:
+        config.hook.pytest_deselected(items=[item for item in items if hasattr(item.module, "tracemalloc")])
+        items[:] = [item for item in items if not hasattr(item.module, "tracemalloc")]
+
+
 def pytest_collection_finish() -> None:
     """Exempt the modules and the thousands of collected tests from garbage collection."""
     gc.freeze()

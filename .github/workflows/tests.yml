@@ -61,7 +61,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
-      - run: make dist
+      - run: make check-macos dist
       - name: Check the tag against the version and the changelog
         if: github.ref_type == 'tag'
         run: python scripts/check_dist.py --tag "$GITHUB_REF_NAME"
