@@ -13,7 +13,7 @@ from benchmarks.compare import manifests
 from benchmarks.compare.manifests import NAMESPACE, collection
 from benchmarks.compare.target import Call
 from benchmarks.compare.turns import Runner
-from crdkit.apiextensions.crd import conditions
+from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.protobuf import envelope
 
@@ -92,7 +92,7 @@ async def _install(run: Runner, kinds: Sequence[int], size: Size) -> None:
     await run.measure("install a CRD", (Call("POST", parcels.CRDS, manifests.crd(kind)) for kind in kinds))
     for kind in kinds[-1:]:
         get = Call("GET", f"{parcels.CRDS}/{manifests.crd(kind)['metadata']['name']}")
-        while not conditions.is_true(orjson.loads((await run.prepare([get]))[0]), "Established"):  # noqa: ASYNC110 (polls a server)
+        while not is_true(orjson.loads((await run.prepare([get]))[0]), "Established"):  # noqa: ASYNC110 (polls a server)
             await asyncio.sleep(0.5)
     await asyncio.sleep(size.settle_seconds)
 
