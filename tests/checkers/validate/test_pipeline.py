@@ -153,6 +153,8 @@ def test_a_large_manifest_that_is_not_read_fails_on_request(file: str) -> None:
         ("pod.prod.jinja2", "{% if a %}\n" + POD + "{% endif %}"),
         ("pod.yaml.j2", "{#\n```\nansible-playbook\n```\n#}\n" + POD),
         ("pod.tmpl", "# Use ```make```.\n{{ if .a }}\n" + POD + "{{ end }}"),
+        ("pod.yaml.go.tmpl", "{{ if .a }}\n" + POD + "{{ end }}"),
+        ("pod.yaml.j2.txt", "{% if a %}\n" + POD + "{% endif %}"),
         ("pod.in", "@HEADER@\n" + POD),
         ("karpenter.sh.pod.j2", "{% if a %}\n" + POD + "{% endif %}"),
         ("pod.tftpl", "%{ if a }\n" + POD + "%{ endif }"),

@@ -32,7 +32,7 @@ _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
 _MAX_SEARCHED_BYTES: Final = 8 << 20
 _TEMPLATES: Final = (".erb", ".gotmpl", ".in", ".j2", ".jinja", ".jinja2", ".template", ".tftpl", ".tmpl", ".tpl")
-_OTHER_LANGUAGES: Final = (".adoc", ".go", ".html", ".js", ".md", ".py", ".rst", ".sh", ".ts", ".txt")
+_OTHER_LANGUAGES: Final = (".adoc", ".bash", ".go", ".html", ".js", ".md", ".mdx", ".py", ".rst", ".sh", ".tf", ".toml")
 """The suffixes of templates, and those of pages and programs. README.md.gotmpl is the template of a page."""
 _FIRST_FIELD: Final = re.compile(rb"""(?:#.*+|[-\s[{"])*+(?:apiVersion|kind)"?:""")
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
@@ -150,7 +150,8 @@ def _is_unread_manifest(tree: Tree, path: Path) -> bool:
     """Return whether a file has objects or templates of them, and does not only quote them as a README does."""
     suffixes = [suffix.lower() for suffix in path.suffixes]
     language = next((suffix for suffix in reversed(suffixes) if suffix not in _TEMPLATES), "")
-    has_suffix = language not in _OTHER_LANGUAGES and not set(suffixes).isdisjoint((*files.SUFFIXES, *_TEMPLATES))
+    is_template = path.suffix.lower() in _TEMPLATES and language not in _OTHER_LANGUAGES
+    has_suffix = is_template or any(suffix in files.SUFFIXES for suffix in suffixes)
     if path.is_symlink() and not files.Checkout.around(path.parent).contains(path):
         return has_suffix or path.is_dir()  # The target must not be read, so it may have any content.
     if not files.is_file(path) or not os.access(path, os.R_OK):
