@@ -92,7 +92,7 @@ def test_schema_beyond_the_limit_is_rejected(server: Server) -> None:
 ON_A_SMALL_STACK = """
 import threading
 from crdkit.testing import Server
-from tests.robustness.conftest import CRDS, crd
+from tests.support.robustness import CRDS, crd
 
 threading.stack_size(1920 * 1024)
 schema, value = {"type": "string", "maxLength": 1}, "too long"

@@ -34,7 +34,7 @@ _MAX_SEARCHED_BYTES: Final = 8 << 20
 _TEMPLATES: Final = (".erb", ".gotmpl", ".in", ".j2", ".jinja", ".jinja2", ".template", ".tftpl", ".tmpl", ".tpl")
 _OTHER_LANGUAGES: Final = (".adoc", ".bash", ".go", ".html", ".js", ".md", ".mdx", ".py", ".rst", ".sh", ".tf", ".toml")
 """The suffixes of templates, and those of pages and programs. README.md.gotmpl is the template of a page."""
-_FIRST_FIELD: Final = re.compile(rb"""(?:#.*+|[-\s[{"])*+(?:apiVersion|kind)"?:""")
+_FIRST_FIELD: Final = re.compile(rb"""(?>#.*+|[-\s[{"])*+(?:apiVersion|kind)"?:""")
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
 
