@@ -123,12 +123,13 @@ class Indexes:
         return sum(map(len, self._ranges))
 
     def __str__(self) -> str:
-        separators = ("," if len(span) == 2 else "-" for span in self._ranges)
-        spans = (
-            f"{span[0]}{mark}{span[-1]}" if span[1:] else str(span[0])
-            for span, mark in zip(self._ranges, separators, strict=True)
-        )
-        return ",".join(spans)
+        parts: list[str] = []
+        for span in self._ranges:
+            if len(span) > 2:
+                parts.append(f"{span[0]}-{span[-1]}")
+            else:
+                parts.extend(map(str, span))
+        return ",".join(parts)
 
 
 class JobProgress:

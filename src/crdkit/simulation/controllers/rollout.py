@@ -133,11 +133,14 @@ class Rollout:
         minimum = self.replicas - self.max_unavailable
         unhealthy_budget = sum(map(_size, self.old)) + _available(self.new) - minimum
         healthy_budget = sum(map(_available, self.all)) - minimum
+        if unhealthy_budget <= 0:
+            return []
         sizes: Sizes = []
-        for replica_set in self.old if unhealthy_budget > 0 else ():
+        for replica_set in self.old:
             unhealthy = min(unhealthy_budget, _size(replica_set) - _available(replica_set))
             healthy = min(max(healthy_budget, 0), _size(replica_set) - unhealthy)
-            unhealthy_budget, healthy_budget = unhealthy_budget - unhealthy, healthy_budget - healthy
+            unhealthy_budget -= unhealthy
+            healthy_budget -= healthy
             if unhealthy or healthy:
                 sizes.append((replica_set, _size(replica_set) - unhealthy - healthy))
         return sizes
