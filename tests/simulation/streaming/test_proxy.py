@@ -9,11 +9,13 @@ from collections.abc import Iterator
 from contextlib import closing
 from http.client import HTTPResponse, HTTPSConnection, IncompleteRead
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
 
 from crdkit.testing import Server
+from tests.support.apiserver.webhook_servers import CertificateAuthority, http_response
 from tests.support.simulation.programs import pod, service, workload
 
 PREFIX = "/api/v1/namespaces/default"
@@ -112,3 +114,21 @@ def test_incomplete_response_is_an_error(server: Server) -> None:
 def test_errors(server: Server, name: str, code: int, message: str) -> None:
     response = server.request("GET", f"{PREFIX}/{name}/proxy/")
     assert (response.code, response.body["message"]) == (code, message)
+
+
+@pytest.mark.parametrize("has_length", [True, False])
+def test_large_response_is_complete_if_a_pod_closes_tls_at_once(
+    server: Server, tmp_path: Path, has_length: bool
+) -> None:
+    body = b"a" * 5_000_000
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            self.wfile.write(http_response(body) if has_length else b"HTTP/1.0 200 OK\r\n\r\n" + body)
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as backend:
+        backend.socket = CertificateAuthority().issue(tmp_path).wrap_socket(backend.socket, server_side=True)
+        threading.Thread(target=backend.handle_request, daemon=True).start()
+        server.simulation.forward(8443, backend.server_port)
+        _, content = send(server, "GET", "pods/https:web-0:8443/proxy/")
+    assert len(content) == len(body)
