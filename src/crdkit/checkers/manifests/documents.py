@@ -215,8 +215,7 @@ def _json_documents(data: bytes, file: str) -> Iterator[Document]:
         try:
             value, errors = json.decode_strict(part)
         except JsonError as error:
-            msg = f"json parse error: {error}"
-            raise DocumentSyntaxError(msg, first_line) from error
+            raise DocumentSyntaxError(f"json parse error: {error}", first_line) from error
         source = Source(part, first_line)
         yield from _objects(file, value, source, [_json_duplicate(message, source) for message in errors])
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Final, TypeAlias, TypeVar
@@ -30,9 +30,6 @@ class Inventory:
     def __init__(self, objects: Iterable[Document] = ()) -> None:
         self._by_kind: defaultdict[str, list[Document]] = defaultdict(list)
         self.add(objects)
-
-    def __iter__(self) -> Iterator[Document]:
-        return (document for objects in self._by_kind.values() for document in objects)
 
     def add(self, objects: Iterable[Document]) -> None:
         """Add some objects."""

@@ -6,7 +6,6 @@ import difflib
 import glob
 import os
 import re
-from collections.abc import Sequence
 from itertools import chain
 from pathlib import Path
 from typing import Final
@@ -19,6 +18,7 @@ from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _USUAL_BRANCHES: Final = ("", "HEAD", "main", "master", "develop", "trunk")
 _NETWORK_URL: Final = re.compile(r"(?!file:)[^/:]{2,}+:")
+_LIST_FILES: Final = ("-c", "core.fsmonitor=false", "ls-files", "-z", "-co", "--exclude-standard")
 _OWN_BRANCHES: Final = "--format=%(if)%(HEAD)%(then)%(refname:lstrip=2)%(end) %(symref:lstrip=3)"
 """Makes ``git branch`` print the current branch and the default branch of each remote."""
 
@@ -84,37 +84,24 @@ class Repository:
         raise NotChecked(Reason.NOT_IN_INPUT, path, "no such path, and no git remote shows whose repository it is")
 
 
-def _git(tree: Tree, root: Path, *arguments: str) -> Sequence[str]:
-    """Return the words in the output of a git command."""
+def _git(tree: Tree, root: Path, *arguments: str, separator: str | None = None) -> list[str]:
+    """Return the words in the output of a git command, or its parts between separators."""
 
-    def run() -> Sequence[str]:
+    def run() -> list[str]:
         try:
             output = programs.run(["git", "-C", str(root), *arguments], allow_remote=False)
         except DocumentError:  # There is no git, or no repository.
-            return ()
-        return output.decode(errors="replace").split()
+            return []
+        return list(filter(None, os.fsdecode(output).split(separator)))
 
     return tree.once((_git, root, arguments), run)
 
 
 def files_in(tree: Tree, root: Path) -> list[str]:
     """Return the relative paths of the files below a directory. In a git repository, ignored files are left out."""
-    tracked = _tracked_files(tree, root) if (root / ".git").exists() else []
-    if tracked:
-        return sorted(path for path in tracked if files.is_file(root / path))
-    return sorted(path.relative_to(root).as_posix() for path in files.walk(root))
-
-
-def _tracked_files(tree: Tree, root: Path) -> list[str]:
-    def run() -> list[str]:
-        options = ["-c", "core.fsmonitor=false", "ls-files", "-z", "-co", "--exclude-standard"]
-        try:
-            output = programs.run(["git", "-C", str(root), *options], allow_remote=False)
-        except DocumentError:  # There is no git, or no repository.
-            return []
-        return list(filter(None, os.fsdecode(output).split("\0")))
-
-    return tree.once((_tracked_files, root), run)
+    tracked = _git(tree, root, *_LIST_FILES, separator="\0") if (root / ".git").exists() else []
+    paths = tracked or [path.relative_to(root).as_posix() for path in files.walk(root)]
+    return sorted(path for path in paths if files.is_file(root / path))
 
 
 def hidden_files(tree: Tree) -> dict[Path, list[Path]]:
@@ -124,7 +111,7 @@ def hidden_files(tree: Tree) -> dict[Path, list[Path]]:
         candidates: set[Path] = set()
         for checkout in {scope.checkout for scope in tree.listing.hidden.values()}:
             root = files.real(checkout.root)
-            tracked = _tracked_files(tree, root) if checkout.is_repository else []
+            tracked = _git(tree, root, *_LIST_FILES, separator="\0") if checkout.is_repository else []
             candidates.update(root / name for name in tracked if "/." in f"/{name}")
             for entry, scope in tree.listing.hidden.items():
                 if scope.checkout == checkout and not tracked and not entry.is_symlink():

@@ -5,7 +5,6 @@ See https://argo-cd.readthedocs.io/en/stable/user-guide/helm/ and .../kustomize/
 
 from __future__ import annotations
 
-import os
 import re
 from itertools import takewhile
 from pathlib import Path
@@ -197,12 +196,8 @@ def _matching(pattern: Path, checkout: files.Checkout) -> list[Path]:
     if directory == pattern or not checkout.contains(directory):
         return []
     relative_pattern = pattern.relative_to(directory).as_posix()
-    paths = [Path(parent, name) for parent, _, names in os.walk(directory) for name in names]
-    found = [
-        path
-        for path in paths
-        if globs.matches_path(relative_pattern, path.relative_to(directory).as_posix(), double_star=True)
-    ]
+    names = [path.relative_to(directory).as_posix() for path in files.walk(directory) if not path.is_dir()]
+    found = [directory / name for name in names if globs.matches_path(relative_pattern, name, double_star=True)]
     return sorted(found, key=lambda path: (path.parent.parts, path.name))
 
 

@@ -60,11 +60,10 @@ def prepare(tree: Tree, sources: Sources, origin: Origin, flags: Sequence[str] =
 
 def _locate(tree: Tree, sources: Sources, file: Path, error: DocumentError) -> Input:
     """Attribute a failure to the kustomization, or if that was generated, to the resource that kustomize names."""
+    directory = sources.file.parent
     if file != sources.file:
         for path in sources.resources:
-            if path.is_relative_to(sources.file.parent) and f"'./{path.relative_to(sources.file.parent)}'" in str(
-                error
-            ):
+            if path.is_relative_to(directory) and f"'./{path.relative_to(directory)}'" in str(error):
                 return Input(tree.name(path), error)
     return Input(tree.name(file), error)
 
