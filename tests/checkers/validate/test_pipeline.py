@@ -17,6 +17,7 @@ from crdkit.checkers.validate import pipeline
 from crdkit.checkers.validate.runner import Settings
 from tests.support.checkers.crontabs import crontab, make_crd
 from tests.support.checkers.repository import commit, config_map, deployment, obj, stream, write
+from tests.support.programs import needs_helm
 
 PLANTED = json.dumps(deployment(-1))
 POLICY = {"rules": [{"validate": {"pattern": {"spec": {"containers": [{"(name)": "*", "image": "a"}]}}}}]}
@@ -62,6 +63,17 @@ def validate(*, fail_on_unchecked: bool = False, exclude: tuple[str, ...] = ()) 
 
 def unchecked_files() -> list[str]:
     return [finding.file for finding in validate(fail_on_unchecked=True).findings]
+
+
+def chart(directory: str, metadata: dict[str, object] | None = None, **templates: str) -> dict[str, object]:
+    """Return the files of a chart with some templates."""
+    content = {"apiVersion": "v2", "name": "c", "version": "1.0.0"} | (metadata or {})
+    files = {f"{directory}/templates/{name}.yaml": text for name, text in templates.items()}
+    return {f"{directory}/Chart.yaml": content, **files}
+
+
+def template(name: str) -> str:
+    return f"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {name}-{{{{ .Chart.Name }}}}\n"
 
 
 def layouts(places: list[str]) -> st.SearchStrategy[list[tuple[str, str]]]:
@@ -170,20 +182,43 @@ def test_a_template_or_a_list_of_objects_fails_on_request(file: str, content: ob
     assert unchecked_files() == [file]
 
 
-def test_a_template_that_helm_ignores_fails_on_request() -> None:
-    write({"c/Chart.yaml": "name: c\ntype: library", "c/templates/pod.yaml": PARTIAL, "a.yaml": config_map("a")})
+@needs_helm
+@pytest.mark.parametrize("pattern", ["pod.*", "[o-q]od.yaml"])
+def test_a_template_that_helm_ignores_fails_on_request(pattern: str) -> None:
+    write(chart("c", pod=template("a")))
     assert unchecked_files() == []
-    write({"c/.helmignore": "pod.*"})
+    write({"c/.helmignore": pattern})
     assert unchecked_files() == ["c/templates/pod.yaml"]
 
 
 def test_a_helmignore_outside_the_checkout_is_not_read() -> None:
     write({"patterns": "pod.*", "repository/a.yaml": config_map("a")})
     with chdir("repository"):
-        write({"c/Chart.yaml": "name: c\ntype: library", "c/templates/pod.yaml": PARTIAL})
+        write(chart("c", {"type": "library"}, pod=POD))
         commit()
         Path("c/.helmignore").symlink_to("../../patterns")
-        assert unchecked_files() == []
+        assert str(validate().files["c/templates/pod.yaml"]) == "probably not deployed: library chart"
+
+
+@needs_helm
+def test_a_template_that_no_values_turn_on_fails_on_request() -> None:
+    optional = "{{ if .Values.enabled }}\n" + template("b") + "{{ end }}"
+    write(chart("c", a=template("a"), optional=optional, _partial=PARTIAL, guard="{{ if false }}{{ end }}"))
+    assert validate().findings == []
+    assert unchecked_files() == ["c/templates/optional.yaml"]
+    assert validate(fail_on_unchecked=True, exclude=("optional.yaml",)).findings == []
+    write({"c/ci/enabled-values.yaml": {"enabled": True}})
+    assert unchecked_files() == []
+
+
+@needs_helm
+@pytest.mark.parametrize("alias", ["db", "other"])
+@pytest.mark.parametrize("directory", ["c/charts/db", "c/charts/renamed", "beside"])
+def test_the_templates_of_a_subchart_count_as_checked_only_if_they_render(directory: str, alias: str) -> None:
+    dependency = {"name": "db", "alias": alias, "version": "1.0.0", "repository": "file://../beside"}
+    write(chart("c", {"dependencies": [dependency]}, unused="{{ if false }}\n" + template("a") + "{{ end }}"))
+    write(chart(directory, {"name": "db"}, unused=template("b"), off="{{ if false }}\n" + template("c") + "{{ end }}"))
+    assert sorted(unchecked_files()) == sorted(["c/templates/unused.yaml", f"{directory}/templates/off.yaml"])
 
 
 @pytest.mark.parametrize(
@@ -191,6 +226,7 @@ def test_a_helmignore_outside_the_checkout_is_not_read() -> None:
     [
         (".pod.yaml", "../outside/pod.yaml", True),
         (".apps", "../outside", True),
+        (".build/apps", "../../outside", True),
         (".python", "../outside/pod.yaml", False),
         (".pod.yaml", "../repository/other/pod.yaml", True),
         (".apps", "../repository/other", True),
@@ -203,6 +239,7 @@ def test_a_hidden_link_fails_if_it_may_lead_to_an_unchecked_object(link: str, ta
     with chdir("repository"):
         write({"other/pod.yaml": POD, "other/tool.yaml": "linters: []"})
         commit()
+        Path(link).parent.mkdir(exist_ok=True)
         Path(link).symlink_to(target)
         findings = validate(fail_on_unchecked=True, exclude=("/other",)).findings
-    assert [finding.file for finding in findings] == ([link] if is_unchecked else [])
+    assert [finding.file for finding in findings] == ([Path(link).parts[0]] if is_unchecked else [])

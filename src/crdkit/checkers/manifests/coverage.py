@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.report.unchecked import Reason, Unchecked
+
+_ONLY_FOR_OBJECTS: Final = (Reason.NOT_DEPLOYED, Reason.NEEDS_VALUES, Reason.OTHER_FINDING)
 
 
 class Unrendered(NamedTuple):
@@ -66,7 +68,7 @@ class Coverage:
         for path, name, cause in entries:
             if path in self.used and cause.reason is not Reason.EXCLUDED:
                 used.append(name)
-            elif cause.reason in (Reason.NOT_DEPLOYED, Reason.OTHER_FINDING) and not has_objects(path):
+            elif cause.reason in _ONLY_FOR_OBJECTS and not has_objects(path):
                 skipped[name] = Unchecked(Reason.NO_OBJECTS, cause.detail)
             else:
                 skipped[name] = cause

@@ -161,10 +161,11 @@ def expand_paths(paths: Iterable[str]) -> list[str]:
 
 
 def walk(directory: Path) -> Iterator[Path]:
-    """Yield all files below a directory, apart from those in ``.git`` and behind links to directories."""
+    """Yield all files and links below a directory, apart from those in ``.git``. Links are not followed."""
     for parent, names, file_names in os.walk(directory):
         names[:] = [name for name in names if name != ".git"]
-        yield from (Path(parent, name) for name in file_names)
+        links = [name for name in names if Path(parent, name).is_symlink()]
+        yield from (Path(parent, name) for name in (*file_names, *links))
 
 
 def absolute(path: str | Path) -> Path:

@@ -127,10 +127,10 @@ def has_objects(tree: Tree, path: Path) -> bool:
         return False
     candidates = _files_to_search(tree, path) if path in tree.listing.hidden else [path]
     unused = (file for file in candidates if tree.coverage.used.isdisjoint([file, files.real(file)]))
-    return any(_is_unread_manifest(tree, file) and not _is_helm_partial(file) for file in unused)
+    return any(_is_unread_manifest(tree, file) and not is_helm_partial(file) for file in unused)
 
 
-def _is_helm_partial(path: Path) -> bool:
+def is_helm_partial(path: Path) -> bool:
     """Return whether a file is a partial of a chart, which Helm renders only as a part of other templates."""
     charts = [parent.parent for parent in path.parents if parent.name == "templates"]
     return path.name.startswith("_") and any(files.is_file(chart / "Chart.yaml") for chart in charts)

@@ -57,7 +57,7 @@ def test_objects_are_attributed_to_their_templates() -> None:
     assert ({it.origin for _, it in manifests.inputs}, manifests.depends_on_version) == ({origin}, True)
     assert skipped(manifests) == {
         "chart/templates/none.yaml": "renders nothing with these values",
-        "chart/charts/db/Chart.yaml": "renders nothing with these values",
+        "chart/charts/db/Chart.yaml": "not used by its chart",
         "chart/extra.yaml": "not used by its chart",
     }
 

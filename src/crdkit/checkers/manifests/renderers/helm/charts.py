@@ -38,11 +38,7 @@ class Chart:
         self.file = directory / CHART
         self.checkout = checkout
         self._tree = tree
-        self.files = [
-            Path(parent, name)
-            for parent, directories, names in os.walk(directory, followlinks=False)
-            for name in (*names, *(name for name in directories if Path(parent, name).is_symlink()))
-        ]
+        self.files = list(files.walk(directory))
         self.metadata = self._read(CHART)
         self.unavailable: dict[str, Unchecked] = {}
         """Why each of the chart's own dependencies is not in `dependencies`, by its name."""
@@ -195,6 +191,22 @@ class Chart:
         available = [entry for entry in self.declared if string_at(entry, "name") not in self.unavailable]
         if available != items_at(self.metadata, "dependencies"):
             yield prefix + CHART, json.encode(self.metadata | {"dependencies": available})
+
+    def source(self, template: str) -> Path:
+        """Return the file that Helm names in its output, where a subchart is ``charts/NAME`` or ``charts/ALIAS``."""
+        chart = self
+        while template.startswith("charts/") and template.count("/") > 1:
+            _, alias, template = template.split("/", 2)
+            name = next((entry.get("name") for entry in chart.declared if entry.get("alias") == alias), alias)
+            directories = [path for path in chart.directory.glob("charts/[!._]*") if files.is_file(path / CHART)]
+            subcharts = [local(self._tree, directory, chart.checkout) for directory in directories]
+            if any(part is chart for _, part in self.parts):
+                subcharts += chart.dependencies
+            matching = [subchart for subchart in subcharts if subchart.metadata.get("name") == name]
+            if not matching:  # The subchart is packaged.
+                return self.file
+            chart = matching[0]
+        return files.locate(chart.directory / template)
 
     @cached_property
     def templates(self) -> bytes:

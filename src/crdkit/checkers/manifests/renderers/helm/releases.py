@@ -50,7 +50,7 @@ def prepare(
     def trace(rendered: Sequence[Document]) -> Iterator[Input]:
         line = owner.line("metadata.name")
         for document in rendered:
-            tree.coverage.used.add(chart.directory / document.template)
+            tree.coverage.used.add(chart.source(document.template))
             placed = in_namespace(at_line(owner.file, line, document), namespace)
             # Under an assumption, the values that are missing may override the defaults.
             placed.values = given if placed.assumptions else [*defaults, *given]

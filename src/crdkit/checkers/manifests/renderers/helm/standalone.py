@@ -65,21 +65,28 @@ class Helm(Renderer):
         """Return whether a file belongs to the chart above it, unlike an example, and record why it may be unused."""
         tree = self.tree
         place = path.relative_to(chart.directory)
-        content = tree.content(path)
-        is_library = chart.metadata.get("type") == "library"
         if place.parts[0] in ("templates", "crds", "charts"):
-            reason = Reason.NO_OBJECTS if b"{{" in content else Reason.NOT_DEPLOYED
-            cause = Unchecked(reason, "library chart" if is_library else "renders nothing with these values")
-            if chart.is_ignored(place.as_posix()):
-                cause = Unchecked(Reason.NOT_DEPLOYED, "ignored by .helmignore")
-            if _RELEASE_KIND.search(content):
+            if _RELEASE_KIND.search(tree.content(path)):
                 self._deploying.add(chart)
         elif path != chart.file and (path.name == CHART or _is_deployable(tree, path)):
             return False
-        else:
-            cause = Unchecked(Reason.NOT_DEPLOYED, "library chart" if is_library else "not used by its chart")
-        tree.coverage.skip([path], cause)
+        tree.coverage.skip([path], self._cause_if_unused(chart, path))
         return True
+
+    def _cause_if_unused(self, chart: Chart, path: Path) -> Unchecked:
+        """Return why a file of a chart is not checked, if no build takes an object from it."""
+        place = path.relative_to(chart.directory).as_posix()
+        if plain.is_helm_partial(path):
+            return Unchecked(Reason.NO_OBJECTS, "a partial")
+        if chart.is_ignored(place):
+            return Unchecked(Reason.NOT_DEPLOYED, "ignored by .helmignore")
+        if chart.metadata.get("type") == "library":
+            return Unchecked(Reason.NOT_DEPLOYED, "library chart")
+        if not charts.is_template(place):
+            return Unchecked(Reason.NOT_DEPLOYED, "not used by its chart")
+        # Only validation promises to account for everything.
+        reason = Reason.NEEDS_VALUES if self.tree.options.follow_releases else Reason.NO_OBJECTS
+        return Unchecked(reason, "renders nothing with these values")
 
     @override
     def tasks(self) -> Iterable[Task]:
@@ -224,7 +231,7 @@ class Helm(Renderer):
             file = chart.directory / document.template
             if file not in own_files:
                 file = chart.file
-            tree.coverage.used.add(file)
+            tree.coverage.used.add(chart.source(document.template))
             placed = at_line(tree.name(file), 1, document)
             placed.is_kept |= document.is_in_crds_directory
             has_no_better_place = file == chart.file or document.value.get("kind") in _RELEASE_KINDS
