@@ -119,6 +119,8 @@ def test_a_file_with_an_object_that_is_not_checked_fails_on_request(layout: list
         {"README.md.gotmpl": "{{ .Name }}\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
         {"README.tpl": f"Usage of {{{{ .Name }}}}:\n\n```yaml\n{POD}---\n{POD}---\n{POD}```\n"},
         {"README.md.gotmpl": "{{ .Name }}\n\n    apiVersion: v1\n    kind: Pod\n", "a.sh.j2": f"cat <<END\n{POD}END"},
+        {"index.ts.tmpl": f"const pod = `\n{POD}`"},
+        {"c/Chart.yaml": "name: c\ntype: library", "c/templates/NOTES.txt": f"Apply {{{{ .a }}}}:\n{POD}"},
         {"values.yaml.md": f"Use:\n\n```yaml\n{POD}```\n"},
         {"page.md": f"---\nkind: tutorial\n---\nRun this:\n\n```yaml\n{POD}```\n"},
         {"PROJECT": "apiVersion: tool/v1\nkind: Project\nlayout: a", "a.go": f"package a\nconst pod = `\n{POD}`"},
@@ -167,6 +169,9 @@ def test_a_large_manifest_that_is_not_read_fails_on_request(file: str) -> None:
         ("pod.tmpl", "# Use ```make```.\n{{ if .a }}\n" + POD + "{{ end }}"),
         ("pod.yaml.go.tmpl", "{{ if .a }}\n" + POD + "{{ end }}"),
         ("pod.yaml.j2.txt", "{% if a %}\n" + POD + "{% endif %}"),
+        ("pod.j2.disabled", "{% if a %}\n" + POD + "{% endif %}"),
+        ("c/templates/_pod.yaml", POD),
+        ("c/templates/pod", "{{ if .a }}\n" + POD + "{{ end }}"),
         ("pod.in", "@HEADER@\n" + POD),
         ("karpenter.sh.pod.j2", "{% if a %}\n" + POD + "{% endif %}"),
         ("pod.tftpl", "%{ if a }\n" + POD + "%{ endif }"),
@@ -219,6 +224,21 @@ def test_the_templates_of_a_subchart_count_as_checked_only_if_they_render(direct
     write(chart("c", {"dependencies": [dependency]}, unused="{{ if false }}\n" + template("a") + "{{ end }}"))
     write(chart(directory, {"name": "db"}, unused=template("b"), off="{{ if false }}\n" + template("c") + "{{ end }}"))
     assert sorted(unchecked_files()) == sorted(["c/templates/unused.yaml", f"{directory}/templates/off.yaml"])
+
+
+@needs_helm
+def test_no_template_counts_as_checked_if_subcharts_have_the_same_name() -> None:
+    write(chart("c", {"dependencies": [{"name": "db", "version": "2.0.0", "alias": "new"}]}))
+    write(chart("c/charts/a", {"name": "db"}, a="{{ if false }}\n" + template("a") + "{{ end }}"))
+    write(chart("c/charts/b", {"name": "db", "version": "2.0.0"}, a=template("b")))
+    assert "c/charts/a/templates/a.yaml" in unchecked_files()
+
+
+@needs_helm
+def test_a_source_comment_in_a_crd_is_not_taken_for_one_from_helm() -> None:
+    write(chart("c", off="{{ if false }}\n" + template("a") + "{{ end }}"))
+    write({"c/crds/crd.yaml": f"---\n# Source: other/templates/off.yaml\n{json.dumps(make_crd())}\n"})
+    assert unchecked_files() == ["c/templates/off.yaml"]
 
 
 @pytest.mark.parametrize(

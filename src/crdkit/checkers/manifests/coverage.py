@@ -12,6 +12,7 @@ from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _ONLY_FOR_OBJECTS: Final = (Reason.NOT_DEPLOYED, Reason.NEEDS_VALUES, Reason.OTHER_FINDING)
+"""The reasons that give way to `Reason.NO_OBJECTS` if a file has no object."""
 
 
 class Unrendered(NamedTuple):

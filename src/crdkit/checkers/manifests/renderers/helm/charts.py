@@ -203,7 +203,8 @@ class Chart:
             if any(part is chart for _, part in self.parts):
                 subcharts += chart.dependencies
             matching = [subchart for subchart in subcharts if subchart.metadata.get("name") == name]
-            if not matching:  # The subchart is packaged.
+            is_packaged = any(_is_chart_named(str(name), path.name) for path in chart.directory.glob("charts/*.tgz"))
+            if is_packaged or len(matching) != 1:  # No file is known to be the template.
                 return self.file
             chart = matching[0]
         return files.locate(chart.directory / template)

@@ -74,10 +74,8 @@ class Helm(Renderer):
         return True
 
     def _cause_if_unused(self, chart: Chart, path: Path) -> Unchecked:
-        """Return why a file of a chart is not checked, if no build takes an object from it."""
+        """Return why a file of a chart is not checked, if it has an object and no build takes one from it."""
         place = path.relative_to(chart.directory).as_posix()
-        if plain.is_helm_partial(path):
-            return Unchecked(Reason.NO_OBJECTS, "a partial")
         if chart.is_ignored(place):
             return Unchecked(Reason.NOT_DEPLOYED, "ignored by .helmignore")
         if chart.metadata.get("type") == "library":

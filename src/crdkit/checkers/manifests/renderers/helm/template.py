@@ -102,7 +102,7 @@ class Command:
             return ["helm", "template", *flags, *map(hide, self.flags), "--", *name, str(root / "chart")]
 
         output = programs.render(arguments, Workspace(files=inputs), cache)
-        templates = _templates_by_line(output)
+        templates = _templates_by_line(output, self.package)
         return [
             replace(self.stand_ins.restore(document), template=templates.get(document.source.first_line, CHART))
             for document in programs.parse("helm template", output, cache)
@@ -127,12 +127,15 @@ def check_size(command: Command, objects: Sequence[Document]) -> None:
         raise DocumentError(f"{problem}; list the files that the templates do not need in .helmignore", 1)
 
 
-def _templates_by_line(output: bytes) -> dict[int, str]:
+def _templates_by_line(output: bytes, package: Package) -> dict[int, str]:
     """Return the template of each document in Helm's output, by the document's first line."""
+    crds = b"\n".join(content for name, content in package.items() if "/crds/" in f"/{name}" and not is_template(name))
+    copied = {match[0] for match in _SOURCE.finditer(crds)}  # Such a file is often the output of another chart.
     templates = {}
     template = CHART
     for text, line in documents.split(output):
-        if match := _SOURCE.search(text):  # A file in crds/ is named only once, maybe before a separator.
+        match = _SOURCE.search(text)  # A file in crds/ is named only once, maybe before a separator.
+        if match and match[0] not in copied:
             template = os.fsdecode(match[1])
         templates[line] = template
     return templates
