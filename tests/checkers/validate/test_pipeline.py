@@ -120,7 +120,7 @@ def test_a_file_with_an_object_that_is_not_checked_fails_on_request(layout: list
         {"README.tpl": f"Usage of {{{{ .Name }}}}:\n\n```yaml\n{POD}---\n{POD}---\n{POD}```\n"},
         {"README.md.gotmpl": "{{ .Name }}\n\n    apiVersion: v1\n    kind: Pod\n", "a.sh.j2": f"cat <<END\n{POD}END"},
         {"index.ts.tmpl": f"const pod = `\n{POD}`"},
-        {"c/Chart.yaml": "name: c\ntype: library", "c/templates/NOTES.txt": f"Apply {{{{ .a }}}}:\n{POD}"},
+        {"c/Chart.yaml": "name: c\ntype: library", "c/templates/NOTES.txt": f"Apply this\n\n{POD}"},
         {"values.yaml.md": f"Use:\n\n```yaml\n{POD}```\n"},
         {"page.md": f"---\nkind: tutorial\n---\nRun this:\n\n```yaml\n{POD}```\n"},
         {"PROJECT": "apiVersion: tool/v1\nkind: Project\nlayout: a", "a.go": f"package a\nconst pod = `\n{POD}`"},
@@ -224,6 +224,16 @@ def test_the_templates_of_a_subchart_count_as_checked_only_if_they_render(direct
     write(chart("c", {"dependencies": [dependency]}, unused="{{ if false }}\n" + template("a") + "{{ end }}"))
     write(chart(directory, {"name": "db"}, unused=template("b"), off="{{ if false }}\n" + template("c") + "{{ end }}"))
     assert sorted(unchecked_files()) == sorted(["c/templates/unused.yaml", f"{directory}/templates/off.yaml"])
+
+
+@needs_helm
+def test_a_test_hook_that_argo_cd_leaves_out_is_not_deployed() -> None:
+    hook = template("a") + "  annotations: {helm.sh/hook: test}\n"
+    write(chart("c", a=template("b")) | {"c/templates/tests/a.yaml": hook})
+    assert unchecked_files() == []
+    spec = {"project": "default", "destination": {"name": "a"}, "source": {"repoURL": "https://a/b", "path": "c"}}
+    write({"app.yaml": obj("Application", "a", "argoproj.io/v1alpha1", spec=spec)})
+    assert str(validate().files["c/templates/tests/a.yaml"]) == "probably not deployed: a test that no release runs"
 
 
 @needs_helm

@@ -29,7 +29,7 @@ class Reason(enum.Enum):
     NEEDS_REMOTE = "not downloaded", "use --allow-remote"
     DOWNLOAD_FAILED = "download failed", "check the address and your login"
     NEEDS_HELM = "Helm is not installed", "install Helm 3.17 or later"
-    NEEDS_VALUES = "the chart needs values", "add a ci/*-values.yaml to it, or use --helm-values"
+    NEEDS_VALUES = "the chart needs values", "add a ci/*-values.yaml to it, or use --helm-values or --helm-option"
     NEEDS_VARIABLE = "variable without a value", "use --substitute NAME=VALUE"
     OTHER_FINDING = "hidden by another finding", "fix that first"
     NEEDS_CLUSTER = "known only in the cluster", "try it on a cluster"

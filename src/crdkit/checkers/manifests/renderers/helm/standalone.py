@@ -82,9 +82,11 @@ class Helm(Renderer):
             return Unchecked(Reason.NOT_DEPLOYED, "library chart")
         if not charts.is_template(place):
             return Unchecked(Reason.NOT_DEPLOYED, "not used by its chart")
-        # Only validation promises to account for everything.
-        reason = Reason.NEEDS_VALUES if self.tree.options.follow_releases else Reason.NO_OBJECTS
-        return Unchecked(reason, "renders nothing with these values")
+        if not self.tree.options.follow_releases:  # Only validation promises to account for everything.
+            return Unchecked(Reason.NO_OBJECTS, "renders nothing with these values")
+        if place.startswith("templates/tests/"):
+            return Unchecked(Reason.NOT_DEPLOYED, "a test that no release runs")
+        return Unchecked(Reason.NEEDS_VALUES, "renders nothing with these values")
 
     @override
     def tasks(self) -> Iterable[Task]:
@@ -226,10 +228,9 @@ class Helm(Renderer):
         defaults = _defaults(tree, chart)
         own_files = set(chart.files)
         for document in rendered:
-            file = chart.directory / document.template
-            if file not in own_files:
-                file = chart.file
-            tree.coverage.used.add(chart.source(document.template))
+            source = chart.source(document.template)
+            tree.coverage.used.add(source)
+            file = source if source in own_files else chart.file
             placed = at_line(tree.name(file), 1, document)
             placed.is_kept |= document.is_in_crds_directory
             has_no_better_place = file == chart.file or document.value.get("kind") in _RELEASE_KINDS
