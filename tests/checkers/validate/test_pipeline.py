@@ -227,13 +227,15 @@ def test_the_templates_of_a_subchart_count_as_checked_only_if_they_render(direct
 
 
 @needs_helm
-def test_a_test_hook_that_argo_cd_leaves_out_is_not_deployed() -> None:
+def test_a_test_hook_that_argo_cd_leaves_out_needs_a_value_file() -> None:
     hook = template("a") + "  annotations: {helm.sh/hook: test}\n"
     write(chart("c", a=template("b")) | {"c/templates/tests/a.yaml": hook})
     assert unchecked_files() == []
     spec = {"project": "default", "destination": {"name": "a"}, "source": {"repoURL": "https://a/b", "path": "c"}}
     write({"app.yaml": obj("Application", "a", "argoproj.io/v1alpha1", spec=spec)})
-    assert str(validate().files["c/templates/tests/a.yaml"]) == "probably not deployed: a test that no release runs"
+    assert "no release runs" in str(validate().files["c/templates/tests/a.yaml"])
+    write({"c/ci/default-values.yaml": {}})
+    assert validate().files["c/templates/tests/a.yaml"] is None
 
 
 @needs_helm

@@ -85,7 +85,7 @@ class Helm(Renderer):
         if not self.tree.options.follow_releases:  # Only validation promises to account for everything.
             return Unchecked(Reason.NO_OBJECTS, "renders nothing with these values")
         if place.startswith("templates/tests/"):
-            return Unchecked(Reason.NOT_DEPLOYED, "a test that no release runs")
+            return Unchecked(Reason.NEEDS_VALUES, "a test that is turned off, or that no release runs")
         return Unchecked(Reason.NEEDS_VALUES, "renders nothing with these values")
 
     @override
