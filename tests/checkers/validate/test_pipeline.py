@@ -233,7 +233,7 @@ def test_a_test_hook_that_argo_cd_leaves_out_needs_a_value_file() -> None:
     assert unchecked_files() == []
     spec = {"project": "default", "destination": {"name": "a"}, "source": {"repoURL": "https://a/b", "path": "c"}}
     write({"app.yaml": obj("Application", "a", "argoproj.io/v1alpha1", spec=spec)})
-    assert "no release runs" in str(validate().files["c/templates/tests/a.yaml"])
+    assert str(validate().files["c/templates/tests/a.yaml"]).startswith("the chart needs values: a test that")
     write({"c/ci/default-values.yaml": {}})
     assert validate().files["c/templates/tests/a.yaml"] is None
 
