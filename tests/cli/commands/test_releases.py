@@ -237,7 +237,7 @@ def test_a_release_is_compared_with_its_earlier_values_even_if_it_moves() -> Non
         ),
         (
             chart(template='{{ include "b" . }}', dependencies=[{"name": "l", "repository": "https://example.com"}]),
-            chart("c/charts/l", f'{{{{ define "b" }}}}{SERVICE}{{{{ end }}}}'),
+            chart("c/charts/l", "") | {"c/charts/l/templates/_b.tpl": f'{{{{ define "b" }}}}{SERVICE}{{{{ end }}}}'},
             ["."],
         ),
     ],
