@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Iterator
+from typing import Any
 
 import pytest
 
+from crdkit.simulation.programs.containers.process import Launch, RunningProgram
+from crdkit.simulation.programs.sandboxes.sandbox import Sandbox
 from crdkit.testing import NotReady, Rejected, Server
 from tests.support.programs import require_user_namespaces
 from tests.support.simulation.programs import (
@@ -60,6 +64,23 @@ def impatient(cluster: Server, monkeypatch: pytest.MonkeyPatch) -> Server:
     for name in ("problems.SHORT_WAIT", "problems.MEDIUM_WAIT", "problems.LONG_WAIT", "webhook_problems.MEDIUM_WAIT"):
         monkeypatch.setattr(f"crdkit.simulation.programs.startup.{name}", 1)
     return cluster
+
+
+@pytest.fixture
+def slow_launches(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let the start of each program take longer than an `impatient` cluster waits, as on a busy machine."""
+    original = Sandbox.launch
+
+    def delayed(*arguments: Any) -> Launch:
+        launch = original(*arguments)
+
+        async def start(output: int) -> RunningProgram:
+            await asyncio.sleep(1.5)
+            return await launch.start(output)
+
+        return launch._replace(start=start)
+
+    monkeypatch.setattr(Sandbox, "launch", delayed)
 
 
 def failure(cluster: Server, manifests: list[Object]) -> str:
@@ -311,6 +332,19 @@ def test_init_containers_run_again_after_a_reset(own_server: Server) -> None:
 def test_cause_and_remedy(impatient: Server, container: Object, spec: Object, parts: list[str]) -> None:
     message = failure(impatient, [workload("app", container, **spec)])
     assert [part for part in parts if part not in message] == [], message
+
+
+@pytest.mark.usefixtures("slow_launches")
+def test_the_time_that_a_launch_takes_does_not_count_against_the_program(impatient: Server) -> None:
+    impatient.apply(workload("app", shell(FOREVER)))
+    impatient.simulation.wait_until_ready()
+    assert impatient.get("Deployment", "app")["status"]["readyReplicas"] == 1
+
+
+@pytest.mark.usefixtures("slow_launches")
+def test_a_crash_is_reported_although_the_next_run_has_begun(impatient: Server) -> None:
+    message = failure(impatient, [workload("app", shell("echo broken; exit 3"))])
+    assert "keeps restarting. Last time, it exited with 3\n    | broken" in message
 
 
 def test_remedy_for_a_simulated_dependency(impatient: Server) -> None:

@@ -99,10 +99,11 @@ def _problems_of(kubelet: ProgramKubelet, pod: JsonObject) -> Iterator[Problem]:
     for container in containers_of(pod):
         runs = kubelet.runs_of(pod, container.name)
         if runs and runs.running:
-            yield from _running_problems(kubelet, pod, container, runs.running)
+            # An exit comes first, since it explains why the new run is not ready.
             if runs.previous and _may_exit_again(runs.previous, runs.running, kubelet.clock.now()):
                 for problem in _exit_problems(kubelet, pod, container, runs.previous):
                     yield problem._replace(wait_seconds=LONG_WAIT)
+            yield from _running_problems(kubelet, pod, container, runs.running)
         elif container.state.name == "terminated":
             continue
         elif runs and runs.current:

@@ -117,7 +117,8 @@ class Startup:
         self._healthy_usage.add(measured)
         has_requests = self._requests.take_activity()
         self._quiet_samples = 0 if has_requests else self._quiet_samples + 1
-        is_working = has_requests or self._healthy_usage.are_busy
+        is_launching = any(not process.has_run for _, _, process in self._healthy_processes())
+        is_working = has_requests or is_launching or self._healthy_usage.are_busy
         if is_working and time.monotonic() < self._began + MAX_PROGRESS_SECONDS:
             self._last_progress = time.monotonic()
 
