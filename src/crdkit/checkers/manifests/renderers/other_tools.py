@@ -60,6 +60,11 @@ class _TestTool(NamedTuple):
     steps: str = ""
 
 
+class _Inputs(NamedTuple):
+    tool: str
+    paths: list[Path]
+
+
 _TEST_TOOLS: Final = {
     "chainsaw.kyverno.io": _TestTool("Chainsaw", ("file",), ("Test", "StepTemplate"), "*assert*"),
     "cli.kyverno.io": _TestTool("Kyverno", ("resources", "patchedResource", "patchedResources", "generatedResource")),
@@ -95,23 +100,23 @@ class OtherTools(Renderer):
                 tree.coverage.uncertain[directory] = Unchecked(Reason.NOT_DEPLOYED, "it is test data")
         return claimed
 
-    def _template_inputs(self, path: Path, content: bytes) -> Iterator[tuple[str, list[Path]]]:
-        """Yield the name of the template tool that a file belongs to, if any, with the files to skip."""
+    def _template_inputs(self, path: Path, content: bytes) -> Iterator[_Inputs]:
+        """Yield the template tool that a file belongs to, if any."""
         if _HELMFILE.search(content) and (b"chart:" in content or "helmfile" in str(path) + content.decode("latin-1")):
             self.tree.coverage.unrendered.append(Unrendered(self.tree.name(path), "helmfile", _HELMFILE_CAUSE))
-            yield "helmfile", self._unless_mixed(path)
+            yield _Inputs("helmfile", self._unless_mixed(path))
         elif _TEMPLATE.search(content) and any(map(_is_ansible_templates, path.parents)):
-            yield "Ansible", [path]
+            yield _Inputs("Ansible", [path])
 
-    def _test_inputs(self, path: Path, paths: Sequence[Path]) -> Iterator[tuple[str, list[Path]]]:
-        """Yield the name of the tool of each test definition or assertion in a file, with the files to skip."""
+    def _test_inputs(self, path: Path, paths: Sequence[Path]) -> Iterator[_Inputs]:
+        """Yield the test tool of each test definition or assertion in a file."""
         for document in self.tree.objects(path):
             group, kind = group_kind(document.value)
             if tool := _TEST_TOOLS.get(group):
                 inputs = _matching(path, _declared_names(document.value, tool), paths)
                 if kind in tool.step_kinds:
                     inputs += [other for other in paths if other.parent == path.parent and other.match(tool.steps)]
-                yield tool.name, [*self._unless_mixed(path), *inputs]
+                yield _Inputs(tool.name, [*self._unless_mixed(path), *inputs])
 
     def _unless_mixed(self, definition: Path) -> list[Path]:
         """Return the file of a tool's definition, unless it also has an object that could be applied."""
