@@ -64,6 +64,7 @@ def failure_message(code: str) -> str:
         ('E1226 13:44:39.577384 1 run.go:72] "command failed" err="a \\x00"', 'error: "a \\x00"'),
         ("W1226 13:44:39.577384   25825 loader.go:222] no config\nerror: bad", "no config error: bad"),
         ("Error: c:\n- b\n  - z\n  - y\n- a\nd:\n- f\n- e", "Error: c: - a - b - y - z d: - e - f"),
+        ("merging from generator &{0xc0000296c0 <nil>}: id", "merging from generator &{... <nil>}: id"),
         ("2026/12/26 13:44:39 well-defined vars\nError: bad", "well-defined vars Error: bad"),
         ('time=2026-12-26T13:44:39.577+01:00 level=INFO msg="a"', 'level=INFO msg="a"'),
         ('time="2026-12-26T13:44:39Z" level=error msg="a"', 'level=error msg="a"'),
@@ -78,6 +79,7 @@ def test_message_is_the_same_on_every_run(stderr: str, message: str) -> None:
     [
         "Error: 2026/12/26 13:44:39 is not a date",
         'error: bad value time="2026-12-26T13:44:39Z" in a.yaml',
+        "error: bad address 0xc0000296c0 in a.yaml",
         "error: cannot read /tmp/project-123456789/a.yaml",
     ],
 )

@@ -50,6 +50,8 @@ _LOGGED_ERROR: Final = re.compile(
 A text of one line is quoted. A longer one is indented with tabs, between ``err=<`` and `` >``.
 """
 _LIST: Final = re.compile(r"^(?> *+- .*+\n)++", re.MULTILINE)
+_POINTER: Final = re.compile(r"&\{0x[0-9a-f]++")
+"""The start of a Go struct whose first field is an address. kustomize prints a generator like this."""
 _TEMPORARY_NAME: Final = re.compile(r"(\$TMPDIR[/\\][A-Za-z_.-]*+)[0-9]++")
 """A file that Go's ``os.CreateTemp`` or ``os.MkdirTemp`` has named: a prefix and a random number."""
 
@@ -204,11 +206,12 @@ def run(command: Sequence[str], *, allow_remote: bool, **variables: str) -> byte
 def _repeatable_message(stderr: str, temporary: str) -> str:
     """Return a program's error output without the parts that differ from run to run.
 
-    These are times, process IDs, the random names in its ``temporary`` directory, and the order in which Helm lists
-    the violations of a schema. A baseline could otherwise never accept the message.
+    These are times, process IDs, addresses, the random names in its ``temporary`` directory, and the order in which
+    Helm lists the violations of a schema. A baseline could otherwise never accept the message.
     """
     message = _LOG_HEADER.sub("", stderr).replace(_DEBUG_ADVICE, "")
     message = _LOGGED_ERROR.sub(_plain_error, message)
+    message = _POINTER.sub("&{...", message)
     message = _LIST.sub(_sorted_list, f"{message}\n")
     return _TEMPORARY_NAME.sub(r"\1", message.replace(temporary, "$TMPDIR"))
 
