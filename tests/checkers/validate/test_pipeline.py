@@ -17,7 +17,7 @@ from crdkit.checkers.validate import pipeline
 from crdkit.checkers.validate.runner import Settings
 from tests.support.checkers.crontabs import crontab, make_crd
 from tests.support.checkers.repository import commit, config_map, deployment, obj, stream, write
-from tests.support.programs import needs_helm
+from tests.support.programs import needs_helm, needs_kustomize
 
 PLANTED = json.dumps(deployment(-1))
 POLICY = {"rules": [{"validate": {"pattern": {"spec": {"containers": [{"(name)": "*", "image": "a"}]}}}}]}
@@ -51,6 +51,7 @@ NOT_READ = [
     "k/unlisted.yaml",
 ]
 POD = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n"
+TURNED_OFF = "{{ if .Values.enabled }}\n" + POD.replace("Pod", "ConfigMap") + "{{ end }}"
 PARTIAL = '{{/* Two\nlines */}}\n{{ define "pod" }}\n' + POD + "{{ end }}"
 
 
@@ -125,7 +126,8 @@ def test_a_file_with_an_object_that_is_not_checked_fails_on_request(layout: list
         {"page.md": f"---\nkind: tutorial\n---\nRun this:\n\n```yaml\n{POD}```\n"},
         {"PROJECT": "apiVersion: tool/v1\nkind: Project\nlayout: a", "a.go": f"package a\nconst pod = `\n{POD}`"},
         {"catalog.yaml": [obj("Kustomization", "a", "kustomize.config.k8s.io/v1beta1")]},
-        {"c/Chart.yaml": "name: c\ntype: library", "c/templates/_helpers.tpl": PARTIAL},
+        {"c/Chart.yaml": "name: c\ntype: library", "c/templates/_a.tpl": '{{ define "apiVersion" }}v1{{ end }}'},
+        {"pyproject.toml.j2": f'pod = """\n{POD}"""'},
         {"patch.yaml": [{"op": "add", "path": "/a", "value": config_map("b")}], "b.yaml": [{"kind": "User"}]},
         {".gitignore": ".venv", ".venv/a.py": 'body = {"apiVersion": "v1", "kind": "Pod"}'},
     ],
@@ -170,7 +172,8 @@ def test_a_large_manifest_that_is_not_read_fails_on_request(file: str) -> None:
         ("pod.yaml.go.tmpl", "{{ if .a }}\n" + POD + "{{ end }}"),
         ("pod.yaml.j2.txt", "{% if a %}\n" + POD + "{% endif %}"),
         ("pod.j2.disabled", "{% if a %}\n" + POD + "{% endif %}"),
-        ("c/templates/_pod.yaml", POD),
+        ("c/templates/_pod.yaml", f"# user-defined\n{POD}"),
+        ("c/templates/_helpers.tpl", PARTIAL),
         ("c/templates/pod", "{{ if .a }}\n" + POD + "{{ end }}"),
         ("pod.in", "@HEADER@\n" + POD),
         ("karpenter.sh.pod.j2", "{% if a %}\n" + POD + "{% endif %}"),
@@ -208,7 +211,7 @@ def test_a_helmignore_outside_the_checkout_is_not_read() -> None:
 @needs_helm
 def test_a_template_that_no_values_turn_on_fails_on_request() -> None:
     optional = "{{ if .Values.enabled }}\n" + template("b") + "{{ end }}"
-    write(chart("c", a=template("a"), optional=optional, _partial=PARTIAL, guard="{{ if false }}{{ end }}"))
+    write(chart("c", a=template("a"), optional=optional, guard="{{ if false }}{{ end }}"))
     assert validate().findings == []
     assert unchecked_files() == ["c/templates/optional.yaml"]
     assert validate(fail_on_unchecked=True, exclude=("optional.yaml",)).findings == []
@@ -227,13 +230,41 @@ def test_the_templates_of_a_subchart_count_as_checked_only_if_they_render(direct
 
 
 @needs_helm
+@pytest.mark.parametrize(
+    ("file", "content", "reason"),
+    [
+        ("templates/b.tpl", TURNED_OFF, "the chart needs values: not known to render"),
+        ("templates/b", TURNED_OFF, "the chart needs values: not known to render"),
+        ("templates/_b.tpl", PARTIAL, "probably not deployed: a partial"),
+        ("templates/_b.yaml", f"# user-defined\n{POD}", "probably not deployed: a partial"),
+        ("templates/.b.yaml", POD, "probably not deployed: hidden"),
+        ("files/templates/b.yaml", TURNED_OFF, "probably not deployed: not used by its chart"),
+        ("templates/_b.tpl", '{{ define "b" }}b{{ end }}', "no objects: not YAML or JSON"),
+    ],
+)
+def test_the_reason_for_a_file_of_a_chart_depends_on_its_place(file: str, content: str, reason: str) -> None:
+    write(chart("c", a=template("a")) | {f"c/{file}": content})
+    assert str(validate().files[f"c/{file}"]).startswith(reason)
+
+
+@needs_helm
+@needs_kustomize
+def test_a_template_that_a_kustomization_leaves_off_fails_on_request() -> None:
+    write(chart("k/charts/c", a=template("a"), off=TURNED_OFF))
+    write({"k/kustomization.yaml": {"helmCharts": [{"name": "c", "releaseName": "a"}]}})
+    assert unchecked_files() == ["k/charts/c/templates/off.yaml"]
+    write({"k/charts/c/ci/enabled-values.yaml": {"enabled": True}})
+    assert unchecked_files() == []
+
+
+@needs_helm
 def test_a_test_hook_that_argo_cd_leaves_out_needs_a_value_file() -> None:
     hook = template("a") + "  annotations: {helm.sh/hook: test}\n"
     write(chart("c", a=template("b")) | {"c/templates/tests/a.yaml": hook})
     assert unchecked_files() == []
     spec = {"project": "default", "destination": {"name": "a"}, "source": {"repoURL": "https://a/b", "path": "c"}}
     write({"app.yaml": obj("Application", "a", "argoproj.io/v1alpha1", spec=spec)})
-    assert str(validate().files["c/templates/tests/a.yaml"]).startswith("the chart needs values: a test that")
+    assert str(validate().files["c/templates/tests/a.yaml"]).startswith("the chart needs values")
     write({"c/ci/default-values.yaml": {}})
     assert validate().files["c/templates/tests/a.yaml"] is None
 

@@ -172,7 +172,7 @@ def test_chart_sees_the_apis_of_the_cluster() -> None:
         write({f"chart/templates/{name}.yaml": guarded("NAME", api).replace("OBJECT", f"# a\n{json.dumps(value)}")})
     report = validate("chart", "--crds", "crd.yaml")
     assert report["errors"] == ["chart/templates/a.yaml", "chart/templates/b.yaml"]
-    assert report["reasons"] == {"chart/templates/none.yaml": "no objects: renders nothing with these values"}
+    assert report["reasons"] == {"chart/templates/none.yaml": "no objects: not known to render with these values"}
 
 
 @needs_helm

@@ -236,8 +236,10 @@ def test_a_release_is_compared_with_its_earlier_values_even_if_it_moves() -> Non
             ["c", "--helm-values", "ci/*.yaml"],
         ),
         (
-            chart(template='{{ include "b" . }}', dependencies=[{"name": "l", "repository": "https://example.com"}]),
-            chart("c/charts/l", "") | {"c/charts/l/templates/_b.tpl": f'{{{{ define "b" }}}}{SERVICE}{{{{ end }}}}'},
+            chart(
+                template=SERVICE + '{{ include "b" . }}', dependencies=[{"name": "l", "repository": "https://a.test"}]
+            ),
+            chart("c/charts/l", '{{ define "b" }}  type: NodePort{{ end }}'),
             ["."],
         ),
     ],

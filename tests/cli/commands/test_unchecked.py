@@ -86,7 +86,7 @@ EXAMPLES = {
         {".sourceignore": "/*\n!/k"},
     ),
     (Reason.NO_OBJECTS, "library"): Example(chart(type="library"), chart()),
-    (Reason.NO_OBJECTS, "renders nothing"): Example(chart(template="{{/* */}}"), chart()),
+    (Reason.NO_OBJECTS, "not known to render"): Example(chart(template="{{/* */}}"), chart()),
     (Reason.NO_OBJECTS, "not used by its chart"): Example(
         chart() | {"c/values-a.yaml": "a: b", "r.yaml": helm_release()}, {"r.yaml": None}
     ),

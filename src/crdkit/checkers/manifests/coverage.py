@@ -71,6 +71,8 @@ class Coverage:
                 used.append(name)
             elif cause.reason in _ONLY_FOR_OBJECTS and not has_objects(path):
                 skipped[name] = Unchecked(Reason.NO_OBJECTS, cause.detail)
+            elif cause == files.OTHER_FORMAT:  # A renderer may know more, as about a chart's pod.tpl.
+                skipped[name] = self._skipped.get(path, cause)
             else:
                 skipped[name] = cause
         return used, skipped

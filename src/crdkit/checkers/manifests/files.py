@@ -14,6 +14,7 @@ from crdkit.checkers.report.unchecked import NOT_YAML, Reason, Unchecked
 
 SUFFIXES: Final = (".yaml", ".yml", ".json")
 OUTSIDE: Final = Unchecked(Reason.NOT_IN_INPUT, "link that leads out of the checkout")
+OTHER_FORMAT: Final = Unchecked(Reason.NOT_DEPLOYED, NOT_YAML.detail)
 _NO_EXCLUSIONS: Final = Exclusions()
 
 
@@ -132,7 +133,7 @@ class Listing:
         elif entry.is_dir():
             self._add_directory(name, scope)
         elif not (name.lower().endswith(SUFFIXES) or entry.name == "Kustomization"):
-            self.skipped[name] = Unchecked(Reason.NOT_DEPLOYED, NOT_YAML.detail)
+            self.skipped[name] = OTHER_FORMAT
         elif not entry.is_file():
             self.skipped[name] = Unchecked(Reason.NO_OBJECTS, "not a regular file")
         else:

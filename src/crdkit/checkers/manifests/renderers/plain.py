@@ -32,8 +32,8 @@ _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
 _MAX_SEARCHED_BYTES: Final = 8 << 20
 _TEMPLATES: Final = (".erb", ".gotmpl", ".in", ".j2", ".jinja", ".jinja2", ".template", ".tftpl", ".tmpl", ".tpl")
-_OTHER_LANGUAGES: Final = (".adoc", ".bash", ".go", ".html", ".js", ".md", ".mdx", ".py", ".rst", ".sh", ".tf", ".ts")
-"""The suffixes of templates, and those of pages and programs. README.md.gotmpl is the template of a page."""
+_PAGES: Final = (".adoc", ".html", ".md", ".mdx", ".rst")
+_PROGRAMS: Final = (".bash", ".go", ".js", ".py", ".sh", ".tf", ".toml", ".ts")
 _FIRST_FIELD: Final = re.compile(rb"""(?>#.*+|[-\s[{"])*+(?:apiVersion|kind)"?:""")
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
@@ -122,8 +122,7 @@ def _has_object_list(tree: Tree, path: Path) -> bool:
 def has_objects(tree: Tree, path: Path) -> bool:
     """Return whether a file or a hidden directory that no build has used has a Kubernetes object."""
     if path in tree.listing.found:
-        is_partial = _is_helm_partial(path, tree.content(path))
-        return not is_partial and (has_manifests(tree, path) or _has_object_list(tree, path))
+        return has_manifests(tree, path) or _has_object_list(tree, path)
     if not tree.options.follow_releases:  # Only validation promises to account for everything.
         return False
     candidates = _files_to_search(tree, path) if path in tree.listing.hidden else [path]
@@ -135,11 +134,6 @@ def _is_helm_template(path: Path) -> bool:
     """Return whether Helm takes a file for a template of objects, which it does whatever the extension is."""
     charts = [parent.parent for parent in path.parents if parent.name == "templates"]
     return path.name != "NOTES.txt" and any(files.is_file(chart / "Chart.yaml") for chart in charts)
-
-
-def _is_helm_partial(path: Path, text: bytes) -> bool:
-    """Return whether a file defines named templates, which Helm renders only as parts of other templates."""
-    return path.name.startswith("_") and b"define" in text and _is_helm_template(path)
 
 
 def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
@@ -156,7 +150,7 @@ def _is_unread_manifest(tree: Tree, path: Path) -> bool:
     """Return whether a file has objects or templates of them, and does not only quote them as a README does."""
     suffixes = [suffix.lower() for suffix in path.suffixes]
     language = next((suffix for suffix in reversed(suffixes) if suffix not in _TEMPLATES), "")
-    is_template = language not in _OTHER_LANGUAGES and any(suffix in _TEMPLATES for suffix in suffixes)
+    is_template = language not in _PAGES + _PROGRAMS and any(suffix in _TEMPLATES for suffix in suffixes)
     has_suffix = is_template or _is_helm_template(path) or any(suffix in files.SUFFIXES for suffix in suffixes)
     if path.is_symlink() and not files.Checkout.around(path.parent).contains(path):
         return has_suffix or path.is_dir()  # The target must not be read, so it may have any content.
@@ -166,7 +160,7 @@ def _is_unread_manifest(tree: Tree, path: Path) -> bool:
         text = documents.to_utf8(file.read(documents.MAX_BYTES if has_suffix else _MAX_SEARCHED_BYTES))
     if language not in files.SUFFIXES:
         text = text.partition(b"\n```")[0]  # What follows is a block of code in Markdown.
-    if b"apiVersion" not in text or _is_helm_partial(path, text):
+    if b"apiVersion" not in text:
         return False
     looks_like_manifest = has_suffix or bool(_FIRST_FIELD.match(text))
     if path.stat().st_size > _MAX_SEARCHED_BYTES:

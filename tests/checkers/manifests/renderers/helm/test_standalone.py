@@ -56,7 +56,7 @@ def test_objects_are_attributed_to_their_templates() -> None:
     origin = Origin("chart", Overlay("chart"), Substitution.NEVER, tool=Tool.CHART)
     assert ({it.origin for _, it in manifests.inputs}, manifests.depends_on_version) == ({origin}, True)
     assert skipped(manifests) == {
-        "chart/templates/none.yaml": "renders nothing with these values",
+        "chart/templates/none.yaml": "not known to render with these values",
         "chart/charts/db/Chart.yaml": "not used by its chart",
         "chart/extra.yaml": "not used by its chart",
     }

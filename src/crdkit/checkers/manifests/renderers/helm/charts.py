@@ -193,7 +193,7 @@ class Chart:
             yield prefix + CHART, json.encode(self.metadata | {"dependencies": available})
 
     def source(self, template: str) -> Path:
-        """Return the file that Helm names in its output, where a subchart is ``charts/NAME`` or ``charts/ALIAS``."""
+        """Return the file that Helm names as ``charts/NAME_OR_ALIAS/templates/...``, or `file` if it is unknown."""
         chart = self
         while template.startswith("charts/") and template.count("/") > 1:
             _, alias, template = template.split("/", 2)
@@ -204,7 +204,7 @@ class Chart:
                 subcharts += chart.dependencies
             matching = [subchart for subchart in subcharts if subchart.metadata.get("name") == name]
             is_packaged = any(_is_chart_named(str(name), path.name) for path in chart.directory.glob("charts/*.tgz"))
-            if is_packaged or len(matching) != 1:  # No file is known to be the template.
+            if is_packaged or len(matching) != 1:
                 return self.file
             chart = matching[0]
         return files.locate(chart.directory / template)
@@ -227,7 +227,7 @@ def _without_metadata(version: str) -> str:
 
 def is_template(name: str) -> bool:
     """Return whether a path in a package is that of a template."""
-    return "/templates/" in f"/{name}"
+    return documents.chart_directory(name) == "templates"
 
 
 def _is_packaged_dependency(name: str) -> bool:

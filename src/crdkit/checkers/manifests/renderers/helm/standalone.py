@@ -15,7 +15,7 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.origin import Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import plain
@@ -54,39 +54,38 @@ class Helm(Renderer):
             if path.name == CHART and path not in self._claimed:
                 chart = charts.local(tree, path.parent, tree.scope(path).checkout)
                 self._charts.append(chart)
-                self._claimed.update(file for file in chart.files if file in offered and self._is_part_of(chart, file))
+                self._claim_files(chart, offered)
         if self._charts and not tree.options.is_base:
             for pattern in tree.options.helm_values:
                 if not any(self._requested_values(chart, [pattern]) for chart in self._charts):
                     raise NoInput(f"--helm-values {pattern} matches no file")
         return self._claimed
 
-    def _is_part_of(self, chart: Chart, path: Path) -> bool:
-        """Return whether a file belongs to the chart above it, unlike an example, and record why it may be unused."""
-        tree = self.tree
-        place = path.relative_to(chart.directory)
-        if place.parts[0] in ("templates", "crds", "charts"):
-            if _RELEASE_KIND.search(tree.content(path)):
-                self._deploying.add(chart)
-        elif path != chart.file and (path.name == CHART or _is_deployable(tree, path)):
-            return False
-        tree.coverage.skip([path], self._cause_if_unused(chart, path))
-        return True
+    def _claim_files(self, chart: Chart, offered: set[Path]) -> None:
+        """Take the files that belong to a chart, unlike its examples, and record why each may be unused."""
+        for path in chart.files:
+            place = path.relative_to(chart.directory).as_posix()
+            is_loaded = place.startswith(("templates/", "crds/", "charts/"))
+            if path in offered and (is_loaded or path == chart.file or not _is_deployable(self.tree, path)):
+                self._claimed.add(path)
+                if is_loaded and _RELEASE_KIND.search(self.tree.content(path)):
+                    self._deploying.add(chart)
+            if is_loaded or path in self._claimed:
+                self.tree.coverage.skip([path], self._cause_if_unused(chart, place))
 
-    def _cause_if_unused(self, chart: Chart, path: Path) -> Unchecked:
+    def _cause_if_unused(self, chart: Chart, place: str) -> Unchecked:
         """Return why a file of a chart is not checked, if it has an object and no build takes one from it."""
-        place = path.relative_to(chart.directory).as_posix()
         if chart.is_ignored(place):
             return Unchecked(Reason.NOT_DEPLOYED, "ignored by .helmignore")
         if chart.metadata.get("type") == "library":
             return Unchecked(Reason.NOT_DEPLOYED, "library chart")
-        if not charts.is_template(place):
+        if documents.chart_directory(place) not in ("templates", "crds"):
             return Unchecked(Reason.NOT_DEPLOYED, "not used by its chart")
         if not self.tree.options.follow_releases:  # Only validation promises to account for everything.
-            return Unchecked(Reason.NO_OBJECTS, "renders nothing with these values")
-        if place.startswith("templates/tests/"):
-            return Unchecked(Reason.NEEDS_VALUES, "a test that is turned off, or that no release runs")
-        return Unchecked(Reason.NEEDS_VALUES, "renders nothing with these values")
+            return Unchecked(Reason.NO_OBJECTS, "not known to render with these values")
+        if Path(place).name.startswith("_"):  # Helm names only the template that includes it.
+            return Unchecked(Reason.NOT_DEPLOYED, "a partial, which is checked only where a template includes it")
+        return Unchecked(Reason.NEEDS_VALUES, "not known to render with these values")
 
     @override
     def tasks(self) -> Iterable[Task]:
@@ -243,7 +242,9 @@ def _defaults(tree: Tree, chart: Chart) -> list[Document]:
 
 
 def _is_deployable(tree: Tree, path: Path) -> bool:
-    """Return whether a file beside a chart's templates is a kustomization, or has an object that is no template."""
+    """Return whether a file in a chart starts a chart or a kustomization, or has an object that is no template."""
+    if path.name == CHART:
+        return True
     if b"{{" not in tree.content(path):
         return path.stem.lower() == "kustomization" or plain.has_manifests(tree, path)
     objects = [document for document in tree.objects(path) if plain.is_manifest(document.value)]

@@ -18,6 +18,7 @@ from crdkit.checkers.manifests.identity import object_key
 from crdkit.checkers.manifests.origin import Origin, Tool
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.renderers.base import Build, Output, failed_build
+from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES
 from crdkit.checkers.manifests.renderers.kustomize import helm_charts, tracing
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES, Sources
 from crdkit.checkers.manifests.renderers.kustomize.workspace import Layout
@@ -51,8 +52,12 @@ def prepare(tree: Tree, sources: Sources, origin: Origin, flags: Sequence[str] =
         layout = Layout(tree, sources, inflates_charts=origin.tool is not Tool.KUSTOMIZE_CONTROLLER)
     except (NoInput, DocumentError) as error:
         return failed_build(file, sources.files, str(error))
-    chart_files = [path for chart in layout.charts for path in chart.files]
-    build = replace(build, sources=[*sources.files, *chart_files], unchecked=[*layout.omitted, *layout.unchecked])
+    build = replace(
+        build,
+        sources=[*sources.files, *(chart.directory / name for chart in layout.charts for name in (CHART, VALUES))],
+        templates=[path for chart in layout.charts for path in chart.files],
+        unchecked=[*layout.omitted, *layout.unchecked],
+    )
     if sources.is_plain and not shutil.which(_program()[0]) and not (sources.remote and tree.options.allow_remote):
         return replace(build, trace=lambda _: [item for path in sources.resources for item in tree.read(path)])
     return replace(build, run=_Run(tree, sources, layout, flags).output, locate=partial(_locate, tree, sources, file))
