@@ -47,12 +47,15 @@ def may_have_variables(document: Document) -> bool:
 
 def substitute_all(inputs: Iterable[Input], values: Mapping[str, str]) -> list[Input]:
     """Return the inputs with the variables replaced in each object that has not been substituted yet."""
-    return documents.changed(inputs, lambda item: substitute(item, values) if item.unresolved is None else item)
+    return documents.changed(inputs, lambda document: substitute(document, values))
 
 
 def substitute(document: Document, values: Mapping[str, str]) -> Document:
-    """Return an object with its variables replaced. Those without a value or default stay ``unresolved``."""
-    if not may_have_variables(document):
+    """Return an object with its variables replaced. Those without a value or default stay ``unresolved``.
+
+    An object that has already been substituted is returned as it is.
+    """
+    if document.unresolved is not None or not may_have_variables(document):
         return document
     unresolved: set[str] = set()
 

@@ -63,9 +63,7 @@ class Deployer(Renderer):
             self._nested += 1
         if repeats > _MAX_REPEATS or (repeats > 1 and self._nested > _MAX_NESTED):
             raise NotChecked(Reason.UNSUPPORTED, "too deeply nested")
-        if owner.unresolved is None:
-            owner = variables.substitute(owner, self.tree.options.variables)
-        return self.prepare(owner, origin)
+        return self.prepare(variables.substitute(owner, self.tree.options.variables), origin)
 
     def _is_repeat(self, document: Document, other: Document) -> bool:
         """Return whether an object deploys the same as an earlier one, as when an Application manages itself."""

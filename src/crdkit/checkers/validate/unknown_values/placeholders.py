@@ -35,20 +35,16 @@ def is_encrypted(manifest: JsonObject) -> bool:
 async def check(document: Document, target: guesses.Target) -> Outcome:
     """Validate an object, leaving out what is unknown."""
     if is_encrypted(document.value):
-        return await _check_encrypted(_substituted(document), target)
+        return await _check_encrypted(variables.substitute(document, {}), target)
     literal = await target.send(document.value, final=True)
     if literal.accepted and document.unresolved is None:  # In a shell script, ${NAME} is meant literally.
         return Outcome(literal)
-    substituted = _substituted(document)
+    substituted = variables.substitute(document, {})
     if substituted.unresolved:
         return await _check_unresolved(substituted, literal, target)
     if substituted.value != document.value:
         return await _check_with_defaults(substituted, literal, target)
     return Outcome(literal)
-
-
-def _substituted(document: Document) -> Document:
-    return variables.substitute(document, {}) if document.unresolved is None else document
 
 
 async def _check_encrypted(document: Document, target: guesses.Target) -> Outcome:

@@ -60,9 +60,7 @@ def find(tree: Tree, referrer: Document, reference: Json, objects: Inventory | N
         return document.origin.overlay == referrer.origin.overlay, has_namespace, shared_directories
 
     found = max(candidates(objects or tree.built, referrer, reference), key=nearness, default=None)
-    if found and found.unresolved is None:
-        return variables.substitute(found, tree.options.variables)
-    return found
+    return variables.substitute(found, tree.options.variables) if found else None
 
 
 class Source(NamedTuple):
