@@ -29,6 +29,7 @@ _BAD_SEPARATOR: Final = re.compile(rb"^---(.+)", re.MULTILINE)
 _CONTENT: Final = re.compile(rb"^[ \t]*+[^#\s]", re.MULTILINE)
 _NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
 _LINE_NUMBER = re.compile(r"line (\d+)(?:: )?")
+_JSON_START: Final = (b"{", b"[")
 _YAML_DUPLICATE: Final = re.compile(r'line (?P<line>\d+): (?P<message>key "?(?P<key>.*?)"? already set in map)')
 
 
@@ -160,16 +161,9 @@ def parse(data: bytes, file: str, line: int = 1, reader: YamlReader = read_yaml)
     return [Input(file, document) for document in found]
 
 
-def pieces(data: bytes, size: int) -> Iterator[tuple[bytes, int]]:
+def pieces(data: bytes, size: int) -> list[tuple[bytes, int]]:
     """Cut a file between its YAML documents into pieces of at least ``size`` bytes, each with its first line."""
-    may_be_json = data.lstrip()[:1] in (b"{", b"[")
-    start = 0
-    line = 1
-    while not may_be_json and (match := SEPARATOR.search(data, start + size)):
-        yield data[start : match.start()], line
-        line += data.count(b"\n", start, match.end())
-        start = match.end()
-    yield data[start:], line
+    return [(data, 1)] if data.lstrip().startswith(_JSON_START) else split(data, min_size=size)
 
 
 def objects(inputs: Iterable[Input]) -> Iterator[Document]:
@@ -200,7 +194,7 @@ def to_utf8(data: bytes) -> bytes:
 def scan_bytes(data: bytes, file: str, reader: YamlReader = read_yaml) -> Iterator[ScanResult]:
     """Parse a file's content as JSON or YAML. Yield each object, with a `DocumentError` for each malformed one."""
     data = to_utf8(data)
-    if data.lstrip()[:1] in (b"{", b"["):
+    if data.lstrip().startswith(_JSON_START):
         try:
             yield from list(_json_documents(data, file))
         except DocumentError as error:
@@ -270,11 +264,14 @@ def _yaml_documents(data: bytes, file: str, line: int, reader: YamlReader) -> It
             yield error
 
 
-def split(data: bytes, line: int = 1) -> list[tuple[bytes, int]]:
-    """Split YAML at its ``---`` lines as kubectl does, into each document's text and starting line number."""
+def split(data: bytes, line: int = 1, *, min_size: int = 0) -> list[tuple[bytes, int]]:
+    """Split YAML at its ``---`` lines as kubectl does, into each document's text and starting line number.
+
+    Documents stay joined until a part has ``min_size`` bytes.
+    """
     parts = []
     start = 0
-    for match in SEPARATOR.finditer(data):
+    while match := SEPARATOR.search(data, start + min_size):
         parts.append((data[start : match.start()], line))
         line += data.count(b"\n", start, match.end())
         start = match.end()
