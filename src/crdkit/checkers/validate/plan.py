@@ -131,7 +131,7 @@ class Plan:
         for kind in all_kinds(kube):
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), []).append(kind.api_version)
             self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
-        self._learn_kinds([*against, *inputs])
+        self._learn_kinds(_values([*against, *inputs]))
         items = [(Role.CHECKED, item) for item in inputs]
         items += [(Role.EXISTING, item) for item in against]
         items += self._library_crds(library, [*inputs, *against], kube)
@@ -149,8 +149,8 @@ class Plan:
         """Return whether the objects of a kind have a namespace, or None if that is not known."""
         return None if kind in self._without_scope else self._namespaced.get(kind)
 
-    def _learn_kinds(self, items: Sequence[Input]) -> None:
-        for crd in filter(is_crd, _values(items)):
+    def _learn_kinds(self, manifests: Iterable[JsonObject]) -> None:
+        for crd in filter(is_crd, manifests):
             kind = defined_kind(crd)
             if kind.kind:
                 self.kinds[kind] = served_versions(crd)
@@ -171,11 +171,8 @@ class Plan:
                     version = string_at(value, *path, "apiVersion").rpartition("/")[2]
                     missing.setdefault(kind, set()).add(version)
         found = library.find_all(missing, kube)
-        given_kinds = dict(self.kinds)
-        given_scopes = dict(self._namespaced)
-        self._learn_kinds([item for item, _ in found])
-        self.kinds |= given_kinds
-        self._namespaced |= given_scopes
+        library_crds = _values([item for item, _ in found])
+        self._learn_kinds([crd for crd in library_crds if defined_kind(crd) not in self.kinds])
         crds = []
         for item, from_catalog in found:
             if all(defined_kind(crd) in missing for crd in _values([item])):
