@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import orjson
 
-from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.types import Json, JsonObject
 
 
 def deep_copy(value: Json) -> Json:
@@ -83,3 +83,9 @@ def value_at(value: Json, *path: str) -> Json:
 def items_at(value: Json, *path: str) -> list[Json]:
     """Return the list at a path of field names, or an empty list if there is none."""
     return items if isinstance(items := value_at(value, *path), list) else []
+
+
+def mapping_at(value: Json, *path: str) -> JsonObject:
+    """Return the mapping at a path of field names, or an empty mapping if there is none."""
+    found = value_at(value, *path)
+    return found if isinstance(found, dict) else {}

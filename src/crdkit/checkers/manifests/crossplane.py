@@ -9,8 +9,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, items_at, mapping_at, string_at
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.identity import GroupKind, group_kind
 
@@ -70,7 +70,7 @@ def with_derived_crds(inputs: Iterable[Input]) -> Iterator[Input]:
 
 
 def _crds(xrd: JsonObject) -> Iterator[JsonObject]:
-    spec = _mapping(xrd, "spec")
+    spec = mapping_at(xrd, "spec")
     scope = string_at(spec, "scope")
     if not scope:
         scope = "LegacyCluster" if xrd["apiVersion"].endswith("/v1") else "Namespaced"
@@ -96,11 +96,11 @@ def _crd(spec: JsonObject, name: str, names_field: str, scope: str, added: JsonO
 
 
 def _version(version: JsonObject, added: JsonObject) -> JsonObject:
-    given = _mapping(version, "schema", "openAPIV3Schema")
+    given = mapping_at(version, "schema", "openAPIV3Schema")
     properties: JsonObject = {"apiVersion": _STRING, "kind": _STRING, "metadata": {"type": "object"}}
     for name, fields in (("spec", added), ("status", _STATUS)):
-        part = _mapping(given, "properties", name)
-        properties[name] = part | {"type": "object", "properties": _mapping(part, "properties") | fields}
+        part = mapping_at(given, "properties", name)
+        properties[name] = part | {"type": "object", "properties": mapping_at(part, "properties") | fields}
     schema: JsonObject = {name: given[name] for name in ("description", "x-kubernetes-validations") if name in given}
     schema |= {"type": "object", "required": ["spec"], "properties": properties}
     derived: JsonObject = {name: version[name] for name in _VERSION_FIELDS if name in version}
@@ -108,8 +108,3 @@ def _version(version: JsonObject, added: JsonObject) -> JsonObject:
     derived["subresources"] = {"status": {}}
     derived["schema"] = {"openAPIV3Schema": schema}
     return derived
-
-
-def _mapping(value: Json, *path: str) -> JsonObject:
-    found = value_at(value, *path)
-    return found if isinstance(found, dict) else {}

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Final, NamedTuple, TypeVar
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import string_at, value_at
+from crdkit.apimachinery.meta.values import mapping_at, string_at, value_at
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.checkers.dry_run.cluster import without_metadata
@@ -254,7 +254,5 @@ def _is_param(step: Step, kind: GroupKind, ref: JsonObject) -> bool:
         return False
     if string_at(ref, "name") not in ("", step.key.name) or string_at(ref, "namespace") not in ("", step.key.namespace):
         return False
-    labels = value_at(ref, "selector", "matchLabels")
-    if not isinstance(labels, dict):
-        return True
+    labels = mapping_at(ref, "selector", "matchLabels")
     return all(string_at(step.document.value, "metadata", "labels", name) == value for name, value in labels.items())

@@ -12,7 +12,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
-from crdkit.apimachinery.meta.values import string_at, value_at
+from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
 from crdkit.checkers.dry_run import kubectl_apply
@@ -396,6 +396,5 @@ def _is_too_large_to_apply(step: Step) -> bool:
     if 2 * len(text) + 5 * sum(map(text.count, b"<>&\xe2")) < ANNOTATIONS_LIMIT - 200:  # Go escapes these.
         return False
     annotated = kubectl_apply.annotated(step.document.value, step.key.namespace)
-    annotations = value_at(annotated, "metadata", "annotations")
-    pairs = annotations.items() if isinstance(annotations, dict) else ()
-    return sum(len(f"{name}{value}".encode()) for name, value in pairs) > ANNOTATIONS_LIMIT
+    annotations = mapping_at(annotated, "metadata", "annotations")
+    return sum(len(f"{name}{value}".encode()) for name, value in annotations.items()) > ANNOTATIONS_LIMIT

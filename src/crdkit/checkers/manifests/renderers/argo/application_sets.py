@@ -16,7 +16,7 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names
-from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
+from crdkit.apimachinery.meta.values import deep_copy, items_at, mapping_at, string_at, value_at
 from crdkit.apimachinery.patch import merge_patch
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
@@ -145,10 +145,8 @@ def _glob_pattern(path: str) -> str:
 
 def _template(spec: JsonObject, generator: Json) -> JsonObject:
     """Return the template of an ApplicationSet, with what a generator's own template sets."""
-    shared = spec.get("template")
-    own = value_at(generator, generators.type_of(generator), "template")
-    template = shared if isinstance(shared, dict) else {}
-    return generators.overridden(template, _without_empty_fields(own)) if isinstance(own, dict) else template
+    own = mapping_at(generator, generators.type_of(generator), "template")
+    return generators.overridden(mapping_at(spec, "template"), _without_empty_fields(own))
 
 
 def _without_empty_fields(value: JsonObject) -> JsonObject:
