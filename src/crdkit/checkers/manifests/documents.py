@@ -19,6 +19,7 @@ from crdkit.apimachinery.gocompat.yaml import YamlError
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.manifests import fields
+from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.origin import PLAIN, Assumption, Origin
 
 STDIN: Final = "-"
@@ -119,6 +120,10 @@ class Document:
         if not full_path and (start := _CONTENT.search(self.source.data)):  # Parsing a large CRD again is slow.
             return self.source.first_line + self.source.data.count(b"\n", 0, start.start())
         return self.source.first_line + fields.line_of(self.source.node, full_path)
+
+    def error(self, path: str, message: str) -> Input:
+        """Return an error that names the object, at the line of one of its fields."""
+        return Input(self.file, DocumentError(f"{display_name(self.value)}: {message}", self.line(path)))
 
 
 ScanResult = Document | DocumentError

@@ -11,7 +11,6 @@ from typing import ClassVar, Final, NamedTuple
 from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, Source
-from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.origin import PLAIN, Origin
 from crdkit.checkers.manifests.tree import Inventory, Tree
 from crdkit.checkers.report.unchecked import Unchecked
@@ -143,8 +142,8 @@ def failed_build(file: Path, sources: Sequence[Path], message: str) -> Build:
 
 def failure(owner: Document, message: str, field: str = "metadata.name") -> Build:
     """Return a build that reports why an object cannot deploy others, at the line of one of its fields."""
-    error = DocumentError(f"{display_name(owner.value)}: {message}", owner.line(field))
-    return replace(failed_build(files.locate(owner.file), (), message), locate=lambda _: Input(owner.file, error))
+    error = owner.error(field, message)
+    return replace(failed_build(files.locate(owner.file), (), message), locate=lambda _: error)
 
 
 def at_line(file: str, line: int, document: Document) -> Document:

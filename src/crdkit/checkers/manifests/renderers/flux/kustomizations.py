@@ -19,7 +19,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.checkers.manifests.documents import Document, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, display_name, group_kind
 from crdkit.checkers.manifests.origin import Assumption, Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import installation, repositories
@@ -222,8 +222,7 @@ def _undecrypted(owner: Document, inputs: list[Input]) -> Iterator[Input]:
     """Yield an error for each encrypted Secret, given that its Kustomization does not decrypt."""
     for document in documents.objects(inputs):
         if document.value.get("kind") == "Secret" and isinstance(document.value.get("sops"), dict):
-            problem = f"encrypted with SOPS, but {display_name(owner.value)} has no spec.decryption"
-            yield Input(document.file, DocumentError(f"{display_name(document.value)}: {problem}", document.line()))
+            yield document.error("", f"encrypted with SOPS, but {display_name(owner.value)} has no spec.decryption")
 
 
 def _maybe_with_namespace(cause: Unchecked, document: Document) -> Document:

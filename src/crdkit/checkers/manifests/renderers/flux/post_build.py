@@ -11,8 +11,7 @@ from dataclasses import replace
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests import documents, fields, variables
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input
-from crdkit.checkers.manifests.identity import display_name
+from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.origin import Overlay, Substitution
 from crdkit.checkers.manifests.renderers import installation
 from crdkit.checkers.manifests.renderers.flux import sources
@@ -89,7 +88,7 @@ class PostBuild:
             return substitute_all(inputs, values)
         errors = list(self._invalid_names(own_values))
         for document in documents.objects(inputs):
-            errors += [_error(document, path, message) for path, message in variables.faults(document, values)]
+            errors += [document.error(path, message) for path, message in variables.faults(document, values)]
         is_strict = installation.has_feature(tree, self._overlay, installation.STRICT_SUBSTITUTION, siblings)
         if has_all_variables and not (is_strict or self._incomplete):
             self._warn_about_empty_variables(substitute_all(inputs, values), values)
@@ -109,7 +108,7 @@ class PostBuild:
         for name in values:
             if name != OTHERS and not (name.isascii() and name.isidentifier()):
                 message = f'Flux rejects the variable name "{name}"; it allows letters, digits and underscores'
-                yield _error(self._kustomization, "spec.postBuild", message)
+                yield self._kustomization.error("spec.postBuild", message)
 
     def _unset_variables(self, inputs: list[Input], known: Collection[str]) -> Iterator[Input]:
         """Yield an error for each variable that has neither a value nor a default, unless it may get one elsewhere."""
@@ -120,11 +119,7 @@ class PostBuild:
                     self._tree.coverage.mark(document, self._incomplete._replace(message=message))
                     continue
                 paths = (path for path, value in fields.scalars(document.value) if f"${{{name}" in str(value))
-                yield _error(document, fields.field_path(next(paths, ())), message)
-
-
-def _error(document: Document, path: str, message: str) -> Input:
-    return Input(document.file, DocumentError(f"{display_name(document.value)}: {message}", document.line(path)))
+                yield document.error(fields.field_path(next(paths, ())), message)
 
 
 def _never_substituted(document: Document) -> Document:
