@@ -116,9 +116,14 @@ class Runner:
         if is_ignored and not step.is_context:  # An ignored CRD, Namespace or policy still affects others.
             return
         if step.role in (Role.CHECKED, Role.CONTEXT):
-            await self._check(step, Report() if is_ignored or step.role is Role.CONTEXT else self._report)
+            await self._check(step, self._report_for(step))
         elif self._existing[step.key] is step and not missing_identity_field(step.document.value):
             await self._add_existing(step)
+
+    def _report_for(self, step: Step) -> Report:
+        """Return the report of the run, or one to discard if an object is applied only for the sake of others."""
+        is_ignored = step.role is Role.CHECKED and self._settings.ignores(step.key.group_kind)
+        return Report() if is_ignored or step.role is Role.CONTEXT else self._report
 
     def _delivery(self, step: Step) -> delivery.Delivery:
         if self._settings.store:
@@ -149,7 +154,7 @@ class Runner:
             if problem := await self._store_old(step, old):
                 report.findings.append(_not_an_update(step, problem))
         store = self._settings.store or (step.is_context and self._inputs[step.key].subject == step.subject)
-        outcome = await self._outcome(step, old, report, store=store)
+        outcome = await self._outcome(step, old, store=store)
         await self._forget_old(step)
         result = outcome.result
         if step.document.is_approximate:
@@ -175,7 +180,7 @@ class Runner:
         errors = self._errors(result)
         caused_by_change = []
         if errors and step.previous and assumptions.have_same_unknowns(step.document, step.previous):
-            as_create = await self._outcome(step, None, Report(), store=False)
+            as_create = await self._outcome(step, None, store=False)
             caused_by_change = [error for error in result.errors if error not in as_create.result.errors]
         errors_of_alternative = partial(self._errors_of_alternative, step, old)
         return await assumptions.uncertain_errors(step.document, errors, errors_of_alternative, caused_by_change)
@@ -187,7 +192,7 @@ class Runner:
         step = step._replace(document=replace(step.document, value=assumption.alternative or {}))
         if step.previous:
             await self._store_old(step, step.previous)
-        outcome = await self._outcome(step, old, Report(), store=False)
+        outcome = await self._outcome(step, old, store=False)
         await self._forget_old(step)
         return self._errors(outcome.result)
 
@@ -195,34 +200,34 @@ class Runner:
         """Return an earlier manifest with a guess for each variable without a value, so that it can be stored."""
         if not (old.unresolved or variables.may_have_variables(old)):
             return old
-        outcome = await self._outcome(step._replace(document=old), None, Report(), store=False)
+        outcome = await self._outcome(step._replace(document=old), None, store=False)
         return replace(old, value=outcome.guessed or old.value)
 
     async def _forget_old(self, step: Step) -> None:
         if step.previous and (resource := self._cluster.find(step.previous.value)):
             await self._cluster.forget(resource, step.previous.value)
 
-    async def _outcome(self, step: Step, old: Document | None, report: Report, *, store: bool) -> placeholders.Outcome:
+    async def _outcome(self, step: Step, old: Document | None, *, store: bool) -> placeholders.Outcome:
         """Return the response to an object, without the errors that its unknown values may cause."""
         if self._settings.store:
-            result = await self._apply(step, step.document.value, self._settings.deployer, report, store=store)
+            result = await self._apply(step, step.document.value, self._settings.deployer, store=store)
             return placeholders.Outcome(result)
 
         async def send(manifest: JsonObject, *, final: bool) -> ValidationResult:
-            result = await self._deliver(step, manifest, report, store=store and final)
+            result = await self._deliver(step, manifest, store=store and final)
             return await self._pods.check(manifest, result)
 
         target = guesses.Target(send, old.value if old else {})
         return await placeholders.check(step.document, target)
 
-    async def _deliver(self, step: Step, manifest: JsonObject, report: Report, *, store: bool) -> ValidationResult:
+    async def _deliver(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
         """Send a manifest as its tool would."""
         way = self._delivery(step)
         manifest = way.prepared(manifest)
-        result = await self._apply(step, manifest, way.deployer, report, store=store)
+        result = await self._apply(step, manifest, way.deployer, store=store)
         if result.code == _NOT_TYPED and way.tool is not Tool.UNKNOWN:
             # Server-side apply stops at these errors and gives no paths. A plain request reports them all.
-            plain = await self._apply(step, manifest, DEFAULT_DEPLOYER, report, store=store)
+            plain = await self._apply(step, manifest, DEFAULT_DEPLOYER, store=store)
             if plain.errors or plain.unknown_fields:
                 result = plain
         is_namespaced = bool(self._plan.is_namespaced(step.key.group_kind))
@@ -232,7 +237,7 @@ class Runner:
 
     async def _check_kept(self, step: Step, old: Document, report: Report) -> None:
         """Check a CRD as a create, and leave the existing one in place for the other objects, as Helm does."""
-        result = await self._apply(step, step.document.value, Deployer(Method.CREATE), report, store=False)
+        result = await self._apply(step, step.document.value, Deployer(Method.CREATE), store=False)
         if result.code == 409:
             result = replace(result, errors=[])
         report.findings += results.result_findings(step.document, step.subject, result, self._settings.validation)
@@ -302,9 +307,7 @@ class Runner:
             report.findings.append(step.finding(mistake[0], f"{cause} ({mistake[1]})"))
         return cause
 
-    async def _apply(
-        self, step: Step, manifest: JsonObject, deployer: Deployer, report: Report, *, store: bool
-    ) -> ValidationResult:
+    async def _apply(self, step: Step, manifest: JsonObject, deployer: Deployer, *, store: bool) -> ValidationResult:
         if resource := self._cluster.find(manifest):
             dry_run = not store or (step.is_webhook_configuration and not self._settings.webhooks)
             result = await self._cluster.apply(
@@ -319,7 +322,7 @@ class Runner:
                 self._unusable_crds[kind] = "is invalid" if resource else "has an unsupported apiVersion"
             elif problems := self._cluster.crd_problems(step.key.name):
                 message = f"the CRD would not be served: {problems[0]}"
-                report.findings.append(step.finding("spec.names", message, Severity.ERROR))
+                self._report_for(step).findings.append(step.finding("spec.names", message, Severity.ERROR))
                 self._unusable_crds[kind] = "would not be served"
         return result
 
@@ -330,7 +333,7 @@ class Runner:
             await self._cluster.restore_crd(step.document.value)
         elif not (update and updates.is_created(update.document)):
             manifest = without_metadata(step.document.value, "uid", "managedFields")
-            result = await self._apply(step, manifest, self._earlier_deployer(update or step), self._report, store=True)
+            result = await self._apply(step, manifest, self._earlier_deployer(update or step), store=True)
             if not (problem := result.message):
                 await self._cluster.restore_stored_versions(manifest)
             elif step.role is Role.CATALOG:
