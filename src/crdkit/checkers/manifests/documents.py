@@ -21,6 +21,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.manifests import fields
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.origin import PLAIN, Assumption, Origin
+from crdkit.checkers.report.unchecked import Reason
 
 STDIN: Final = "-"
 MAX_BYTES: Final = 128 << 20
@@ -108,6 +109,11 @@ class Document:
     def is_approximate(self) -> bool:
         """Whether the object was rendered with blanks in place of what a missing chart would supply."""
         return any(assumption.leaves_blanks for assumption in self.assumptions)
+
+    @property
+    def is_unused(self) -> bool:
+        """Whether the object is probably not deployed, such as one in test data."""
+        return any(assumption.cause.reason is Reason.NOT_DEPLOYED for assumption in self.assumptions)
 
     @property
     def is_in_crds_directory(self) -> bool:

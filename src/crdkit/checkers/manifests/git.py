@@ -111,7 +111,7 @@ def _list_blobs(source: str, tree: str) -> list[_Blob]:
         mode, kind, object_id, size = details.split()
         if kind == "blob" and size.isdigit() and int(size) <= documents.MAX_BYTES:
             blobs.append(_Blob(mode, object_id, PurePosixPath(name)))
-        elif kind == "blob" and name.endswith((".yaml", ".yml", ".json")):
+        elif kind == "blob" and name.endswith(files.SUFFIXES):
             raise NoInput(f"cannot read {name} in {source}: missing or too large")
     return blobs
 

@@ -72,8 +72,7 @@ class Deployer(Renderer):
             return False
         if document.value["spec"] != other.value["spec"]:
             return False
-        is_unused = any(cause.reason is Reason.NOT_DEPLOYED for cause, _, _ in document.assumptions)
-        return is_unused or self.is_same_place(document, other)
+        return document.is_unused or self.is_same_place(document, other)
 
     def _origin(self, owner: Document) -> Origin:
         parent = owner.origin

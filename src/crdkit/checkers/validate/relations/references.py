@@ -14,7 +14,6 @@ from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Finding, Severity
-from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.plan import Step, grouped
 
@@ -58,7 +57,7 @@ def findings(steps: Sequence[Step]) -> Iterator[Finding]:
     spelling differs slightly from that of more frequent ones.
     """
     defined = grouped(dict.fromkeys(target for step in steps for target in _defines(step)), lambda target: target.kind)
-    referrers = [step for step in steps if _is_gitops(step) and not _is_unused(step)]
+    referrers = [step for step in steps if _is_gitops(step) and not step.document.is_unused]
     uses = Counter(target for step in referrers for _, target in _references(step))
     for step in referrers:
         for field, target in _references(step):
@@ -85,10 +84,6 @@ def findings(steps: Sequence[Step]) -> Iterator[Finding]:
 def _is_gitops(step: Step) -> bool:
     group = step.key.group_kind.group
     return group.endswith(_FLUX) or group == _ARGO
-
-
-def _is_unused(step: Step) -> bool:
-    return any(cause.reason is Reason.NOT_DEPLOYED for cause, _, _ in step.document.assumptions)
 
 
 def _identity(step: Step) -> _Target:

@@ -16,7 +16,7 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names
-from crdkit.apimachinery.meta.values import deep_copy, items_at, mapping_at, string_at, value_at
+from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at
 from crdkit.apimachinery.patch import merge_patch
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
@@ -182,5 +182,5 @@ def _patched(application: JsonObject, text: str) -> JsonObject:
         raise NoInput(f"the templatePatch is malformed: {error}") from error
     if not isinstance(patch, dict):
         raise NoInput("the templatePatch is not a mapping")
-    patched = merge_patch.apply_patch(deep_copy(application), patch)
+    patched = merge_patch.apply_patch(application, patch)
     return generators.overridden(patched, {"spec": {"project": string_at(application, "spec", "project")}})

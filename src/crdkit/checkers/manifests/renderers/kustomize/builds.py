@@ -88,11 +88,11 @@ class _Run:
         self._tree = tree
         self._sources = sources
         self._layout = layout
-        self._flags = [*tree.options.kustomize_option, *flags]
         self._is_restricted = sources.has_built_plugins and bool(flags)
         """Whether the flag that lets kustomize read any file is withheld."""
-        if self._is_restricted:
-            self._flags = list(tree.options.kustomize_option)
+        self._flags = list(tree.options.kustomize_option)
+        if not self._is_restricted:
+            self._flags += flags
         self._uses_helm = bool(layout.charts) or any(flag.startswith(_ENABLE_HELM) for flag in self._flags)
         self._cache = tree.cache if tree.options.has_only_safe_flags else None
         programs.version(_program()[0])  # Before the builds are divided among processes.
