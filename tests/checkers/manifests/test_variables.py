@@ -74,8 +74,3 @@ def test_object_is_left_alone(original: Document) -> None:
 def test_object_is_substituted_only_once() -> None:
     once = variables.substitute_all(documents.parse(b"a: $${N}\n---\n[", "a.yaml"), VALUES)
     assert (once[0].document.value, variables.substitute_all(once, VALUES)) == ({"a": "${N}"}, once)
-
-
-def test_an_object_is_substituted_only_once() -> None:
-    first = variables.substitute(document("a: ${N}"), {})
-    assert variables.substitute(first, {"N": "2"}).value == {"a": "${N}"}

@@ -118,7 +118,7 @@ class Document:
     @property
     def is_in_crds_directory(self) -> bool:
         """Whether the object comes from the ``crds`` directory of a chart, which Helm installs first."""
-        return chart_directory(self.template) == "crds"
+        return chart_subdirectory(self.template) == "crds"
 
     def line(self, path: str = "") -> int:
         """Return the 1-based line of a field, or of its nearest existing ancestor."""
@@ -135,8 +135,8 @@ class Document:
 ScanResult = Document | DocumentError
 
 
-def chart_directory(path: str) -> str:
-    """Return the top directory of a path in a chart, such as ``crds`` for ``crds/a.yaml`` and ``charts/a/crds/b``."""
+def chart_subdirectory(path: str) -> str:
+    """Return the first directory of a path in a chart or its subchart, such as ``crds`` for ``charts/a/crds/b``."""
     return next((name for name in path.split("/")[:-1:2] if name != "charts"), "")
 
 

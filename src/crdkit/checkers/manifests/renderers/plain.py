@@ -32,8 +32,11 @@ _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
 _MAX_SEARCHED_BYTES: Final = 8 << 20
 _TEMPLATES: Final = (".erb", ".gotmpl", ".in", ".j2", ".jinja", ".jinja2", ".template", ".tftpl", ".tmpl", ".tpl")
-_PAGES: Final = (".adoc", ".html", ".md", ".mdx", ".rst")
-_PROGRAMS: Final = (".bash", ".go", ".js", ".py", ".sh", ".tf", ".toml", ".ts")
+_OTHER_LANGUAGES: Final = (
+    *(".adoc", ".html", ".md", ".mdx", ".rst"),
+    *(".bash", ".go", ".js", ".py", ".sh", ".tf", ".toml", ".ts"),
+)
+"""The suffixes of files that only quote objects. README.md.gotmpl is the template of such a file."""
 _FIRST_FIELD: Final = re.compile(rb"""(?>#.*+|[-\s[{"])*+(?:apiVersion|kind)"?:""")
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
@@ -150,7 +153,7 @@ def _is_unread_manifest(tree: Tree, path: Path) -> bool:
     """Return whether a file has objects or templates of them, and does not only quote them as a README does."""
     suffixes = [suffix.lower() for suffix in path.suffixes]
     language = next((suffix for suffix in reversed(suffixes) if suffix not in _TEMPLATES), "")
-    is_template = language not in _PAGES + _PROGRAMS and any(suffix in _TEMPLATES for suffix in suffixes)
+    is_template = language not in _OTHER_LANGUAGES and any(suffix in _TEMPLATES for suffix in suffixes)
     has_suffix = is_template or _is_helm_template(path) or any(suffix in files.SUFFIXES for suffix in suffixes)
     if path.is_symlink() and not files.Checkout.around(path.parent).contains(path):
         return has_suffix or path.is_dir()  # The target must not be read, so it may have any content.

@@ -104,7 +104,7 @@ class Process:
 
     @property
     def has_run(self) -> bool:
-        """Whether the program could be started."""
+        """Whether the program has been started, which it has not during its launch or if that has failed."""
         return self._program is not None
 
     def stop(self, grace_seconds: float) -> None:

@@ -227,7 +227,7 @@ def _without_metadata(version: str) -> str:
 
 def is_template(name: str) -> bool:
     """Return whether a path in a package is that of a template."""
-    return documents.chart_directory(name) == "templates"
+    return documents.chart_subdirectory(name) == "templates"
 
 
 def _is_packaged_dependency(name: str) -> bool:

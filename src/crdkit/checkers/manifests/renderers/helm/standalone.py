@@ -79,7 +79,7 @@ class Helm(Renderer):
             return Unchecked(Reason.NOT_DEPLOYED, "ignored by .helmignore")
         if chart.metadata.get("type") == "library":
             return Unchecked(Reason.NOT_DEPLOYED, "library chart")
-        if documents.chart_directory(place) not in ("templates", "crds"):
+        if documents.chart_subdirectory(place) not in ("templates", "crds"):
             return Unchecked(Reason.NOT_DEPLOYED, "not used by its chart")
         if not self.tree.options.follow_releases:  # Only validation promises to account for everything.
             return Unchecked(Reason.NO_OBJECTS, "not known to render with these values")

@@ -129,7 +129,7 @@ def check_size(command: Command, objects: Sequence[Document]) -> None:
 
 def _templates_by_line(output: bytes, package: Package) -> dict[int, str]:
     """Return the template of each document in Helm's output, by the document's first line."""
-    crds = b"\n".join(content for name, content in package.items() if documents.chart_directory(name) == "crds")
+    crds = b"\n".join(content for name, content in package.items() if documents.chart_subdirectory(name) == "crds")
     copied = {match[0] for match in _SOURCE.finditer(crds)}  # Such a file is often the output of another chart.
     templates = {}
     template = CHART
