@@ -174,6 +174,8 @@ def test_a_large_manifest_that_is_not_read_fails_on_request(file: str) -> None:
         ("pod.j2.disabled", "{% if a %}\n" + POD + "{% endif %}"),
         ("c/templates/_pod.yaml", f"# user-defined\n{POD}"),
         ("c/templates/_helpers.tpl", PARTIAL),
+        ("c/templates/_helpers.tpl", "{{/* Usage:\n```\ninclude\n```\n*/}}\n" + PARTIAL),
+        ("c/templates/pod.tpl", '{{ include "header" . }}\nkind: Pod\nmetadata: {name: a}'),
         ("c/templates/pod", "{{ if .a }}\n" + POD + "{{ end }}"),
         ("pod.in", "@HEADER@\n" + POD),
         ("karpenter.sh.pod.j2", "{% if a %}\n" + POD + "{% endif %}"),
@@ -238,7 +240,7 @@ def test_the_templates_of_a_subchart_count_as_checked_only_if_they_render(direct
         ("templates/_b.tpl", PARTIAL, "probably not deployed: a partial"),
         ("templates/_b.yaml", f"# user-defined\n{POD}", "probably not deployed: a partial"),
         ("templates/.b.yaml", POD, "probably not deployed: hidden"),
-        ("files/templates/b.yaml", TURNED_OFF, "probably not deployed: not used by its chart"),
+        ("files/templates/b.yaml", TURNED_OFF, "probably not deployed: not a template of its chart"),
         ("templates/_b.tpl", '{{ define "b" }}b{{ end }}', "no objects: not YAML or JSON"),
     ],
 )

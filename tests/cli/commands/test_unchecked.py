@@ -87,7 +87,7 @@ EXAMPLES = {
     ),
     (Reason.NO_OBJECTS, "library"): Example(chart(type="library"), chart()),
     (Reason.NO_OBJECTS, "not known to render"): Example(chart(template="{{/* */}}"), chart()),
-    (Reason.NO_OBJECTS, "not used by its chart"): Example(
+    (Reason.NO_OBJECTS, "not a template of its chart"): Example(
         chart() | {"c/values-a.yaml": "a: b", "r.yaml": helm_release()}, {"r.yaml": None}
     ),
     (Reason.NO_OBJECTS, "rendering failed"): Example(chart(template="{{"), chart()),

@@ -21,7 +21,7 @@ class Reason(enum.Enum):
     NO_OBJECTS = "no objects", ""
     NOT_APPLICABLE = "{}", ""
 
-    NOT_DEPLOYED = "probably not deployed", "name its path to check it, or use --exclude"
+    NOT_DEPLOYED = "probably not deployed", "use --exclude, or name its path to check it as a plain manifest"
     NOT_IN_INPUT = "not in the input", "correct it, or add it to the paths to check"
     OTHER_REPOSITORY = "in another repository or revision", "check it there"
     NO_CRD = "no CRD for {}", "use --crds"

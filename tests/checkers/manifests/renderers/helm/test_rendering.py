@@ -162,3 +162,9 @@ def test_a_variable_does_not_explain_a_misspelled_key() -> None:
     schema = SCHEMA | {"additionalProperties": False}
     write(chart() | {"c/values.schema.json": schema, "a.yaml": helm_release(values={"prot": "${PORT}"})})
     assert outcome().startswith("error")
+
+
+def test_a_required_value_in_a_file_for_tpl_is_no_error() -> None:
+    write(chart(template='{{ tpl (.Files.Get "files/templates/a.yaml") . }}'))
+    write({"c/files/templates/a.yaml": '# {{ required "a host" .Values.host }}\n' + SERVICE})
+    assert outcome().startswith("the chart needs values")

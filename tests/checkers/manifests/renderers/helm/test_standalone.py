@@ -57,8 +57,8 @@ def test_objects_are_attributed_to_their_templates() -> None:
     assert ({it.origin for _, it in manifests.inputs}, manifests.depends_on_version) == ({origin}, True)
     assert skipped(manifests) == {
         "chart/templates/none.yaml": "not known to render with these values",
-        "chart/charts/db/Chart.yaml": "not used by its chart",
-        "chart/extra.yaml": "not used by its chart",
+        "chart/charts/db/Chart.yaml": "not a template of its chart",
+        "chart/extra.yaml": "not a template of its chart",
     }
 
 

@@ -226,8 +226,8 @@ def _without_metadata(version: str) -> str:
 
 
 def is_template(name: str) -> bool:
-    """Return whether a path in a package is that of a template."""
-    return documents.chart_subdirectory(name) == "templates"
+    """Return whether a path in a package is that of a template, which includes ``files/templates`` for ``tpl``."""
+    return "/templates/" in f"/{name}"
 
 
 def _is_packaged_dependency(name: str) -> bool:

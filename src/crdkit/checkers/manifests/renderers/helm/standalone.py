@@ -80,7 +80,7 @@ class Helm(Renderer):
         if chart.metadata.get("type") == "library":
             return Unchecked(Reason.NOT_DEPLOYED, "library chart")
         if documents.chart_subdirectory(place) not in ("templates", "crds"):
-            return Unchecked(Reason.NOT_DEPLOYED, "not used by its chart")
+            return Unchecked(Reason.NOT_DEPLOYED, "not a template of its chart")
         if not self.tree.options.follow_releases:  # Only validation promises to account for everything.
             return Unchecked(Reason.NO_OBJECTS, "not known to render with these values")
         if Path(place).name.startswith("_"):  # Helm names only the template that includes it.
