@@ -128,6 +128,8 @@ def test_a_file_with_an_object_that_is_not_checked_fails_on_request(layout: list
         {"catalog.yaml": [obj("Kustomization", "a", "kustomize.config.k8s.io/v1beta1")]},
         {"c/Chart.yaml": "name: c\ntype: library", "c/templates/_a.tpl": '{{ define "apiVersion" }}v1{{ end }}'},
         {"c/Chart.yaml": "name: c\ntype: library", "c/templates/_a.tpl": '{{ define "a" }}\nkind: Issuer\n{{ end }}'},
+        {".drone.yml": "kind: pipeline\nmetadata: {namespace: a}"},
+        {"values.yaml.j2": "{% if a %}\nserver:\n  kind: DaemonSet\n  metadata: {}\n{% endif %}"},
         {"pyproject.toml.j2": f'pod = """\n{POD}"""'},
         {"patch.yaml": [{"op": "add", "path": "/a", "value": config_map("b")}], "b.yaml": [{"kind": "User"}]},
         {".gitignore": ".venv", ".venv/a.py": 'body = {"apiVersion": "v1", "kind": "Pod"}'},

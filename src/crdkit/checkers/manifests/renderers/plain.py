@@ -164,7 +164,7 @@ def _is_unread_manifest(tree: Tree, path: Path) -> bool:
         text = documents.to_utf8(file.read(documents.MAX_BYTES if has_suffix else _MAX_SEARCHED_BYTES))
     if language not in files.SUFFIXES and not is_in_chart:
         text = text.partition(b"\n```")[0]  # What follows is a block of code in Markdown.
-    if b"apiVersion" not in text and b"metadata:" not in text:
+    if b"apiVersion" not in text and not (is_in_chart and b"metadata:" in text):
         return False
     looks_like_manifest = has_suffix or bool(_FIRST_FIELD.match(text))
     if path.stat().st_size > _MAX_SEARCHED_BYTES:
