@@ -7,7 +7,7 @@ import json
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from crdkit.apimachinery.meta.values import deep_copy, deep_equal
+from crdkit.apimachinery.meta.values import deep_copy, deep_equal, mapping_at
 
 VALUES = st.recursive(
     st.sampled_from((None, True, 1, 1.0, "1")),
@@ -28,3 +28,10 @@ def test_copy_shares_no_container() -> None:
     original = {"a": [{"b": 1}]}
     deep_copy(original)["a"][0].clear()
     assert original == {"a": [{"b": 1}]}
+
+
+def test_anything_but_a_mapping_is_read_as_an_empty_one() -> None:
+    value = {"a": {"b": {"c": 1}, "list": [{}]}}
+    assert mapping_at(value, "a", "b") == {"c": 1}
+    assert mapping_at(value, "a", "list") == {}
+    assert mapping_at(value, "missing", "b") == {}

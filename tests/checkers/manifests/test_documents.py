@@ -166,3 +166,19 @@ def test_json_is_never_cut_into_pieces() -> None:
         (b"c: 3\n", 5),
     ]
     assert list(documents.pieces(b"{}\n---\n{}", 1)) == [(b"{}\n---\n{}", 1)]
+
+
+@pytest.mark.parametrize(
+    ("path", "expected"),
+    [
+        ("crds/a.yaml", "crds"),
+        ("templates/crds/a.yaml", "templates"),
+        ("files/crds/a.yaml", "files"),
+        ("charts/crds/templates/a.yaml", "templates"),
+        ("charts/a/charts/b/crds/c.yaml", "crds"),
+        ("charts/crds/values.yaml", ""),
+        ("crds", ""),
+    ],
+)
+def test_chart_subdirectory(path: str, expected: str) -> None:
+    assert documents.chart_subdirectory(path) == expected

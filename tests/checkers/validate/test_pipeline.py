@@ -180,6 +180,7 @@ def test_a_large_manifest_that_is_not_read_fails_on_request(file: str) -> None:
         ("c/templates/_helpers.tpl", "{{/* Usage:\n```\ninclude\n```\n*/}}\n" + PARTIAL),
         ("c/templates/pod.tpl", '{{ include "header" . }}\nkind: Pod\nmetadata: {name: a}'),
         ("c/templates/pod", "{{ if .a }}\n" + POD + "{{ end }}"),
+        ("config.toml.yaml.j2", "{% if a %}\n" + POD + "{% endif %}"),
         ("pod.in", "@HEADER@\n" + POD),
         ("karpenter.sh.pod.j2", "{% if a %}\n" + POD + "{% endif %}"),
         ("pod.tftpl", "%{ if a }\n" + POD + "%{ endif }"),
@@ -260,6 +261,17 @@ def test_a_template_that_a_kustomization_leaves_off_fails_on_request() -> None:
     assert unchecked_files() == ["k/charts/c/templates/off.yaml"]
     write({"k/charts/c/ci/enabled-values.yaml": {"enabled": True}})
     assert unchecked_files() == []
+
+
+@needs_helm
+@needs_kustomize
+def test_an_example_in_a_chart_that_argo_cd_deploys_through_kustomize_is_checked() -> None:
+    spec = {"project": "default", "destination": {"name": "a"}, "source": {"repoURL": "https://a/b", "path": "k"}}
+    write(chart("k/charts/c", a=template("a")) | {"k/charts/c/examples/a.yaml": PLANTED})
+    write({"k/kustomization.yaml": {"helmCharts": [{"name": "c", "releaseName": "a"}]}})
+    write({"app.yaml": obj("Application", "a", "argoproj.io/v1alpha1", spec=spec)})
+    findings = validate().findings
+    assert ("k/charts/c/examples/a.yaml", "spec.replicas") in [(finding.file, finding.field) for finding in findings]
 
 
 @needs_helm

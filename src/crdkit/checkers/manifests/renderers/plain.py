@@ -154,18 +154,18 @@ def _is_unread_manifest(tree: Tree, path: Path) -> bool:
     suffixes = [suffix.lower() for suffix in path.suffixes]
     language = next((suffix for suffix in reversed(suffixes) if suffix not in _TEMPLATES), "")
     is_template = language not in _OTHER_LANGUAGES and any(suffix in _TEMPLATES for suffix in suffixes)
-    is_in_chart = _is_helm_template(path)
-    has_suffix = is_template or is_in_chart or any(suffix in files.SUFFIXES for suffix in suffixes)
+    is_helm_template = _is_helm_template(path)
+    has_suffix = is_template or is_helm_template or any(suffix in files.SUFFIXES for suffix in suffixes)
     if path.is_symlink() and not files.Checkout.around(path.parent).contains(path):
         return has_suffix or path.is_dir()  # The target must not be read, so it may have any content.
     if not files.is_file(path) or not os.access(path, os.R_OK):
         return False
     with path.open("rb") as file:
         text = documents.to_utf8(file.read(documents.MAX_BYTES if has_suffix else _MAX_SEARCHED_BYTES))
-    if language not in files.SUFFIXES and not is_in_chart:
+    if language not in files.SUFFIXES and not is_helm_template:
         text = text.partition(b"\n```")[0]  # What follows is a block of code in Markdown.
-    if b"apiVersion" not in text and not (is_in_chart and b"metadata:" in text):
-        return False
+    if b"apiVersion" not in text and not (is_helm_template and b"metadata:" in text):
+        return False  # Only a Helm template is expected to include its apiVersion from elsewhere.
     looks_like_manifest = has_suffix or bool(_FIRST_FIELD.match(text))
     if path.stat().st_size > _MAX_SEARCHED_BYTES:
         return looks_like_manifest

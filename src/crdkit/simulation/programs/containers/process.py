@@ -104,7 +104,7 @@ class Process:
 
     @property
     def has_run(self) -> bool:
-        """Whether the program has been started, which it has not during its launch or if that has failed."""
+        """Whether the program has started. This is false during its launch, and after a failed one."""
         return self._program is not None
 
     def stop(self, grace_seconds: float) -> None:
