@@ -180,7 +180,7 @@ def test_a_large_manifest_that_is_not_read_fails_on_request(file: str) -> None:
         ("c/templates/_helpers.tpl", "{{/* Usage:\n```\ninclude\n```\n*/}}\n" + PARTIAL),
         ("c/templates/pod.tpl", '{{ include "header" . }}\nkind: Pod\nmetadata: {name: a}'),
         ("c/templates/pod", "{{ if .a }}\n" + POD + "{{ end }}"),
-        ("config.toml.yaml.j2", "{% if a %}\n" + POD + "{% endif %}"),
+        ("config.toml.pod.j2", "{% if a %}\n" + POD + "{% endif %}"),
         ("pod.in", "@HEADER@\n" + POD),
         ("karpenter.sh.pod.j2", "{% if a %}\n" + POD + "{% endif %}"),
         ("pod.tftpl", "%{ if a }\n" + POD + "%{ endif }"),
