@@ -8,7 +8,6 @@ from __future__ import annotations
 import base64
 import os
 import re
-import subprocess
 import sys
 from datetime import UTC, datetime, timedelta
 from typing import Final
@@ -18,6 +17,8 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.remote.kubeconfig import Cluster, ConfigError, Context, ExecPlugin, read_file
+from crdkit.checkers.sandbox import processes
+from crdkit.checkers.sandbox.processes import Command, ProcessError
 
 _TOKEN_FILE_LIFETIME: Final = timedelta(minutes=1)
 _HEADER_VALUE: Final = re.compile(r"[ -~]+")
@@ -70,19 +71,16 @@ def _run(plugin: ExecPlugin, cluster: Cluster) -> bytes:
     if plugin.provide_cluster_info:
         spec["cluster"] = _cluster_info(cluster)
     request = json.encode({"kind": "ExecCredential", "apiVersion": plugin.api_version, "spec": spec})
+    command = Command(plugin.command, os.environ | plugin.env | {"KUBERNETES_EXEC_INFO": request.decode()})
     try:
-        process = subprocess.run(  # noqa: S603 (the user's kubeconfig names the program)
-            plugin.command,
-            env=os.environ | plugin.env | {"KUBERNETES_EXEC_INFO": request.decode()},
-            stdin=sys.stdin if is_interactive else subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            check=False,
-        )
-    except (OSError, ValueError) as error:
-        raise ConfigError(f"cannot run the credential plugin: {error}\n{plugin.install_hint}".strip()) from error
-    if process.returncode:
-        raise ConfigError(f"the credential plugin {program} exited with status {process.returncode}")
-    return process.stdout
+        result = processes.run_interactively(command, sys.stdin if is_interactive else None)
+    except ProcessError as error:
+        raise ConfigError(
+            f"cannot run the credential plugin: {error.__cause__}\n{plugin.install_hint}".strip()
+        ) from error
+    if result.status:
+        raise ConfigError(f"the credential plugin {program} exited with status {result.status}")
+    return result.stdout
 
 
 def _cluster_info(cluster: Cluster) -> JsonObject:

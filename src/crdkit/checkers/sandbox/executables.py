@@ -1,0 +1,139 @@
+"""Finds the installed Helm, kustomize or kubectl, also behind the shim of a version manager, and runs it confined.
+
+A shim needs the user's home and variables, which a renderer must not have. So it runs once, without any input, to
+show which program it starts.
+"""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from functools import cache
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from crdkit.checkers.sandbox import processes, variables
+from crdkit.checkers.sandbox.access import Access
+from crdkit.checkers.sandbox.processes import Command, ProcessError
+
+SHELL: Final = Path("/bin/sh")
+_LIBRARIES: Final = tuple(map(Path, ("/lib", "/lib64", "/usr/lib", "/usr/lib64", "/nix/store")))
+_SYSTEM_FILES: Final = tuple(map(Path, ("/etc/ld.so.cache", "/dev/urandom", "/usr/share/zoneinfo")))
+_SYSTEM_PROGRAMS: Final = tuple(map(Path, ("/bin", "/usr/bin")))
+_LONG_OUTPUT: Final = ("completion", "bash")
+"""The arguments with which each of the programs prints more than a pipe holds, and reads nothing."""
+_MAX_VERSION_BYTES: Final = 1 << 16
+
+
+class Executable(NamedTuple):
+    """An installed program. It ``needs`` some files to start, and has no ``version`` if it cannot print one."""
+
+    path: Path
+    needs: tuple[Path, ...] = ()
+    version: str = ""
+
+    @contextmanager
+    def command(self, arguments: Sequence[str], workspace: Path | None = None) -> Iterator[Command]:
+        """Provide the command that runs the program in the sandbox, with a temporary directory as its home."""
+        with temporary_directory() as temporary:
+            executable = [self.path, *self.needs, *_LIBRARIES, *filter(None, [workspace])]
+            access = Access(_SYSTEM_FILES, executable, [temporary, Path(os.devnull)])
+            yield Command(
+                [str(self.path), *arguments], variables.for_renderer(temporary), workspace or temporary, access
+            )
+
+
+def find(name: str, checkout: Path, *, is_sandboxed: bool = True) -> Executable | None:
+    """Return a program on the ``PATH`` in a form that runs in the sandbox, or as it is unless it ``is_sandboxed``.
+
+    A version manager may read its settings in the ``checkout``, but may not run a program from there.
+    """
+    path = processes.which(name)
+    if path is None:
+        return None
+    return _find(path, path.stat().st_mtime_ns, checkout, is_sandboxed=is_sandboxed)
+
+
+@cache
+def _find(path: Path, _modified: int, checkout: Path, *, is_sandboxed: bool) -> Executable:
+    if not is_sandboxed:
+        return Executable(path, version=_version(Command([str(path), *_version_arguments(path)], os.environ)))
+    for candidate in _candidates(path, checkout):
+        with candidate.command(_version_arguments(path)) as command:
+            if version := _version(command):
+                return candidate._replace(version=version)
+    return Executable(path, _SYSTEM_PROGRAMS)
+
+
+def _candidates(path: Path, checkout: Path) -> Iterator[Executable]:
+    """Yield the ways to run a program, beginning with those for which it needs the fewest rights to be inspected."""
+    is_script = _is_script(path)
+    if not is_script and path.resolve().stem == path.stem:
+        yield Executable(path)
+    arguments = [str(path), *_LONG_OUTPUT]
+    environment = os.environ | {"PATH": os.pathsep.join(variables.search_path())}
+    with temporary_directory() as temporary:
+        runnable = [*_all_but(checkout), *map(Path, variables.search_path())]
+        access = Access([Path("/")], runnable, [temporary, Path(os.devnull)])
+        in_checkout = Command(arguments, environment | {"TMPDIR": str(temporary)}, None, access)
+        # A snap needs privileges to start, and some version managers download the program on first use.
+        elsewhere = Command(arguments, environment, Path(path.anchor))
+        for command in (in_checkout, elsewhere):
+            started = _started_by(command, path.stem)
+            if is_script:  # A wrapper may add flags, so it is kept if it works in the sandbox.
+                yield Executable(path, (*_SYSTEM_PROGRAMS, *(started.needs if started else ())))
+            if started:
+                yield started
+
+
+def _started_by(command: Command, name: str) -> Executable | None:
+    """Return the program with a name that a command starts, along with the libraries that it has loaded."""
+    import psutil  # noqa: PLC0415 (most programs need no inspection)
+
+    with suppress(ProcessError, psutil.Error), processes.paused(command) as pid:
+        parent = psutil.Process(pid)
+        for process in reversed([parent, *parent.children(recursive=True)]):
+            path = Path(process.exe())
+            if path.name.lower().lstrip(".").startswith(name):
+                mapped = process.memory_maps() if hasattr(process, "memory_maps") else []
+                libraries = [Path(region.path) for region in mapped if ".so" in Path(region.path).suffixes]
+                return Executable(path, (path, *libraries))
+    return None
+
+
+def _all_but(directory: Path) -> Iterator[Path]:
+    """Yield files and directories that together are the whole file system, apart from one directory."""
+    for inner in (directory, *directory.parents[:-1]):
+        with suppress(OSError):  # The rest of a directory that cannot be listed is left out.
+            yield from [entry for entry in inner.parent.iterdir() if entry != inner and not entry.is_symlink()]
+
+
+def _is_script(path: Path) -> bool:
+    with suppress(OSError), path.open("rb") as file:  # A binary can be executable without being readable.
+        return file.read(2) == b"#!"
+    return False
+
+
+def _version_arguments(path: Path) -> list[str]:
+    return ["version", "--client"] if path.stem == "kubectl" else ["version"]
+
+
+def _version(command: Command) -> str:
+    """Return what a program prints as its version, or an empty string if it fails."""
+    try:
+        result = processes.run(command, _MAX_VERSION_BYTES)
+    except ProcessError:
+        return ""
+    if result.status:
+        return ""
+    size = Path(command.arguments[0]).stat().st_size  # Development builds share a version.
+    return f"{result.stdout.decode(errors='replace')} {size}"
+
+
+@contextmanager
+def temporary_directory() -> Iterator[Path]:
+    """Provide an empty directory, by its real path."""
+    with tempfile.TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True) as temporary:
+        yield Path(temporary).resolve()

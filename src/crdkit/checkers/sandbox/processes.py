@@ -1,0 +1,214 @@
+"""Runs a program with limits on its time, its memory and its output."""
+
+from __future__ import annotations
+
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+from typing import IO, Any, Final, NamedTuple
+
+from crdkit.checkers.sandbox import access, variables
+from crdkit.checkers.sandbox.access import Access
+
+TIMEOUT_SECONDS: Final = 300
+_MAX_MEMORY_BYTES: Final = 4 << 30
+_MAX_FILE_BYTES: Final = 1 << 30
+_MAX_STDERR_BYTES: Final = 16 << 20
+_CHUNK_BYTES: Final = 1 << 16
+_POLL_SECONDS: Final = 0.1
+
+
+class ProcessError(Exception):
+    """A program could not be started, or has exceeded a limit. The message can follow the program's name."""
+
+
+class Command(NamedTuple):
+    """A program to run, with all of its ``environment``. The first argument is its path, from `which`.
+
+    With ``access``, the kernel confines the program if it can, which `access.why_not_enforced` reports.
+    """
+
+    arguments: Sequence[str]
+    environment: Mapping[str, str]
+    directory: Path | None = None
+    access: Access | None = None
+
+
+class Result(NamedTuple):
+    """The exit status and the output of a program."""
+
+    status: int
+    stdout: bytes
+    stderr: bytes
+
+
+def which(name: str) -> Path | None:
+    """Return the path of a program. Unlike `shutil.which`, this never looks in the working directory."""
+    suffixes = os.environ.get("PATHEXT", ".exe").lower().split(";") if sys.platform == "win32" else [""]
+    for directory in variables.search_path():
+        for suffix in suffixes:
+            path = Path(directory, name + suffix)
+            if os.access(path, os.X_OK) and path.is_file():
+                return path
+    return None
+
+
+def run(command: Command, max_bytes: int, stdin: bytes = b"") -> Result:
+    """Run a program that may print ``max_bytes``, and wait for it. Raises `ProcessError`."""
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    with _input(stdin) as source, _started(command, source, subprocess.PIPE, subprocess.PIPE) as process:
+        assert process.stdout
+        assert process.stderr
+        stdout = _Reader(process.stdout, max_bytes)
+        stderr = _Reader(process.stderr, _MAX_STDERR_BYTES)
+        _wait([stdout, stderr], deadline)
+        try:
+            status = process.wait(deadline - time.monotonic())
+        except subprocess.TimeoutExpired as error:
+            raise _timeout() from error
+    return Result(status, bytes(stdout.content), bytes(stderr.content))
+
+
+def run_interactively(command: Command, stdin: IO[Any] | None) -> Result:
+    """Run a program of the user's that may prompt on standard error, without limits. Raises `ProcessError`."""
+    with _started(command, stdin or subprocess.DEVNULL, subprocess.PIPE, None) as process:
+        stdout, _ = process.communicate()
+    return Result(process.returncode, stdout, b"")
+
+
+@contextmanager
+def paused(command: Command) -> Iterator[int]:
+    """Provide the process ID of a program that has begun to print, and is blocked because nothing reads the rest.
+
+    The program must print more than 8 KiB. Raises `ProcessError`.
+    """
+    reading, writing = _narrow_pipe()
+    with open(reading, "rb", buffering=0) as stream, ExitStack() as cleanup:  # noqa: PTH123 (a descriptor)
+        with open(writing, "wb") as output:  # noqa: PTH123
+            process = cleanup.enter_context(_started(command, subprocess.DEVNULL, output, subprocess.DEVNULL))
+        first_byte = threading.Thread(target=stream.read, args=(1,), daemon=True)
+        first_byte.start()
+        _wait([first_byte], time.monotonic() + TIMEOUT_SECONDS)
+        yield process.pid
+
+
+def _narrow_pipe() -> tuple[int, int]:
+    """Return the descriptors for reading and writing a channel that buffers about 4 KiB."""
+    if sys.platform == "win32":
+        return os.pipe()
+    reading, writing = socket.socketpair()
+    reading.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+    writing.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 2048)
+    return reading.detach(), writing.detach()
+
+
+@contextmanager
+def _input(content: bytes) -> Iterator[IO[bytes] | int]:
+    if not content:
+        yield subprocess.DEVNULL
+        return
+    with tempfile.TemporaryFile() as file:
+        file.write(content)
+        file.seek(0)
+        yield file
+
+
+@contextmanager
+def _started(
+    command: Command, stdin: IO[Any] | int, stdout: IO[Any] | int, stderr: int | None
+) -> Iterator[subprocess.Popen[bytes]]:
+    """Provide a running process. If it still runs at the end, as after Ctrl-C, it is killed with its descendants."""
+
+    def start() -> subprocess.Popen[bytes]:
+        return subprocess.Popen(  # noqa: S603 (no shell, and the caller has chosen the program)
+            command.arguments,
+            bufsize=0,
+            stdin=stdin,
+            stdout=stdout,
+            stderr=stderr,
+            cwd=command.directory,
+            env=command.environment,
+        )
+
+    try:
+        if command.access and not access.why_not_enforced():
+            process = access.call_confined(command.access, start)
+        else:
+            process = start()
+    except (OSError, ValueError) as error:
+        raise ProcessError(f"failed: {error}") from error
+    try:
+        if command.access:
+            _limit_resources(process.pid)
+        yield process
+    finally:
+        if process.poll() is None:
+            _kill_descendants(process.pid)
+            process.kill()
+            process.wait()
+
+
+def _limit_resources(pid: int) -> None:
+    """Bound a process's memory and files. The limit on CPU time ends it even if crdkit itself is killed."""
+    if sys.platform == "linux":
+        import resource  # noqa: PLC0415 (only for Unix)
+
+        limits = {
+            resource.RLIMIT_DATA: _MAX_MEMORY_BYTES,
+            resource.RLIMIT_FSIZE: _MAX_FILE_BYTES,
+            resource.RLIMIT_CPU: 2 * int(TIMEOUT_SECONDS) + 1,
+        }
+        for kind, limit in limits.items():
+            with suppress(ProcessLookupError, PermissionError):  # The process has ended, or has a lower limit.
+                resource.prlimit(pid, kind, (limit, limit))
+
+
+def _kill_descendants(pid: int) -> None:
+    import psutil  # noqa: PLC0415 (rarely needed)
+
+    with suppress(psutil.Error):  # Any of them may have ended meanwhile.
+        for descendant in psutil.Process(pid).children(recursive=True):
+            with suppress(psutil.Error):
+                descendant.kill()
+
+
+class _Reader(threading.Thread):
+    """Collects the ``content`` of a stream until that ends or exceeds a limit, and then closes the stream."""
+
+    def __init__(self, stream: IO[bytes], max_bytes: int) -> None:
+        super().__init__(daemon=True)
+        self.content = bytearray()
+        self.max_bytes = max_bytes
+        self._stream = stream
+        self.start()
+
+    def run(self) -> None:
+        with self._stream:
+            while len(self.content) <= self.max_bytes and (chunk := self._stream.read(_CHUNK_BYTES)):
+                self.content += chunk
+
+
+def _wait(threads: Sequence[threading.Thread], deadline: float) -> None:
+    """Wait for threads in short steps, which on Windows is the only way to notice Ctrl-C. Raises `ProcessError`."""
+    readers = [thread for thread in threads if isinstance(thread, _Reader)]
+    while True:
+        running = [thread for thread in threads if thread.is_alive()]
+        for reader in readers:
+            if len(reader.content) > reader.max_bytes:
+                raise ProcessError(f"printed more than {reader.max_bytes} bytes")
+        if not running:
+            return
+        if time.monotonic() > deadline:
+            raise _timeout()
+        running[0].join(_POLL_SECONDS)
+
+
+def _timeout() -> ProcessError:
+    return ProcessError(f"timed out after {TIMEOUT_SECONDS} seconds")
