@@ -6,6 +6,8 @@ import contextlib
 import hashlib
 import marshal
 import os
+import stat
+import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterable
@@ -34,15 +36,15 @@ class Cache:
     """The cache for reading some ``checkouts``.
 
     If the user's cache directory lies in one of them or in any git repository, a pull request could add entries to
-    it. A temporary directory then takes its place, as it does if the directory cannot be written. Create the cache
-    before forking, so that all processes share that directory.
+    it. A temporary directory then takes its place, as it does if the user cannot write the directory or another user
+    can. Create the cache before forking, so that all processes share that directory.
     """
 
     def __init__(self, checkouts: Iterable[Path] = ()) -> None:
         import platformdirs  # noqa: PLC0415 (start-up time)
 
         self.root = platformdirs.user_cache_path("crdkit", appauthor=False)
-        if _is_in_checkout(self.root, checkouts) or not _make_directory(self.root):
+        if _is_in_checkout(self.root, checkouts) or not _make_directory(self.root) or _is_shared(self.root):
             self.root = Path(_temporary_directory().name)
 
     def path(self, section: str, *key: bytes) -> Path:
@@ -128,10 +130,55 @@ def _is_in_checkout(directory: Path, checkouts: Iterable[Path]) -> bool:
     return False
 
 
+def _is_shared(directory: Path) -> bool:
+    """Return whether another user could write in a directory, or put another one in its place."""
+    if sys.platform == "win32":  # Its place is in the user's profile, and modes mean nothing there.
+        return False
+    try:
+        for parent in {*directory.absolute().parents, *files.real(directory).parents}:
+            if _others_can_write(parent, tolerates_sticky=True):
+                return True
+        paths = [directory, files.real(directory)]
+        if directory.stat().st_mode & (stat.S_IXGRP | stat.S_IXOTH):
+            paths += directory.rglob("*")
+        return any(map(_others_can_write, paths))
+    except OSError:
+        return True
+
+
+def _others_can_write(path: Path, *, tolerates_sticky: bool = False) -> bool:
+    """Return whether a user other than root can change a file. With the sticky bit, as on /tmp, they can only add."""
+    assert sys.platform != "win32"
+    status = path.lstat()
+    if status.st_uid not in (0, os.geteuid()):
+        return True
+    if stat.S_ISLNK(status.st_mode) or (tolerates_sticky and status.st_mode & stat.S_ISVTX):
+        return False
+    if status.st_mode & stat.S_IWGRP and not _is_private_group(status.st_gid):
+        return True
+    return bool(status.st_mode & stat.S_IWOTH)
+
+
+def _is_private_group(number: int) -> bool:
+    """Return whether a group is the user's own, to which many systems give write access by default."""
+    assert sys.platform != "win32"
+    import grp  # noqa: PLC0415 (only for Unix)
+    import pwd  # noqa: PLC0415
+
+    try:
+        user = pwd.getpwuid(os.geteuid()).pw_name
+        group = grp.getgrgid(number)
+    except KeyError:
+        return False
+    return group.gr_name == user and set(group.gr_mem) <= {user}
+
+
 def _make_directory(path: Path) -> bool:
     """Create a directory that only the user can read, since renderings contain Secrets. Return if it is writable."""
     try:
-        path.mkdir(mode=0o700, parents=True, exist_ok=True)
+        for directory in (*reversed(path.parents), path):  # With parents=True, the umask would decide their modes.
+            if not directory.is_dir():
+                directory.mkdir(mode=0o700, exist_ok=True)
     except OSError:
         return False
     return os.access(path, os.W_OK)
