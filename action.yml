@@ -4,6 +4,11 @@ inputs:
   args:
     description: Paths and options for crdkit validate, quoted as in a shell. They override .crdkit.yaml.
     default: ""
+  sandbox:
+    description: >-
+      With "required", the action fails where the kernel cannot confine Helm and kustomize, as on macOS. Use "auto" to
+      render there all the same, if you trust every pull request.
+    default: required
 runs:
   using: composite
   steps:
@@ -16,19 +21,24 @@ runs:
     shell: bash
     env:
       PYTHON: ${{ steps.python.outputs.python-path }}
+    # Python must import nothing from the checkout, hence the other directory and -I.
     # Only the wheels in the lock file are downloaded. They include the build backend.
     run: |
-      "$PYTHON" -m venv "$RUNNER_TEMP/crdkit"
-      install=("$RUNNER_TEMP/crdkit/bin/pip" install --quiet --disable-pip-version-check --no-deps)
+      cd "$RUNNER_TEMP"
+      unset PYTHONPATH
+      "$PYTHON" -I -m venv "$RUNNER_TEMP/crdkit"
+      install=("$RUNNER_TEMP/crdkit/bin/python" -I -m pip install --quiet --disable-pip-version-check --no-deps)
       "${install[@]}" --only-binary :all: --requirement "$GITHUB_ACTION_PATH/requirements-action.lock"
       "${install[@]}" --no-index --no-build-isolation "$GITHUB_ACTION_PATH"
   - name: Validate
     shell: bash
     env:
       ARGS: ${{ inputs.args }}
+      SANDBOX: ${{ inputs.sandbox }}
     # The arguments are split without a shell, so that they cannot run commands.
     run: |
-      "$RUNNER_TEMP/crdkit/bin/python" -P -c '
+      "$RUNNER_TEMP/crdkit/bin/python" -I -c '
       import os, shlex
       from crdkit.cli.main import main
-      main(["validate", "--output", "github", *shlex.split(os.environ["ARGS"])], "crdkit")'
+      options = ["--output", "github", "--sandbox", os.environ["SANDBOX"]]
+      main(["validate", *options, *shlex.split(os.environ["ARGS"])], "crdkit")'

@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 import tomllib
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -17,33 +18,85 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
 from tests.support.checkers.repository import write
-from tests.support.cli.commands import crdkit
+from tests.support.checkers.sandbox import needs_sandbox
 
 ROOT = Path(__file__).parents[2]
-STEPS = yaml.safe_load((ROOT / "action.yml").read_text())["runs"]["steps"]
+ACTION = yaml.safe_load((ROOT / "action.yml").read_text())
+STEPS = ACTION["runs"]["steps"]
+needs_bash = pytest.mark.skipif(os.name != "posix" or not shutil.which("bash"), reason="needs bash")
 
 
 @pytest.fixture(autouse=True)
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.chdir(tmp_path)
+    (tmp_path / "checkout").mkdir()
+    monkeypatch.chdir(tmp_path / "checkout")
     write({"examples/shirts.yaml": (ROOT / "examples/shirts.yaml").read_text()})
 
 
-def test_pre_commit_hook_uses_the_configuration_file() -> None:
+@pytest.fixture
+def hostile_modules(tmp_path: Path) -> Iterator[dict[str, str]]:
+    """Put modules in the checkout that must not be imported, and provide variables that would let Python find them."""
+    names = ("venv", "pip", "ensurepip", "sitecustomize", "shlex", "click", "crdkit")
+    write({f"{name}.py": f"open({str(tmp_path / 'imported')!r}, 'w')" for name in names})
+    yield os.environ | {"PYTHONPATH": f".{os.pathsep}{Path.cwd()}", "RUNNER_TEMP": str(tmp_path), "SANDBOX": "auto"}
+    assert not (tmp_path / "imported").exists()
+
+
+def script(path: Path, text: str) -> None:
+    write({str(path): f"#!/bin/sh\n{text}"})
+    path.chmod(0o700)
+
+
+def test_pre_commit_hook_imports_nothing_from_the_checkout(hostile_modules: dict[str, str]) -> None:
     (hook,) = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())
     write({".crdkit.yaml": "validate: {paths: examples}"})
-    assert crdkit(*hook["entry"].split()[1:]).output == "1 object checked, 0 errors, 0 warnings\n"
+    program, *arguments = hook["entry"].split()
+    command = [shutil.which(program, path=Path(sys.executable).parent), *arguments]
+    result = subprocess.run(command, env=hostile_modules, capture_output=True, text=True, check=False)
+    assert result.stderr.startswith("1 object checked, 0 errors, 0 warnings\n")
 
 
-@pytest.mark.skipif(os.name != "posix" or not shutil.which("bash"), reason="needs bash")
-def test_action_annotates_errors(tmp_path: Path) -> None:
-    script = STEPS[-1]["run"]
-    write({"a $(b).yaml": "kind: A", "crdkit/bin/python": f'#!/bin/sh\nexec {shlex.quote(sys.executable)} "$@"'})
-    Path("crdkit/bin/python").chmod(0o700)
-    env = os.environ | {"RUNNER_TEMP": str(tmp_path), "ARGS": '"a $(b).yaml"'}
-    result = subprocess.run(["bash", "-ec", script], env=env, capture_output=True, text=True, check=False)
+def run_validation(tmp_path: Path, variables: dict[str, str]) -> subprocess.CompletedProcess[str]:
+    script(tmp_path / "crdkit/bin/python", f'exec {shlex.quote(sys.executable)} "$@"')
+    return subprocess.run(["bash", "-ec", STEPS[-1]["run"]], env=variables, capture_output=True, text=True, check=False)
+
+
+@needs_bash
+def test_action_annotates_errors(tmp_path: Path, hostile_modules: dict[str, str]) -> None:
+    write({"a $(b).yaml": "kind: A"})
+    result = run_validation(tmp_path, hostile_modules | {"ARGS": '"a $(b).yaml"'})
     assert result.returncode == 1
     assert result.stdout.startswith("::error file=a $(b).yaml,line=1")
+
+
+@needs_bash
+@needs_sandbox
+def test_action_fails_without_a_sandbox_unless_that_is_accepted(
+    tmp_path: Path, hostile_modules: dict[str, str]
+) -> None:
+    variables = hostile_modules | {"ARGS": "examples", "SANDBOX": ACTION["inputs"]["sandbox"]["default"]}
+    assert STEPS[-1]["env"]["SANDBOX"] == "${{ inputs.sandbox }}"
+    assert run_validation(tmp_path, variables).returncode == 0
+    # Python reports this processor, for which crdkit has no seccomp filter.
+    command = ["setarch", "linux32", "bash", "-ec", STEPS[-1]["run"]]
+    result = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
+    assert (result.returncode, "sandbox: auto" in result.stderr) == (2, True)
+    assert (
+        subprocess.run(command, env=variables | {"SANDBOX": "auto"}, capture_output=True, check=False).returncode == 0
+    )
+
+
+@needs_bash
+def test_action_imports_nothing_from_the_checkout(tmp_path: Path, hostile_modules: dict[str, str]) -> None:
+    """With --help, the real venv and pip are imported, and install nothing."""
+    for name in ("python", "crdkit/bin/python"):
+        script(tmp_path / name, f'exec {shlex.quote(sys.executable)} "$@" --help')
+    variables = hostile_modules | {"PYTHON": str(tmp_path / "python"), "GITHUB_ACTION_PATH": "action"}
+    result = subprocess.run(
+        ["bash", "-ec", STEPS[1]["run"]], env=variables, capture_output=True, text=True, check=False
+    )
+    assert not (tmp_path / "imported").exists()
+    assert ("virtual Python environments" in result.stdout, "pip install" in result.stdout) == (True, True)
 
 
 def test_pre_commit_hook_runs_whichever_file_changes() -> None:
@@ -58,10 +111,9 @@ def test_action_names_other_actions_by_commit() -> None:
     assert all(re.fullmatch(r"[\w./-]+@[0-9a-f]{40}", name) for name in used)
 
 
-@pytest.mark.skipif(os.name != "posix" or not shutil.which("bash"), reason="needs bash")
+@needs_bash
 def test_action_downloads_only_the_lock_file(tmp_path: Path) -> None:
-    write({"crdkit/bin/pip": '#!/bin/sh\necho "$@"'})
-    Path("crdkit/bin/pip").chmod(0o700)
+    script(tmp_path / "crdkit/bin/python", 'echo "$@"')
     env = os.environ | {"RUNNER_TEMP": str(tmp_path), "PYTHON": "true", "GITHUB_ACTION_PATH": "action"}
     output = subprocess.check_output(["bash", "-ec", STEPS[1]["run"]], env=env, text=True)
     dependencies, project = output.splitlines()
