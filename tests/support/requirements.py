@@ -21,6 +21,7 @@ class Requirement(StrEnum):
     STRACE = "strace"
 
     GO = "Go and its module proxy"
+    LANDLOCK = "Landlock"
     LOOP_DEVICES = "root and loop devices"
     REAL_CLUSTER = "a real cluster"
     ROOT = "root"

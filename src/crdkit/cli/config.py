@@ -15,6 +15,7 @@ from crdkit.cli import options
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 _COMMAND_LINE_ONLY: Final = (
     "using",
+    "sandbox",
     "exec",
     "exec-allow",
     "upgrade-from-program",

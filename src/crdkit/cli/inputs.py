@@ -15,9 +15,10 @@ from click.core import ParameterSource
 
 from crdkit.checkers.manifests import loading, parallel
 from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.options import ReadOptions, Sandbox
 from crdkit.checkers.report.progress import Progress
-from crdkit.cli import config, options
+from crdkit.checkers.sandbox import access
+from crdkit.cli import config, options, reporting
 
 
 def _check_variables(_ctx: click.Context, _param: click.Parameter, settings: tuple[str, ...]) -> tuple[str, ...]:
@@ -38,6 +39,14 @@ _OPTIONS: Final = (
     click.option(
         "--allow-remote/--no-allow-remote",
         help="Download the Helm charts, kustomize bases and test inputs that files refer to by URL.",
+    ),
+    click.option(
+        "--sandbox",
+        type=click.Choice([mode.value for mode in Sandbox]),
+        default=Sandbox.AUTO.value,
+        show_default=True,
+        help="Whether the kernel confines Helm and kustomize. With required, the command fails where it cannot. With"
+        " off, they get your files, variables and network, as their plugins need.",
     ),
     _repeatable("--kustomize-option", "FLAG", "Pass a flag to kustomize build."),
     _repeatable("--helm-option", "FLAG", "Pass a flag to helm template."),
@@ -81,7 +90,18 @@ def read_options_without_jobs(command: Callable[..., Any]) -> Callable[..., Any]
             given["jobs"] = parallel.available_cores()
         kube = getattr(values.get("flags"), "kube_version", None) or values.get("kube_version")
         kube = kube or min(values["kube_versions"])
-        return command(reading=ReadOptions(kube=kube, **given), **values)
+        given["sandbox"] = Sandbox(given["sandbox"])
+        reading = ReadOptions(kube=kube, **given)
+        if reading.sandbox is Sandbox.REQUIRED and reading.render and (reason := access.why_not_enforced()):
+            reporting.fail(
+                f"{reason}. Use --no-render, or if you trust the input, --sandbox=auto (in the GitHub action,"
+                " 'sandbox: auto')"
+            )
+        try:
+            return command(reading=reading, **values)
+        finally:
+            for notice in sorted(reading.notices):
+                reporting.warn(notice)
 
     return options.section(options.READING, *_OPTIONS)(wrapper)
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import os
 import shutil
+import sys
 import time
-from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -15,11 +15,15 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.cache import Cache, Rendered
 from crdkit.checkers.manifests.renderers import programs
+from crdkit.checkers.sandbox import processes
+from crdkit.checkers.sandbox.processes import Command
 from tests.support.checkers.charts import application, chart, helm_release
 from tests.support.checkers.crontabs import make_crd
 from tests.support.checkers.repository import commit, config_map, deployed, errors, flux, load, write
 from tests.support.programs import needs_helm, needs_kustomize
+from tests.support.requirements import Requirement
 
+needs_root = Requirement.ROOT.skip_unless(sys.platform == "linux" and os.geteuid() == 0)
 PARTS = (
     *(".Values.a", ".Release.Name", '.Files.Get "file.txt"', 'include "helper" .', ".Chart.Version"),
     *(".Capabilities.KubeVersion.Minor", '.Capabilities.APIVersions.Has "example.com/v1"'),
@@ -56,10 +60,9 @@ def runs(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     commands = []
     run = programs.run
 
-    def recording(command: Sequence[str], **options: Any) -> bytes:
-        if command[1] in ("template", "build", "kustomize"):
-            commands.append(command[1])
-        return run(command, **options)
+    def recording(name: str, command: Command) -> bytes:
+        commands.append(name)
+        return run(name, command)
 
     monkeypatch.setattr(programs, "run", recording)
     return commands
@@ -140,7 +143,7 @@ def test_another_version_of_the_program_renders_again(runs: list[str], monkeypat
 
 
 @needs_helm
-def test_a_flag_that_reads_a_file_turns_the_cache_off() -> None:
+def test_the_file_of_a_flag_is_an_input() -> None:
     write(chart())
     for port in (81, 82):
         write({"../values.yaml": {"port": port}})
@@ -188,16 +191,43 @@ def test_a_failure_is_kept_for_a_day(runs: list[str]) -> None:
 
 @needs_helm
 def test_a_crash_is_not_kept(monkeypatch: pytest.MonkeyPatch) -> None:
-    write(
-        chart()
-        | {"../bin/helm": f'#!/bin/sh\n[ "$1" = template ] && [ -e crash ] && exit 2\nexec {shutil.which("helm")} "$@"'}
-    )
-    Path("../bin/helm").chmod(0o700)
-    monkeypatch.setenv("PATH", str(Path("../bin").resolve()), prepend=os.pathsep)
-    Path("crash").touch()
-    assert errors(load())
-    Path("crash").unlink()
+    write(chart("other", ""))
+    load()  # This finds Helm's version.
+    write(chart())
+    with monkeypatch.context() as crashing:
+        crashing.setattr(processes, "run", lambda *_: processes.Result(2, b"", b"panic"))
+        assert errors(load())
     assert not errors(load())
+
+
+def poison(monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Create a cache with one entry in a directory that others may enter, and return the entry."""
+    monkeypatch.setenv("XDG_CACHE_HOME", str(Path("../shared/cache").resolve()))
+    cache = Cache()
+    cache.rendering([b"key"], lambda: Rendered(b"forged"))
+    cache.root.chmod(0o755)
+    assert Cache().rendering([b"key"], lambda: Rendered(b"true")) == Rendered(b"forged")
+    return cache.path("results", b"key")
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="the cache's place depends on the system")
+@pytest.mark.parametrize("levels_up", range(5))
+@pytest.mark.parametrize(
+    "how", ["mode", pytest.param("owner", marks=needs_root), pytest.param("group", marks=needs_root)]
+)
+def test_a_cache_that_another_user_can_write_is_not_used(
+    how: str, levels_up: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    entry = poison(monkeypatch)
+    path = (entry, *entry.parents)[levels_up]
+    if how == "owner":
+        os.chown(path, 65534, -1)
+    elif how == "group":
+        os.chown(path, -1, 65534)
+        path.chmod(0o770)
+    else:
+        path.chmod(0o777)
+    assert Cache().rendering([b"key"], lambda: Rendered(b"true")) == Rendered(b"true")
 
 
 def test_a_large_document_is_read_from_the_cache_as_it_was_parsed() -> None:

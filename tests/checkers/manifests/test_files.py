@@ -62,3 +62,16 @@ def test_every_entry_is_found_or_skipped() -> None:
     assert list(listing.found.values()) == ["Kustomization", "z.yml", "z/a.JSON"]
     details = {name: cause.detail for name, cause in listing.skipped.items()}
     assert details == {".hidden": "hidden", "a.txt": "not YAML or JSON", "pipe.yaml": "not a regular file"}
+
+
+@needs_links
+def test_a_link_to_another_repository_does_not_make_that_the_checkout() -> None:
+    write({"../other/repository/.git/HEAD": "", "../other/repository/a.yaml": "a: b"})
+    Path("link").symlink_to("../other")
+    with pytest.raises(NoInput, match="leads out of the checkout"):
+        Listing(["*/*/a.yaml"])
+
+
+@pytest.mark.parametrize("name", [".git", ".GIT", "a/.git. ", "GIT~1"])
+def test_no_spelling_of_the_git_directory_is_in_the_checkout(name: str) -> None:
+    assert not Checkout.around(".").contains(f"{name}/config")

@@ -274,6 +274,11 @@ def test_test_file_cannot_read_outside_the_checkout(crd: str, message: str) -> N
     assert (result.exit_code, message in result.stdout) == (1, True)
 
 
+def test_test_file_cannot_use_the_kubeconfig() -> None:
+    write({"a.test.yaml": {"crd": "cluster:", "cases": [{"name": "a", "object": {}}]}})
+    assert "cannot use your kubeconfig" in crdkit("test", "--allow-remote").stdout
+
+
 def test_other_files_are_not_quoted_and_not_read_without_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     result = crdkit("validate", "../token")
     assert (result.exit_code, "s3cret" in result.output) == (1, False)

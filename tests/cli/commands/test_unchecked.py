@@ -230,7 +230,7 @@ def test_reason_applies_only_where_it_should(reason: Reason, detail: str) -> Non
 def test_release_needs_a_recent_helm(monkeypatch: pytest.MonkeyPatch) -> None:
     write(chart() | {"r.yaml": helm_release()})
     assert not applies(Reason.NEEDS_HELM, "", "r.yaml")
-    monkeypatch.setattr(template, "version", lambda: "v3.16.4")
+    monkeypatch.setattr(template, "version_numbers", lambda _: (3, 16))
     assert applies(Reason.NEEDS_HELM, "", "r.yaml")
 
 

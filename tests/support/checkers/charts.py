@@ -78,7 +78,9 @@ class Repository:
 
     def __init__(self) -> None:
         self.address, self.requests = "", list[str]()
-        self.content: dict[str, bytes] = {}
+        self.content: dict[str, bytes] = {"/v2/": b"{}"}
+        self.authorization: str | None = None
+        """The header that each request must have."""
         self.push(SERVICE)
 
     def push(self, template: str) -> None:
@@ -112,7 +114,12 @@ def repository() -> Iterator[Repository]:
         def do_GET(self) -> None:
             served.requests.append(self.path)
             data = served.content.get(self.path.partition("?")[0], b"")
-            self.send_response(200 if data else 404)
+            if served.authorization not in (None, self.headers["Authorization"]):
+                data = b""
+                self.send_response(401)
+                self.send_header("WWW-Authenticate", 'Basic realm="charts"')
+            else:
+                self.send_response(200 if data else 404)
             self.send_header("Content-Length", str(len(data)))
             self.send_header("Content-Type", _MANIFEST_TYPE if "/manifests/" in self.path else "application/json")
             self.send_header("Docker-Content-Digest", _digest(data))

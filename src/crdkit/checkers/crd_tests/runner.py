@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 import os
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
@@ -88,7 +89,11 @@ class Runner:
         source = document.value["crd"]
         if not sources.is_remote(source):
             source = str(Path(document.file).parent / source)
-            files.Checkout.around(document.file).check(source)
+            checkout = files.Checkout.around(document.file)
+            for path in (source, *glob.glob(source, recursive=True)):  # noqa: PTH207 (the pattern may be absolute)
+                checkout.check(path)
+        elif source.startswith(sources.CLUSTER):
+            raise NoInput("a test file cannot use your kubeconfig; name a path or a URL")
         elif not self._options.allow_remote:
             raise NoInput(f"{source} needs the network: use --allow-remote")
         if source not in self._crds_by_source:

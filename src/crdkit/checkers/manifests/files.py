@@ -28,10 +28,18 @@ class Checkout(NamedTuple):
     def around(cls, path: str | Path) -> Checkout:
         """Return the git repository that contains a path, or else the working directory, or else the path itself."""
         path = absolute(path)
-        for directory in (path, *path.parents):
-            if os.path.lexists(directory / ".git") and not directory.is_symlink():
-                return cls(directory, is_repository=True)
-        return cls(Path.cwd() if path.is_relative_to(Path.cwd()) else path, is_repository=False)
+        working_directory = Path.cwd()
+        root = None
+        for directory in (*reversed(path.parents), path):
+            is_untrusted = root is not None or directory.is_relative_to(working_directory)
+            is_link = os.path.islink(directory)  # noqa: PTH114 (tolerates long names)
+            if is_link and is_untrusted:  # The link may lead to another repository.
+                break
+            if not is_link and os.path.lexists(directory / ".git"):
+                root = directory
+        if root:
+            return cls(root, is_repository=True)
+        return cls(working_directory if path.is_relative_to(working_directory) else path, is_repository=False)
 
     def check(self, path: str | Path) -> None:
         """Raise `NoInput` if a path leads out of the checkout.
@@ -46,7 +54,7 @@ class Checkout(NamedTuple):
         """Return whether a path is in the checkout, and not in ``.git``, which may have credentials."""
         if "\0" in str(path) or not (target := real(path)).is_relative_to(root := real(self.root)):
             return False
-        return ".git" not in target.relative_to(root).parts
+        return not is_in_git_directory(target.relative_to(root))
 
 
 class Scope(NamedTuple):
@@ -167,6 +175,11 @@ def walk(directory: Path) -> Iterator[Path]:
         names[:] = [name for name in names if name != ".git"]
         links = [name for name in names if Path(parent, name).is_symlink()]
         yield from (Path(parent, name) for name in (*file_names, *links))
+
+
+def is_in_git_directory(path: Path) -> bool:
+    """Return whether a relative path goes through ``.git``, in any spelling that macOS or Windows accepts."""
+    return any(part.casefold().rstrip(". ") in (".git", "git~1") for part in path.parts)
 
 
 def absolute(path: str | Path) -> Path:

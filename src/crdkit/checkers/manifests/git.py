@@ -2,27 +2,19 @@
 
 from __future__ import annotations
 
-import io
 import os
 import posixpath
-import subprocess
 from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
-from typing import Final, NamedTuple
+from typing import Final
 
 from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.git_repository import LINK_MODE, Entry, GitError, GitRepository
 from crdkit.checkers.manifests.renderers import MARKER_FILES
 
-_LINK_MODE: Final = "120000"
 _MERGE_BASE: Final = "..."
 _RELEASE_MARKERS: Final = (b"toolkit.fluxcd.io", b"argoproj.io")
-
-
-class _Blob(NamedTuple):
-    mode: str
-    object_id: str
-    path: PurePosixPath
 
 
 def is_revision_path(source: str) -> bool:
@@ -70,33 +62,34 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
     revision = source.partition(":")[0]
     if revision != (branch := revision.removesuffix(_MERGE_BASE)):
         revision = _merge_base(branch) or branch
-    tree = _git(source, "rev-parse", "--verify", "--end-of-options", f"{revision}^{{tree}}").decode().strip()
-    prefix = os.fsdecode(_git(source, "rev-parse", "--show-prefix")).rstrip("\n")
-    blobs = _list_blobs(source, tree)
+    repository = _repository()
+    entries = _list_files(repository, revision, source)
     places = {}
-    selected: set[_Blob] = set()
+    selected: set[Entry] = set()
     for location in locations:
-        path = location.partition(":")[2]
-        wanted = PurePosixPath(posixpath.normpath(prefix + path if path.partition("/")[0] in (".", "..") else path))
-        if found := [blob for blob in blobs if blob.path.is_relative_to(wanted)]:
+        wanted = _path_in(repository, location)
+        if found := [entry for entry in entries if entry.path.is_relative_to(wanted)]:
             places[location] = directory / wanted
             selected.update(found)
-        elif not (may_be_new and Path("../" * len(PurePosixPath(prefix).parts), wanted).exists()):
+        elif not (may_be_new and (repository.root / wanted).exists()):
             raise NoInput(f"{location} is neither a file nor a path in a git revision")
     (directory / ".git").mkdir()  # This marks the extent of the checkout.
     try:
-        content = _write(source, [blob for blob in blobs if blob in selected], directory)
-        has_marker = any(blob.mode == _LINK_MODE or blob.path.name in MARKER_FILES for blob in selected)
+        content = repository.write([entry for entry in entries if entry in selected], directory)
+        has_marker = any(entry.mode == LINK_MODE or entry.path.name in MARKER_FILES for entry in selected)
         if has_marker or any(marker in content for marker in _RELEASE_MARKERS):  # These can refer to any other file.
-            _write(source, [blob for blob in blobs if blob not in selected], directory)
+            repository.write([entry for entry in entries if entry not in selected], directory)
+    except GitError as error:
+        raise NoInput(f"cannot copy {source}: {error}") from error
     except OSError as error:
         raise NoInput(f"cannot copy {source}: {error.strerror}") from error
-    return places, directory / prefix
+    return places, directory / _path_in(repository, ":.")
 
 
 def exists(source: str) -> bool:
     """Return whether a ``REVISION:PATH`` names a file or directory."""
-    return bool(_object_id("rev-parse", "--verify", "--end-of-options", source))
+    location = f"{source.partition(':')[0]}:{_path_in(_repository(), source)}"
+    return bool(_object_id("rev-parse", "--verify", "--end-of-options", location))
 
 
 def lacks_merge_base(revision: str) -> bool:
@@ -104,34 +97,29 @@ def lacks_merge_base(revision: str) -> bool:
     return revision.endswith(_MERGE_BASE) and not _merge_base(revision.removesuffix(_MERGE_BASE))
 
 
-def _list_blobs(source: str, tree: str) -> list[_Blob]:
-    blobs = []
-    for entry in filter(None, os.fsdecode(_git(source, "ls-tree", "-r", "-l", "-z", "--full-tree", tree)).split("\0")):
-        details, _, name = entry.partition("\t")
-        mode, kind, object_id, size = details.split()
-        if kind == "blob" and size.isdigit() and int(size) <= documents.MAX_BYTES:
-            blobs.append(_Blob(mode, object_id, PurePosixPath(name)))
-        elif kind == "blob" and name.endswith(files.SUFFIXES):
-            raise NoInput(f"cannot read {name} in {source}: missing or too large")
-    return blobs
+def _repository() -> GitRepository:
+    return GitRepository(files.Checkout.around(".").root)
 
 
-def _write(source: str, blobs: list[_Blob], directory: Path) -> bytes:
-    """Write files, and return their contents."""
-    requests = "".join(f"{blob.object_id}\n" for blob in blobs).encode()
-    stream = io.BytesIO(_git(source, "cat-file", "--batch", stdin=requests))
-    root = files.real(directory)
-    for blob in blobs:
-        content = stream.read(int(stream.readline().split()[2]) + 1)[:-1]
-        target = directory / blob.path
-        if not files.real(target).is_relative_to(root):  # A forged tree can have ".." or a file below a link.
-            raise NoInput(f"{blob.path} in {source} leads out of the checkout")
-        target.parent.mkdir(parents=True, exist_ok=True)
-        if blob.mode == _LINK_MODE:
-            target.symlink_to(os.fsdecode(content))
-        else:
-            target.write_bytes(content)
-    return stream.getvalue()
+def _path_in(repository: GitRepository, location: str) -> PurePosixPath:
+    """Return the PATH of ``REVISION:PATH``, relative to the root of the repository."""
+    path = location.partition(":")[2]
+    if path.partition("/")[0] in (".", ".."):
+        path = f"{files.real('.').relative_to(repository.root).as_posix()}/{path}"
+    return PurePosixPath(posixpath.normpath(path))
+
+
+def _list_files(repository: GitRepository, revision: str, source: str) -> list[Entry]:
+    """Return the readable files and links of a revision. Raises `NoInput` if it is missing or lacks a manifest."""
+    try:
+        tree = repository.download("rev-parse", "--verify", "--end-of-options", f"{revision}^{{tree}}")
+        entries = [entry for entry in repository.entries(tree.decode().strip()) if not entry.is_submodule]
+    except GitError as error:
+        raise NoInput(f"{source} is neither a file nor a path in a git revision ({error})") from error
+    for entry in entries:
+        if not entry.is_readable and entry.path.name.endswith(files.SUFFIXES):
+            raise NoInput(f"cannot read {entry.path} in {source}: missing or too large")
+    return [entry for entry in entries if entry.is_readable]
 
 
 def _commit(name: str) -> str:
@@ -145,20 +133,10 @@ def _merge_base(revision: str) -> str:
 
 def _object_id(*arguments: str) -> str:
     try:
-        return _git("", *arguments).decode().strip()
-    except NoInput:
+        return _repository().run(*arguments).decode().strip()
+    except GitError:
         return ""
 
 
 def _ambiguous(source: str) -> NoInput:
     return NoInput(f"{source} is both a path and a git revision; write ./{source} for the path, or remove it")
-
-
-def _git(source: str, *arguments: str, stdin: bytes = b"") -> bytes:
-    try:
-        return subprocess.run(["git", *arguments], input=stdin, capture_output=True, check=True).stdout  # noqa: S603, S607 (the user's git)
-    except OSError as error:
-        raise NoInput(f"{source} is not a file, and git cannot be run: {error.strerror}") from error
-    except subprocess.CalledProcessError as error:
-        reason = error.stderr.decode(errors="replace").strip()
-        raise NoInput(f"{source} is neither a file nor a path in a git revision ({reason})") from error

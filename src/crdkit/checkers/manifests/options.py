@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Iterable, Mapping
+from dataclasses import field
 from pathlib import Path
 from typing import Any, Final
 
@@ -29,6 +31,14 @@ _SAFE_FLAGS: Final = {
 """The flags that a configuration file may give to the renderers. Others could run programs or read any file."""
 
 
+class Sandbox(enum.StrEnum):
+    """Whether the kernel confines Helm and kustomize: if it can, always, or never."""
+
+    AUTO = "auto"
+    REQUIRED = "required"
+    OFF = "off"
+
+
 @record(kw_only=True)
 class ReadOptions:
     """How to read manifests. Most fields are named after the command-line options that set them."""
@@ -39,6 +49,7 @@ class ReadOptions:
     """Whether ``exclude`` also applies to the paths that the user named."""
     render: bool = True
     allow_remote: bool = False
+    sandbox: Sandbox = Sandbox.AUTO
     kustomize_option: tuple[str, ...] = ()
     helm_option: tuple[str, ...] = ()
     helm_values: tuple[str, ...] = ()
@@ -55,6 +66,8 @@ class ReadOptions:
     """Whether the objects will be compared with existing ones, so that Helm would upgrade its releases."""
     is_base: bool = False
     """Whether this is the state before a change, which may lack the paths and files that the change adds."""
+    notices: set[str] = field(default_factory=set, compare=False)
+    """Collects what the user must learn about the whole run. The copies of these options share the set."""
 
     @property
     def exclusions(self) -> Exclusions:
@@ -65,12 +78,6 @@ class ReadOptions:
     def variables(self) -> dict[str, str]:
         """The values of ``substitute``, by name."""
         return dict(setting.partition("=")[::2] for setting in self.substitute)
-
-    @property
-    def has_only_safe_flags(self) -> bool:
-        """Whether no flag makes kustomize or Helm run a program, or read a file or a cluster."""
-        given = {"helm-option": self.helm_option, "kustomize-option": self.kustomize_option}
-        return all(flag.partition("=")[0] in _SAFE_FLAGS[key] for key, flags in given.items() for flag in flags)
 
     @classmethod
     def from_config(cls, values: Mapping[str, Any], kube: KubeVersion) -> ReadOptions:

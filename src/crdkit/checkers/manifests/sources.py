@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
 CLUSTER: Final = "cluster:"
 """The prefix of a source that stands for a cluster's CRDs. The name of a kubeconfig context may follow."""
 _TIMEOUT_SECONDS: Final = 30
+_TOTAL_SECONDS: Final = 300
 
 
 class NotFound(NoInput):
@@ -56,6 +58,7 @@ def download(url: str) -> bytes:
     import httpx2  # noqa: PLC0415 (most runs read only files)
 
     content = bytearray()
+    deadline = time.monotonic() + _TOTAL_SECONDS
     try:
         with httpx2.stream("GET", url, follow_redirects=True, timeout=_TIMEOUT_SECONDS) as response:
             if not response.is_success:
@@ -65,6 +68,8 @@ def download(url: str) -> bytes:
                 content += chunk
                 if len(content) > documents.MAX_BYTES:
                     raise NoInput(f"cannot read {url}: larger than {documents.MAX_BYTES} bytes")
+                if time.monotonic() > deadline:
+                    raise NoInput(f"cannot read {url}: timed out after {_TOTAL_SECONDS} seconds")
     except (httpx2.HTTPError, httpx2.InvalidURL) as error:
         raise NoInput(f"cannot read {url}: {error}") from error
     return bytes(content)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from pathlib import Path
 
@@ -10,36 +11,31 @@ import pytest
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import DocumentError
 from crdkit.checkers.manifests.renderers import programs
+from crdkit.checkers.sandbox import executables, processes
+from crdkit.checkers.sandbox.processes import Command
 
 
-def run(code: str, *, allow_remote: bool = False) -> bytes:
-    return programs.run([sys.executable, "-c", f"import os, sys, time; {code}"], allow_remote=allow_remote)
-
-
-def test_downloads_are_blocked_unless_they_are_allowed(monkeypatch: pytest.MonkeyPatch) -> None:
-    names = ["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy", "NO_PROXY", "no_proxy", "GIT_ALLOW_PROTOCOL"]
-    for name in names:
-        monkeypatch.setenv(name, "*")
-    code = f"print(*map(os.getenv, {names}))"
-    assert run(code).split() == [*[b"http://127.0.0.1:0"] * 4, b"none"]
-    assert run(code, allow_remote=True).split() == [b"*"] * 7
+def run(code: str) -> bytes:
+    with executables.temporary_directory() as temporary:
+        arguments = [sys.executable, "-c", f"import os, sys, time; {code}"]
+        return programs.run("python", Command(arguments, os.environ | {"TMPDIR": str(temporary)}))
 
 
 @pytest.mark.parametrize(
     ("code", "message"),
     [
         ("sys.exit('very\\n  bad')", r"failed: very bad"),
-        ("print('a' * 9)", "larger than 9 bytes"),
+        ("print('a' * 12)", "printed more than 12 bytes"),
     ],
 )
 def test_failure(code: str, message: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(documents, "MAX_BYTES", 9)
+    monkeypatch.setattr(documents, "MAX_BYTES", 12)
     with pytest.raises(DocumentError, match=message):
         run(code)
 
 
 def test_program_that_hangs_is_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(programs, "_TIMEOUT_SECONDS", 0.1)
+    monkeypatch.setattr(processes, "TIMEOUT_SECONDS", 0.1)
     with pytest.raises(DocumentError, match="timed out"):
         run("time.sleep(60)")
 
@@ -92,6 +88,8 @@ def test_message_has_no_temporary_path() -> None:
     assert failure_message(code) == "no $TMPDIR/kustomize-helm-/v1.yaml in $TMPDIR"
 
 
-def test_temporary_files_of_the_program_are_removed() -> None:
-    path = run("import tempfile; print(tempfile.mkdtemp())").strip()
-    assert not Path(path.decode()).exists()
+@pytest.mark.parametrize("name", ["../a", "b/../../a", "/a"])
+def test_workspace_has_no_file_outside_its_directory(name: str, tmp_path: Path) -> None:
+    with pytest.raises(OSError, match="leads out"):
+        programs.Workspace(files={name: b""}).write(tmp_path / "workspace")
+    assert not (tmp_path / "a").exists()

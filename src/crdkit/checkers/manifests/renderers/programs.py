@@ -5,35 +5,34 @@ from __future__ import annotations
 import os
 import re
 import shutil
-import subprocess
-import tempfile
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import field
-from functools import cache, partial
+from functools import partial
 from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
-from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.cache import Cache, Rendered
+from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests.cache import Rendered
 from crdkit.checkers.manifests.documents import Document, DocumentError
+from crdkit.checkers.manifests.options import Sandbox
+from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.sandbox import access, executables, processes
+from crdkit.checkers.sandbox.executables import Executable
+from crdkit.checkers.sandbox.processes import Command, ProcessError
 
-_TIMEOUT_SECONDS: Final = 300
 _WORKSPACE: Final = "$WORKSPACE"
 """Stands for the temporary directory in a cached message."""
-_CLOSED_PROXY: Final = "127.0.0.1:0"
 _DEBUG_ADVICE: Final = "Use --debug flag to render out invalid YAML"
 """What Helm adds to its errors. crdkit has no such flag."""
-_SETTINGS: Final = ("HELM_", "KUSTOMIZE_")
-"""The prefixes of the environment variables that can change a rendering."""
-_OFFLINE: Final = {
-    **dict.fromkeys(("HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"), f"http://{_CLOSED_PROXY}"),
-    **dict.fromkeys(("NO_PROXY", "no_proxy"), ""),
-    "GIT_ALLOW_PROTOCOL": "none",
-}
-"""An environment in which downloads fail, such as that of a ``$ref`` in a chart's values.schema.json."""
+_DENIED: Final = re.compile(r": (?:permission denied|operation not permitted)\b")
+"""How Go words the errors with which the kernel enforces the sandbox."""
+_DENIED_ADVICE: Final = (
+    "rendering can use only the files of the checkout that the manifest names, and no network;"
+    " correct the reference, or if you trust the input, use --sandbox=off"
+)
 _LOG_HEADER: Final = re.compile(
     r"""^(?:
         [IWEF][0-9]{4}\ [0-9:.]++\ ++[0-9]++\ [^\s\]]++\]  # klog: E1226 13:44:39.577384   25825 run.go:72]
@@ -64,9 +63,13 @@ class ProgramError(DocumentError):
         self.stderr = stderr
 
 
+class SandboxError(ProgramError):
+    """The sandbox has stopped a program, which no missing value or download can explain."""
+
+
 @record(kw_only=True)
 class Workspace:
-    """The files that a program is given, by their paths in a temporary directory.
+    """The regular files that a program is given, by their paths in a temporary directory.
 
     The program sees no other file of the checkout and cannot change one, so these are all of its inputs.
     """
@@ -74,32 +77,24 @@ class Workspace:
     files: Mapping[str, bytes]
     scripts: Mapping[str, bytes] = field(default_factory=dict)
     """Executable files, at the top of the directory."""
-    links: Mapping[str, str] = field(default_factory=dict)
-    """Symbolic links, each with its relative target."""
+    needs: Sequence[Path] = ()
+    """The installed files that the scripts run."""
     copies: Mapping[str, Path] = field(default_factory=dict)
-    """Directories to copy first, for a program whose inputs are unknown. Its output is then not cached."""
+    """More files, for a program whose inputs are unknown. Its output is then not cached."""
     names: Mapping[str, str] = field(default_factory=dict)
     """The text that stands for some of the directories in error messages."""
 
     def write(self, directory: Path) -> None:
         """Create the files in an empty directory. Raises `OSError`."""
         for name, source in self.copies.items():
-            shutil.copytree(source, directory / name, symlinks=True, ignore=shutil.ignore_patterns(".git"))
-        for name, content in self.files.items():
-            path = directory / name
-            path.parent.mkdir(parents=True, exist_ok=True)
-            if not path.parent.resolve().is_relative_to(directory):
-                raise OSError(f"{name} is below a link")
-            path.unlink(missing_ok=True)
+            shutil.copy(source, _new_path(directory, name))
+        for name, content in (*self.files.items(), *self.scripts.items()):
+            path = _new_path(directory, name)
+            if name in self.copies:  # The copy may be read-only.
+                path.unlink()
             path.write_bytes(content)
-        for name, content in self.scripts.items():
-            (directory / name).write_bytes(content)
+        for name in self.scripts:
             (directory / name).chmod(0o700)
-        for name, target in self.links.items():
-            path = directory / name
-            path.parent.mkdir(parents=True, exist_ok=True)
-            if not os.path.lexists(path):
-                path.symlink_to(target)
 
     def renamed(self, message: str) -> str:
         """Return a message with the `names` in place of the paths in the workspace."""
@@ -109,98 +104,107 @@ class Workspace:
 
     def key(self) -> Iterator[bytes]:
         """Yield the parts of a cache key for the content."""
-        yield repr([sorted(self.links.items()), sorted(self.scripts.items())]).encode()
+        yield repr(sorted(self.scripts.items())).encode()
         for name in sorted(self.files):
             yield os.fsencode(name)
             yield self.files[name]
 
 
-def render(
-    command: Callable[[Path], Sequence[str]], workspace: Workspace, cache: Cache | None, *, allow_remote: bool = False
-) -> bytes:
-    """Run a program on a workspace and return its output, or take that from a cache. Raises `DocumentError`.
+def _new_path(directory: Path, name: str) -> Path:
+    """Create the directory of a file in a workspace, and return the file's path. Raises `OSError`."""
+    path = files.absolute(directory / name)
+    if not path.is_relative_to(directory):
+        raise OSError(f"{name} leads out of the checkout")
+    path.parent.mkdir(parents=True, exist_ok=True)
+    return path
 
-    ``command`` returns the arguments, given the workspace's directory. Nothing is cached with ``allow_remote``.
+
+def find(tree: Tree, name: str) -> Executable | None:
+    """Return an installed program that is about to render, and add a notice if the kernel will not confine it.
+
+    Call this before the builds are divided among processes.
     """
-    compute = partial(_run_in, command, workspace, allow_remote=allow_remote)
+
+    def compute() -> Executable | None:
+        is_sandboxed = tree.options.sandbox is not Sandbox.OFF
+        program = executables.find(name, files.Checkout.around(".").root, is_sandboxed=is_sandboxed)
+        if program and (reason := access.why_not_enforced() if is_sandboxed else "--sandbox=off"):
+            tree.options.notices.add(f"Rendered without a sandbox ({reason}), so check only input that you trust")
+        return program
+
+    return tree.once((find, name), compute)
+
+
+def render(tree: Tree, command: Callable[[Path], Sequence[str]], workspace: Workspace) -> bytes:
+    """Run a program on a workspace and return its output, or take that from the cache. Raises `ProgramError`.
+
+    ``command`` returns the program's name and its arguments, given the workspace's directory.
+    """
     arguments = command(Path("workspace"))
-    program_version = version(arguments[0])
-    if cache is None or allow_remote or workspace.copies or not program_version:
-        result = compute()
+    name = " ".join(arguments[:2])
+    program = find(tree, arguments[0])
+    if program is None:
+        remedy = "pipe the rendered manifests to 'crdkit validate -', or use --exclude"
+        raise ProgramError(f"this directory must be rendered with '{name}': install {arguments[0]}, {remedy}", 1)
+    is_sandboxed = tree.options.sandbox is not Sandbox.OFF
+
+    def prepare(directory: Path) -> AbstractContextManager[Command]:
+        workspace.write(directory)
+        if not is_sandboxed:
+            return _unconfined([str(program.path), *command(directory)[1:]])
+        return program._replace(needs=(*program.needs, *workspace.needs)).command(command(directory)[1:], directory)
+
+    compute = partial(_run_in, name, workspace, prepare)
+    if is_sandboxed and program.version and not workspace.copies:
+        invocation = repr([program.version, access.why_not_enforced(), list(arguments)]).encode()
+        result = tree.cache.rendering([invocation, *workspace.key()], compute)
     else:
-        settings = sorted(item for item in os.environ.items() if item[0].startswith(_SETTINGS))
-        invocation = repr([program_version, settings, list(arguments)]).encode()
-        result = cache.rendering([invocation, *workspace.key()], compute)
-    if result.has_failed:
-        raise _failure(arguments, workspace.renamed(result.output.decode()))
-    return result.output
+        result = compute()
+    if not result.has_failed:
+        return result.output
+    failure = _failure(name, workspace.renamed(result.output.decode()))
+    if is_sandboxed and _DENIED.search(failure.stderr):
+        raise SandboxError(f"{failure} ({_DENIED_ADVICE})", 1)
+    raise failure
 
 
-def _run_in(command: Callable[[Path], Sequence[str]], workspace: Workspace, *, allow_remote: bool) -> Rendered:
+@contextmanager
+def _unconfined(arguments: Sequence[str]) -> Iterator[Command]:
+    # A directory of its own keeps the program's temporary paths apart from the user's.
+    with executables.temporary_directory() as temporary:
+        yield Command(arguments, os.environ | dict.fromkeys(("TMPDIR", "TMP"), str(temporary)))
+
+
+def _run_in(name: str, workspace: Workspace, prepare: Callable[[Path], AbstractContextManager[Command]]) -> Rendered:
     """Return what a program prints. Raises `ProgramError` if it has crashed or could not run, which is not cached."""
-    with tempfile.TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True) as temporary:
-        directory = os.path.realpath(temporary)
+    with executables.temporary_directory() as directory:
         try:
-            workspace.write(Path(directory))
-            return Rendered(run(command(Path(directory)), allow_remote=allow_remote))
+            with prepare(directory) as command:
+                return Rendered(run(name, command))
         except (OSError, ValueError) as error:
             if isinstance(error, ProgramError) and error.stderr:
-                return Rendered(error.stderr.replace(directory, _WORKSPACE).encode(), has_failed=True)
-            raise ProgramError(workspace.renamed(str(error).replace(directory, _WORKSPACE)), 1) from error
+                return Rendered(error.stderr.replace(str(directory), _WORKSPACE).encode(), has_failed=True)
+            raise ProgramError(workspace.renamed(str(error).replace(str(directory), _WORKSPACE)), 1) from error
 
 
-def _failure(command: Sequence[str], stderr: str) -> ProgramError:
-    return ProgramError(f"'{' '.join(command[:2])}' failed: {' '.join(stderr.split())}", 1, stderr)
+def run(name: str, command: Command) -> bytes:
+    """Return the output of a command, which has ``TMPDIR`` among its variables. Raises `ProgramError`.
 
-
-def version(program: str) -> str:
-    """Return what a program prints as its version, or an empty string if it is missing or fails."""
-    path = shutil.which(program)
-    return _version(path, Path(path).stat().st_mtime_ns) if path else ""
-
-
-@cache
-def _version(path: str, _modified: int) -> str:
-    flags = ["--client"] if Path(path).stem == "kubectl" else []
+    ``name`` stands for the command in messages.
+    """
     try:
-        output = run([path, "version", *flags], allow_remote=False)
-    except DocumentError:
-        return ""
-    return f"{output.decode(errors='replace')} {Path(path).stat().st_size}"  # Development builds share a version.
+        result = processes.run(command, documents.MAX_BYTES)
+    except ProcessError as error:
+        raise ProgramError(f"'{name}' {error}", 1) from error
+    if result.status:
+        stderr = _repeatable_message(result.stderr.decode(errors="replace"), command.environment["TMPDIR"])
+        failure = _failure(name, stderr)
+        raise failure if result.status == 1 else ProgramError(str(failure), 1)
+    return result.stdout
 
 
-def run(command: Sequence[str], *, allow_remote: bool, **variables: str) -> bytes:
-    """Run a command with some more environment ``variables``, and return its output. Raises `ProgramError`."""
-    name = " ".join(command[:2])
-    if shutil.which(command[0]) is None:
-        remedy = "pipe the rendered manifests to 'crdkit validate -', or use --exclude"
-        raise ProgramError(f"this directory must be rendered with '{name}': install {command[0]}, {remedy}", 1)
-    environment = {**os.environ, **variables}
-    if not allow_remote:
-        environment |= _OFFLINE
-    try:
-        # A directory of its own keeps the program's temporary paths apart from the user's.
-        with tempfile.TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True) as temporary:
-            directory = os.path.realpath(temporary)
-            process = subprocess.run(  # noqa: S603 (a fixed program and an absolute path)
-                command,
-                stdin=subprocess.DEVNULL,
-                capture_output=True,
-                timeout=_TIMEOUT_SECONDS,
-                check=False,
-                env=environment | dict.fromkeys(("TMPDIR", "TMP"), directory),
-            )
-    except subprocess.TimeoutExpired as error:
-        raise ProgramError(f"'{name}' timed out after {_TIMEOUT_SECONDS} seconds", 1) from error
-    except (OSError, ValueError) as error:
-        raise ProgramError(f"'{name}' failed: {error}", 1) from error
-    if process.returncode:
-        stderr = _repeatable_message(process.stderr.decode(errors="replace"), directory)
-        failure = _failure(command, stderr)
-        raise failure if process.returncode == 1 else ProgramError(str(failure), 1)
-    if len(process.stdout) > documents.MAX_BYTES:
-        raise ProgramError(f"the output of '{name}' is larger than {documents.MAX_BYTES} bytes", 1)
-    return process.stdout
+def _failure(name: str, stderr: str) -> ProgramError:
+    return ProgramError(f"'{name}' failed: {' '.join(stderr.split())}", 1, stderr)
 
 
 def _repeatable_message(stderr: str, temporary: str) -> str:
@@ -237,10 +241,10 @@ def _plain_error(match: re.Match[str]) -> str:
     return f"error: {text}"
 
 
-def parse(name: str, output: bytes, cache: Cache | None) -> list[Document]:
+def parse(tree: Tree, name: str, output: bytes) -> list[Document]:
     """Return the objects in the output of a command such as ``helm template``. Raises `ProgramError` if malformed."""
     rendered = []
-    for document in documents.scan_bytes(output, name, cache.read_yaml if cache else documents.read_yaml):
+    for document in documents.scan_bytes(output, name, tree.cache.read_yaml):
         if isinstance(document, DocumentError):
             raise ProgramError(f"line {document.line} of the output of '{name}': {document}", 1)
         rendered.append(document)

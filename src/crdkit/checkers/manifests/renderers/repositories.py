@@ -11,14 +11,14 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.checkers.manifests import files
-from crdkit.checkers.manifests.documents import DocumentError, NoInput
-from crdkit.checkers.manifests.renderers import programs
+from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.git_repository import GitError, GitRepository
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _USUAL_BRANCHES: Final = ("", "HEAD", "main", "master", "develop", "trunk")
 _NETWORK_URL: Final = re.compile(r"(?!file:)[^/:]{2,}+:")
-_LIST_FILES: Final = ("-c", "core.fsmonitor=false", "ls-files", "-z", "-co", "--exclude-standard")
+_LIST_FILES: Final = ("ls-files", "-z", "-co", "--exclude-standard")
 _OWN_BRANCHES: Final = "--format=%(if)%(HEAD)%(then)%(refname:lstrip=2)%(end) %(symref:lstrip=3)"
 """Makes ``git branch`` print the current branch and the default branch of each remote."""
 
@@ -89,8 +89,8 @@ def _git(tree: Tree, root: Path, *arguments: str, separator: str | None = None) 
 
     def run() -> list[str]:
         try:
-            output = programs.run(["git", "-C", str(root), *arguments], allow_remote=False)
-        except DocumentError:  # There is no git, or no repository.
+            output = GitRepository(root).run(*arguments)
+        except GitError:  # There is no git, or no repository.
             return []
         return list(filter(None, os.fsdecode(output).split(separator)))
 

@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.checkers.manifests import sources
 from crdkit.checkers.manifests.origin import PLAIN, Origin, Overlay
 from tests.support.checkers.charts import Repository, chart
 from tests.support.checkers.repository import (
@@ -212,6 +213,7 @@ def test_remote_reference_needs_permission(reference: dict[str, Any], monkeypatc
     assert {warning.file for warning in manifests.warnings} == {"prod/kustomization.yaml"}
     assert all("use --allow-remote" in warning.message for warning in manifests.warnings)
     monkeypatch.setenv("PATH", "")  # Nothing must be downloaded here.
+    monkeypatch.setattr(sources, "download", lambda _: b"")
     assert "not downloaded" not in "".join(unrendered(load("prod", allow_remote=True)))
 
 
@@ -315,8 +317,8 @@ def test_helm_charts_are_inflated_outside_the_checkout(repository: Repository) -
     assert sorted(map(str, Path().iterdir())) == ["a.yaml", "kustomization.yaml"]
 
 
-@pytest.mark.parametrize("entry", [{"name": "c", "releaseName": "--post-renderer=sh"}, {"name": "../../c"}])
-def test_helm_charts_cannot_pass_flags_or_leave_their_directory(entry: dict[str, str]) -> None:
+@pytest.mark.parametrize("entry", [{"name": "c", "version": "/1"}, {"name": "../../c"}])
+def test_helm_charts_cannot_leave_their_directory(entry: dict[str, str]) -> None:
     write({"kustomization.yaml": {"helmCharts": [entry]}})
     assert "not a valid name" in errors(load())["kustomization.yaml"]
 
@@ -347,6 +349,7 @@ def test_base_behind_a_link_is_built() -> None:
         {"helmCharts": [{"name": "c", "ReleaseName": "--output-dir=../../../../../../../../..{outside}"}]},
         {"HelmChartInflationGenerator": [{"chartName": "c", "releaseName": "--output-dir={outside}"}]},
         {"generators": ["generator.yaml"]},
+        {"helmCharts": [{"name": "c", "releaseName": "--output-dir={outside}"}]},
     ],
 )
 def test_no_other_spelling_passes_a_flag_to_helm(changes: dict[str, Any], tmp_path: Path) -> None:
@@ -375,7 +378,7 @@ def test_built_plugin_settings_cannot_read_any_file(tmp_path: Path) -> None:
     write({"k/g/a.yaml": generator, "flux.yaml": flux("k")})
     manifests = load()
     assert "s3cret" not in repr(manifests.inputs)
-    assert unrendered(manifests)[0].startswith("not supported: a directory of plugin settings")
+    assert "outside the working directory" in errors(manifests)["k/kustomization.yaml"]
 
 
 @needs_kustomize
@@ -387,3 +390,30 @@ def test_remote_resource_explains_only_a_missing_object(files: dict[str, Any], *
     write({"kustomization.yaml": {"resources": ["a.yaml", "https://example.com/a"], "patches": [{"path": "p.yaml"}]}})
     write({"a.yaml": config_map("a")} | files)
     assert bool(errors(load())) is is_error
+
+
+@needs_kustomize
+@needs_links
+def test_references_of_a_linked_base_are_relative_to_its_real_place() -> None:
+    write({"lib/base/kustomization.yaml": {"resources": ["../common"]}, "lib/common/a.yaml": config_map("a")})
+    write({"lib/common/kustomization.yaml": {"resources": ["a.yaml"]}})
+    write({"prod/kustomization.yaml": {"resources": ["shared"], "namePrefix": "x"}})
+    Path("prod/shared").symlink_to("../lib/base")
+    assert names("prod") == ["xa"]
+
+
+@needs_kustomize
+@needs_links
+def test_link_out_of_a_kustomization_needs_the_flag_as_in_a_direct_build() -> None:
+    write({"a.conf": "a", "k/kustomization.yaml": {"configMapGenerator": [{"name": "a", "files": ["b.conf"]}]}})
+    Path("k/b.conf").symlink_to("../a.conf")
+    assert errors(load())["k/kustomization.yaml"].startswith("security; the link 'b.conf' leads")
+    (document,) = objects(kustomize_option=("--load-restrictor=LoadRestrictionsNone",))
+    assert document.value["data"] == {"b.conf": "a"}
+
+
+@needs_kustomize
+def test_paths_in_the_settings_of_a_plugin_are_relative_to_the_kustomization() -> None:
+    write({"kustomization.yaml": {"resources": ["a.yaml"], "transformers": ["t/t.yaml"]}, "a.yaml": config_map("a")})
+    write({"t/t.yaml": obj("PatchTransformer", "t", "builtin") | {"path": "p.yaml"}, "p.yaml": config_map("a", b="c")})
+    assert [document.value["data"] for document in objects()] == [{"b": "c"}]

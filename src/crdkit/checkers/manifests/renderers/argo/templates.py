@@ -17,7 +17,6 @@ from crdkit.checkers.manifests import fields
 from crdkit.checkers.manifests.documents import DocumentError
 from crdkit.checkers.manifests.renderers.helm import template
 from crdkit.checkers.manifests.tree import Tree
-from crdkit.checkers.report.unchecked import NotChecked, Reason
 
 _TAG: Final = re.compile(r"\{\{([^{}]*+)\}\}")
 _STRING: Final = r""""(?>[^"\\\n]|\\.)*+"?|`[^`]*+`?"""
@@ -79,8 +78,7 @@ class Templates:
         return [_with_texts(value, dict(zip(texts, rendered, strict=True))) for rendered in results]
 
     def _run_helm(self, texts: Sequence[str], parameter_sets: Sequence[JsonObject]) -> list[list[str]]:
-        if template.version_numbers() < template.OLDEST:
-            raise NotChecked(Reason.NEEDS_HELM)
+        template.require_helm(self._tree)
         package = {
             "Chart.yaml": _METADATA,
             "input.json": json.encode({"parameters": list(parameter_sets)}),
@@ -92,7 +90,7 @@ class Templates:
             package[f"templates/_{number}"] = self._for_helm(text, helpers.add).encode()
         package["templates/_helpers"] = b"".join(sorted(helpers))
         try:
-            (output,) = template.Command(package=package).run(self._tree.cache)
+            (output,) = template.Command(package=package).run(self._tree)
         except DocumentError as error:
             raise DocumentError(_explained(str(error), texts), 1) from error
         results: list[list[str]] = json.decode(base64.b64decode(output.value["results"]))

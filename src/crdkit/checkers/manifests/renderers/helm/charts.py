@@ -272,7 +272,7 @@ def remote(tree: Tree, repository: str, name: str, version: str, *, is_insecure:
 
     def fetch() -> Path | Exception:
         try:
-            return downloads.fetch(tree.cache, reference, may_be_stale=tree.options.is_base)
+            return downloads.fetch(tree, reference)
         except (DocumentError, NotChecked) as error:
             return error
 

@@ -11,10 +11,12 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.checkers.manifests.cache import Cache
 from crdkit.checkers.manifests.documents import DocumentError
 from crdkit.checkers.manifests.renderers import programs
+from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason
+from crdkit.checkers.sandbox import variables
+from crdkit.checkers.sandbox.processes import Command
 
 _EXACT: Final = re.compile(r"v?\d++\.\d++\.\d++(?:[-+][\w.+-]++)?|sha256:\w++")
 _LOOPBACK: Final = re.compile(r"oci://(?:localhost|127\.0\.0\.1|\[::1\])[:/]")
@@ -48,20 +50,20 @@ class Reference(NamedTuple):
         return [*flags, f"--version={self.version}", "--", self.place.removeprefix("@").removeprefix("alias:")]
 
 
-def fetch(cache: Cache, reference: Reference, *, may_be_stale: bool) -> Path:
+def fetch(tree: Tree, reference: Reference) -> Path:
     """Return the directory of a chart in the cache, after running ``helm pull``.
 
-    A version can be pushed again, so an earlier copy is used only for a digest, or if it ``may_be_stale``. Raises
+    A version can be pushed again, so an earlier copy is used only for a digest, or for the base revision. Raises
     `DocumentError` if the repository lacks the chart, and `NotChecked` if it fails for another reason.
     """
-    entry = cache.path("charts", json.encode([reference.place, reference.version]))
+    entry = tree.cache.path("charts", json.encode([reference.place, reference.version]))
     copies = sorted(entry.parent.glob(f"{entry.name}-*"))
-    if copies and (may_be_stale or reference.version.startswith("sha256:")):
+    if copies and (tree.options.is_base or reference.version.startswith("sha256:")):
         return copies[0]
     try:
-        directory = _pull(reference, entry)
+        directory = _pull(tree, reference, entry)
     except (DocumentError, OSError) as error:
-        if _is_absent(reference):
+        if _is_absent(tree, reference):
             raise DocumentError(str(error), 1) from error
         raise NotChecked(Reason.DOWNLOAD_FAILED, reference.place, str(error)) from error
     for stale in set(copies) - {directory}:
@@ -69,11 +71,11 @@ def fetch(cache: Cache, reference: Reference, *, may_be_stale: bool) -> Path:
     return directory
 
 
-def _pull(reference: Reference, entry: Path) -> Path:
+def _pull(tree: Tree, reference: Reference, entry: Path) -> Path:
     """Unpack a chart into a directory that is named after its content, which other processes may be reading."""
     with tempfile.TemporaryDirectory(dir=entry.parent) as temporary:
         flags = ["--untar", f"--untardir={temporary}/chart", f"--destination={temporary}"]
-        _helm(temporary, "pull", *flags, *reference.arguments())
+        _helm(tree, temporary, "pull", *flags, *reference.arguments())
         digest = hashlib.sha256()
         for file in sorted(filter(Path.is_file, Path(temporary).glob("chart/**/*"))):
             digest.update(os.fsencode(file.relative_to(temporary)) + hashlib.sha256(file.read_bytes()).digest())
@@ -84,33 +86,35 @@ def _pull(reference: Reference, entry: Path) -> Path:
         return directory
 
 
-def _is_absent(reference: Reference) -> bool:
+def _is_absent(tree: Tree, reference: Reference) -> bool:
     """Return whether a repository responds, and does not have a chart that could not be pulled."""
     with tempfile.TemporaryDirectory(prefix="crdkit-") as temporary:
         try:
             if reference.repository.startswith("http"):
-                return reference.name not in _search(reference, temporary)
-            _helm(temporary, "show", "chart", *reference._replace(version=">=0.0.0-0").arguments())
+                return reference.name not in _search(tree, reference, temporary)
+            _helm(tree, temporary, "show", "chart", *reference._replace(version=">=0.0.0-0").arguments())
         except (DocumentError, json.JsonError):
             return False
         try:  # The registry has another version. Asking again rules out a short outage.
-            _helm(temporary, "show", "chart", *reference.arguments())
+            _helm(tree, temporary, "show", "chart", *reference.arguments())
         except DocumentError:
             return True
     return False
 
 
-def _search(reference: Reference, temporary: str) -> list[str]:
+def _search(tree: Tree, reference: Reference, temporary: str) -> list[str]:
     """Return the names of the charts in a Helm repository that have a version in the reference's range."""
     settings = f"--repository-config={temporary}/repositories.yaml", f"--repository-cache={temporary}"
-    _helm(temporary, "repo", "add", *settings, "--", "source", reference.repository)
-    output = _helm(temporary, "search", "repo", *settings, f"--version={reference.version}", "--output=json")
+    _helm(tree, temporary, "repo", "add", *settings, "--", "source", reference.repository)
+    output = _helm(tree, temporary, "search", "repo", *settings, f"--version={reference.version}", "--output=json")
     return [entry["name"].removeprefix("source/") for entry in json.decode(output)]
 
 
-def _helm(temporary: str, *arguments: str) -> bytes:
-    try:
-        # A URL in the repository's index could otherwise make Helm run a plugin.
-        return programs.run(["helm", *arguments], allow_remote=True, HELM_PLUGINS=f"{temporary}/none")
-    except DocumentError as error:
-        raise DocumentError(str(error).replace(temporary, "$TMPDIR"), 1) from error
+def _helm(tree: Tree, temporary: str, *arguments: str) -> bytes:
+    """Run a command of Helm's that evaluates no template, with the user's credentials and the network."""
+    helm = programs.find(tree, "helm")
+    if helm is None:
+        raise DocumentError("Helm is not installed", 1)
+    # A URL in the repository's index could otherwise make Helm run a plugin.
+    environment = variables.for_download() | {"HELM_PLUGINS": f"{temporary}/none", "TMPDIR": temporary}
+    return programs.run(f"helm {arguments[0]}", Command([str(helm.path), *arguments], environment, Path(temporary)))

@@ -10,13 +10,13 @@ import re
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 
-from crdkit.checkers.manifests.cache import Cache
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.renderers.helm import alternatives
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
 from crdkit.checkers.manifests.renderers.helm.dependencies import MissingDependencies
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.renderers.programs import ProgramError
+from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import Unchecked
 
 _LIST_ITEM: Final = re.compile(r"^- .*+(?>\n ++.*+)*+", re.MULTILINE)
@@ -33,12 +33,12 @@ class Explanation(NamedTuple):
     command: Command | None = None
 
 
-def explain(failure: ProgramError, candidates: Iterable[Alternative], cache: Cache | None) -> Explanation | None:
+def explain(failure: ProgramError, candidates: Iterable[Alternative], tree: Tree) -> Explanation | None:
     """Return the first usable alternative that Helm accepts, or else the one that removes the last problem."""
     remaining = problems(failure)
     explanation = None
     for alternative in candidates:
-        result = alternative.command.try_run(cache)
+        result = alternative.command.try_run(tree)
         cause = alternative.cause._replace(message=str(failure))
         if isinstance(result, list) and alternative.is_usable:
             return Explanation(cause, alternative.command)
@@ -54,20 +54,18 @@ def explain(failure: ProgramError, candidates: Iterable[Alternative], cache: Cac
     return explanation
 
 
-def is_unknown_key(failure: ProgramError, command: Command, cache: Cache | None) -> bool:
+def is_unknown_key(failure: ProgramError, command: Command, tree: Tree) -> bool:
     """Return whether a schema rejects the name of a key, which no value and no other value file can mend."""
-    result = alternatives.accepting_any_keys(command).try_run(cache)
+    result = alternatives.accepting_any_keys(command).try_run(tree)
     # An item with further lines is a choice, of which another branch may fit.
     return any("\n" not in problem for problem in problems(failure) - problems(result))
 
 
-def is_in_own_values(
-    failure: ProgramError, command: Command, missing: MissingDependencies, cache: Cache | None
-) -> bool:
+def is_in_own_values(failure: ProgramError, command: Command, missing: MissingDependencies, tree: Tree) -> bool:
     """Return whether a template reads below a value that the chart lacks, and that no dependency can supply."""
     if missing.may_set_any_value or not _POSITION.search(failure.stderr):
         return False
-    result = missing.with_own_values(command).try_run(cache)
+    result = missing.with_own_values(command).try_run(tree)
     return isinstance(result, list) or not _is_at_same_place(result, failure)
 
 

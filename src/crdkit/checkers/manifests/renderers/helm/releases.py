@@ -20,7 +20,6 @@ from crdkit.checkers.manifests.renderers.helm import template
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES
 from crdkit.checkers.manifests.renderers.helm.rendering import Release, Rendering
 from crdkit.checkers.manifests.tree import Tree
-from crdkit.checkers.report.unchecked import NotChecked, Reason
 
 _SCHEMA_PATH: Final = re.compile(r"at '([^']*+)': (?:additional properties '([^']*+)'|(?!'|validation failed))")
 _SHARED_FLAGS: Final = ("--api-versions=", "--skip-schema-validation")
@@ -34,8 +33,7 @@ def prepare(
 
     Raises `NotChecked`, or `NoInput` or `DocumentError` if the chart is unusable.
     """
-    if template.version_numbers() < template.OLDEST:
-        raise NotChecked(Reason.NEEDS_HELM)
+    template.require_helm(tree)
     chart = release.chart
     shared = [flag for flag in tree.options.helm_option if flag.startswith(_SHARED_FLAGS)]
     flags = [f"--namespace={namespace or 'default'}", *shared, *release.flags]

@@ -14,6 +14,7 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, object_key
 from crdkit.checkers.manifests.origin import Assumption, Tool
+from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.renderers.base import CertainFailure, Output
 from crdkit.checkers.manifests.renderers.helm import alternatives, capabilities, failures, schemas, template
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
@@ -70,12 +71,11 @@ class Rendering:
         self._assumptions: list[Assumption] = []
         """The assumptions that apply to every object of the release."""
         self._earlier_failures: list[str] = []
-        self._cache = tree.cache if tree.options.has_only_safe_flags else None
         self._possible_apis: list[str] = []
         self._missing = MissingDependencies(release.chart) if release.chart.missing else None
         self._unknown_input = release.missing_input or next(iter(release.chart.substituted), None)
         """Set if Helm lacks an input for which nothing can be tried."""
-        template.version()  # Before the builds are divided among processes.
+        programs.find(tree, "helm")  # Before the builds are divided among processes.
 
     def run(self) -> Output:
         """Return the objects. Raises `DocumentError` if the release would fail, or `NotChecked` if it may."""
@@ -83,10 +83,10 @@ class Rendering:
         command = self._command()
         is_compared = self._tree.options.is_update or self._tree.options.is_base
         digest = command.digest() if is_compared and release.tool is not Tool.ARGO_CD else b""  # Argo CD always syncs.
-        result = command.try_run(self._cache)
+        result = command.try_run(self._tree)
         if isinstance(result, ProgramError):
             command = self._usable_command(command, result)
-            result = command.run(self._cache)
+            result = command.run(self._tree)
         if release.missing_input:
             self._unchecked.append(release.missing_input)
         if self._unknown_input:
@@ -127,14 +127,14 @@ class Rendering:
             raise failure
         if any(map(schemas.is_schema, command.package)):
             unvalidated = alternatives.without_schemas(command)
-            result = unvalidated.try_run(self._cache)
+            result = unvalidated.try_run(self._tree)
             if failures.problems(result) != failures.problems(failure):
                 self._assume(self._cause_of_violation(command, failure))
             if isinstance(result, list):
                 return unvalidated
             command = unvalidated
             failure = result
-        if not self._is_other_revision and failures.problems(alternatives.only_parsed(command).try_run(self._cache)):
+        if not self._is_other_revision and failures.problems(alternatives.only_parsed(command).try_run(self._tree)):
             raise CertainFailure(str(failure), 1)
         if self._missing:
             return self._without_dependencies(command, failure, self._missing)
@@ -149,7 +149,7 @@ class Rendering:
         """Return why the values may satisfy the schema when they are deployed. Raises the failure if they cannot."""
         if self._unknown_input and self._is_other_revision:
             return self._unknown_input._replace(message=str(failure))
-        if failures.is_unknown_key(failure, command, self._cache):
+        if failures.is_unknown_key(failure, command, self._tree):
             raise failure
         candidates = chain(
             alternatives.variables_for_schema(command),
@@ -157,7 +157,7 @@ class Rendering:
             self._with_other_values(command),
             self._without_demands(command),
         )
-        explanation = failures.explain(failure, candidates, self._cache)
+        explanation = failures.explain(failure, candidates, self._tree)
         if explanation is None:
             raise failure
         return explanation.cause
@@ -165,8 +165,8 @@ class Rendering:
     def _without_dependencies(self, command: Command, failure: ProgramError, missing: MissingDependencies) -> Command:
         """Return a usable command for a chart whose templates fail, and may need the dependencies that it lacks."""
         with_stand_ins = missing.with_stand_ins(command)
-        result = with_stand_ins.try_run(self._cache)
-        if not (isinstance(result, list) or failures.is_in_own_values(result, with_stand_ins, missing, self._cache)):
+        result = with_stand_ins.try_run(self._tree)
+        if not (isinstance(result, list) or failures.is_in_own_values(result, with_stand_ins, missing, self._tree)):
             return self._first_accepted_alternative(command, failure, missing.cause)
         if failures.problems(result) != failures.problems(failure):
             self._unchecked.remove(missing.cause)  # The next record says more.
@@ -190,7 +190,7 @@ class Rendering:
         ]
         if release.may_need_values:
             candidates.append(alternatives.null_defaults(command))
-        explanation = failures.explain(failure, chain(*candidates), self._cache)
+        explanation = failures.explain(failure, chain(*candidates), self._tree)
         if explanation and explanation.command:
             self._assume(explanation.cause)
             return explanation.command
@@ -256,7 +256,7 @@ class Rendering:
 
     def _compared(self, objects: list[Document], alternative: Alternative) -> list[Document]:
         """Return the objects, each with its form under an alternative if that differs."""
-        others = alternative.command.try_run(self._cache)
+        others = alternative.command.try_run(self._tree)
         if isinstance(others, ProgramError):
             return objects
         result = []
@@ -274,7 +274,7 @@ class Rendering:
         """Add the custom resources that the chart renders only if the cluster has their CRDs."""
         if not (self._possible_apis and b".APIVersions" in self._chart.templates):
             return objects
-        others = command.with_flags(f"--api-versions={','.join(self._possible_apis)}").try_run(self._cache)
+        others = command.with_flags(f"--api-versions={','.join(self._possible_apis)}").try_run(self._tree)
         if isinstance(others, ProgramError):
             return objects
         # Helm adds a chart's own CRDs to the cluster, so the second rendering says nothing new about their groups.
@@ -290,7 +290,7 @@ class Rendering:
         if _UPGRADE.search(self._chart.templates):
             # Helm has no flag for the revision, which is often in the name of a Job.
             upgrade = command.with_flags("--is-upgrade").with_templates(lambda text: _REVISION.sub(b"999", text))
-            result = upgrade.try_run(self._cache)
+            result = upgrade.try_run(self._tree)
             if isinstance(result, ProgramError):
                 detail = "rendered as an install, not an upgrade"
                 self._unchecked.append(Unchecked(Reason.NOT_APPLICABLE, detail, str(result)))

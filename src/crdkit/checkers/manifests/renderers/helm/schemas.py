@@ -25,7 +25,7 @@ _BUNDLE: Final = "x-remote-schemas"
 _CONDITIONS: Final = ("oneOf", "not", "if")
 """The keywords under which a schema that accepts more can make the whole accept less."""
 _LOOPBACK: Final = re.compile(r"localhost|127\..*+|[^:]*+:.*+")
-"""The hosts for which Go uses no proxy, so that `programs.run` cannot keep Helm from them."""
+"""The hosts for which Go uses no proxy, so that only the kernel could keep Helm from them."""
 _MAX_BUNDLED: Final = 2000
 
 

@@ -20,7 +20,7 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, Input, 
 from crdkit.checkers.manifests.origin import Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task, at_line, failed_build
-from crdkit.checkers.manifests.renderers.helm import alternatives, charts, releases, template
+from crdkit.checkers.manifests.renderers.helm import alternatives, charts, flags, releases, template
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.rendering import Release, Rendering
 from crdkit.checkers.manifests.tree import Tree
@@ -169,6 +169,11 @@ class Helm(Renderer):
             values += releases.read_values(self.tree, path, files.Checkout(files.real(path).parent, is_repository=True))
         return values
 
+    def _named_file(self, name: str) -> bytes:
+        """Return a file that a flag on the command line names. Raises `NoInput` if it is a link out of a checkout."""
+        files.Checkout.around(name).check(name)
+        return self.tree.raw_content(Path(name))
+
     def _prepare(
         self, chart: Chart, paths: Sequence[Path], *, is_complete: bool = True, others: Sequence[Path] = ()
     ) -> Build:
@@ -184,11 +189,14 @@ class Helm(Renderer):
         if not paths:
             defaults = next((document.value for document in _defaults(tree, chart)), {})
             other_values = list(filter(None, (alternatives.unset_in(defaults, values) for values in other_values)))
+        given = flags.separate(tree.options.helm_option)
+        given_values = [releases.parse_values(self._named_file(name), name, 1) for name in given.value_files]
         release = Release(
             chart=chart,
             tool=origin.tool,
-            values=self._read(chart, paths),
-            flags=["--include-crds", *tree.options.helm_option],
+            values=[*self._read(chart, paths), *itertools.chain(*given_values)],
+            flags=["--include-crds", *given.others],
+            file_parameters={key: self._named_file(name) for key, name in given.file_parameters.items()},
             may_need_values=not is_complete,
             other_values=other_values,
         )
@@ -218,7 +226,7 @@ class Helm(Renderer):
         )
         if uses_argo or not self.tree.options.follow_releases:
             return origin
-        options = ("ServerSideApply=true",) if template.version_numbers() >= (4, 0) else ()
+        options = ("ServerSideApply=true",) if template.version_numbers(self.tree) >= (4, 0) else ()
         return origin._replace(tool=Tool.HELM, sync_options=options)
 
     def _trace(self, chart: Chart, values: Sequence[Document], rendered: Sequence[Document]) -> Iterator[Input]:

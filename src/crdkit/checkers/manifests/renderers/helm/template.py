@@ -16,12 +16,13 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.cache import Cache
 from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, Package, is_template
 from crdkit.checkers.manifests.renderers.programs import ProgramError, Workspace
+from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.manifests.variables import StandIns
+from crdkit.checkers.report.unchecked import NotChecked, Reason
 
 OLDEST: Final = (3, 17)
 _VERSION: Final = re.compile(r"v([0-9]{1,4}+)\.([0-9]{1,4}+)")
@@ -31,15 +32,20 @@ _MARGIN: Final = 1.02
 _SOURCE: Final = re.compile(rb"^# Source: [^/\n]+/(.+?)\r?$", re.MULTILINE)
 
 
-def version() -> str:
-    """Return what Helm prints as its version, or an empty string if it is not installed."""
-    return programs.version("helm")
-
-
-def version_numbers() -> tuple[int, int]:
+def version_numbers(tree: Tree) -> tuple[int, int]:
     """Return the major and minor version of Helm, or zeros if that is unknown."""
-    match = _VERSION.search(version())
+    helm = programs.find(tree, "helm")
+    match = _VERSION.search(helm.version) if helm else None
     return (int(match[1]), int(match[2])) if match else (0, 0)
+
+
+def require_helm(tree: Tree) -> None:
+    """Raise `NotChecked` unless a supported version of Helm is installed."""
+    helm = programs.find(tree, "helm")
+    if helm and not helm.version:
+        raise NotChecked(Reason.NEEDS_HELM, str(helm.path), "'helm version' fails")
+    if version_numbers(tree) < OLDEST:
+        raise NotChecked(Reason.NEEDS_HELM)
 
 
 @record(kw_only=True)
@@ -75,16 +81,16 @@ class Command:
             digest.update(part)
         return digest.digest()
 
-    def try_run(self, cache: Cache | None) -> list[Document] | ProgramError:
+    def try_run(self, tree: Tree) -> list[Document] | ProgramError:
         """Return the objects, or Helm's failure."""
         try:
-            return self.run(cache)
+            return self.run(tree)
         except ProgramError as error:
             return error
 
-    def run(self, cache: Cache | None) -> list[Document]:
+    def run(self, tree: Tree) -> list[Document]:
         """Return the objects, each with its ``template``. Raises `ProgramError`."""
-        if (0, 0) < version_numbers() < OLDEST:
+        if (0, 0) < version_numbers(tree) < OLDEST:
             raise ProgramError(f"Helm {OLDEST[0]}.{OLDEST[1]} or later is needed to render charts", 1)
         hide = self.stand_ins.hide
         inputs = {f"chart/{name}": content for name, content in self.package.items()}
@@ -101,11 +107,11 @@ class Command:
             name = [hide(self.name)] if self.name else []
             return ["helm", "template", *flags, *map(hide, self.flags), "--", *name, str(root / "chart")]
 
-        output = programs.render(arguments, Workspace(files=inputs), cache)
+        output = programs.render(tree, arguments, Workspace(files=inputs))
         templates = _templates_by_line(output, self.package)
         return [
             replace(self.stand_ins.restore(document), template=templates.get(document.source.first_line, CHART))
-            for document in programs.parse("helm template", output, cache)
+            for document in programs.parse(tree, "helm template", output)
         ]
 
 

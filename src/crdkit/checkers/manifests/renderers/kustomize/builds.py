@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shutil
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -15,6 +14,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import object_key
+from crdkit.checkers.manifests.options import Sandbox
 from crdkit.checkers.manifests.origin import Origin, Tool
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.renderers.base import Build, Output, failed_build
@@ -25,11 +25,15 @@ from crdkit.checkers.manifests.renderers.kustomize.workspace import Layout
 from crdkit.checkers.manifests.renderers.programs import Workspace
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
+from crdkit.checkers.sandbox import executables, processes
+from crdkit.checkers.sandbox.executables import Executable
 
 _WRAPPER: Final = "wrapper"
 """The directory of the kustomization that includes the user's one, to have the origin of each object recorded."""
 _ENABLE_HELM: Final = "--enable-helm"
 _HELM: Final = "helm"
+_NO_LOAD_RESTRICTIONS: Final = "LoadRestrictionsNone"
+_OPTIONS_ADVICE: Final = " (if it needs options, use --kustomize-option)"
 _ANNOTATIONS_PATH: Final = re.compile(rb"metadata[./]annotations")
 """Marks a patch or a replacement whose result the origin annotation could change."""
 
@@ -58,7 +62,7 @@ def prepare(tree: Tree, sources: Sources, origin: Origin, flags: Sequence[str] =
         templates=[path for chart in layout.charts for path in chart.files],
         unchecked=[*layout.omitted, *layout.unchecked],
     )
-    if sources.is_plain and not shutil.which(_program()[0]) and not (sources.remote and tree.options.allow_remote):
+    if sources.is_plain and not processes.which(_program()[0]) and not (sources.remote and tree.options.allow_remote):
         return replace(build, trace=lambda _: [item for path in sources.resources for item in tree.read(path)])
     return replace(build, run=_Run(tree, sources, layout, flags).output, locate=partial(_locate, tree, sources, file))
 
@@ -78,7 +82,7 @@ def _not_built(cause: Unchecked) -> Output:
 
 
 def _program() -> list[str]:
-    return ["kustomize", "build"] if shutil.which("kustomize") else ["kubectl", "kustomize"]
+    return ["kustomize", "build"] if processes.which("kustomize") else ["kubectl", "kustomize"]
 
 
 class _Run:
@@ -88,30 +92,28 @@ class _Run:
         self._tree = tree
         self._sources = sources
         self._layout = layout
-        self._is_restricted = sources.has_built_plugins and bool(flags)
-        """Whether the flag that lets kustomize read any file is withheld."""
-        self._flags = list(tree.options.kustomize_option)
-        if not self._is_restricted:
-            self._flags += flags
+        self._flags = [*tree.options.kustomize_option, *flags]
         self._uses_helm = bool(layout.charts) or any(flag.startswith(_ENABLE_HELM) for flag in self._flags)
-        self._cache = tree.cache if tree.options.has_only_safe_flags else None
-        programs.version(_program()[0])  # Before the builds are divided among processes.
+        programs.find(tree, _program()[0])  # Before the builds are divided among processes.
+        self._helm = programs.find(tree, _HELM) if self._uses_helm else None
 
     def output(self) -> Output:
         """Return the objects, each with the file that it was taken from. Raises `DocumentError` or `NotChecked`."""
+        if self._sources.outside and not any(flag.endswith(_NO_LOAD_RESTRICTIONS) for flag in self._flags):
+            raise DocumentError(f"{self._sources.outside[0]}{_OPTIONS_ADVICE}", 1)
         known_apis, possible_apis = self._layout.apis()
         try:
             return Output(self._objects(known_apis))
+        except programs.SandboxError:
+            raise
         except programs.ProgramError as error:
             if possible_apis:
                 with suppress(programs.ProgramError):  # The first failure is reported.
                     objects = self._objects([*known_apis, *possible_apis])
                     return Output(objects, [Unchecked(Reason.NEEDS_CLUSTER, "its APIs", str(error))])
-            if self._is_restricted and not self._sources.missing:
-                raise NotChecked(Reason.UNSUPPORTED, "a directory of plugin settings", str(error)) from error
             if self._layout.omitted and not self._has_faulty_files():
                 raise NotChecked(*self._layout.omitted[0]._replace(message=str(error))) from error
-            raise DocumentError(f"{error} (if it needs options, use --kustomize-option)", 1) from error
+            raise DocumentError(f"{error}{_OPTIONS_ADVICE}", 1) from error
 
     def _has_faulty_files(self) -> bool:
         """Return whether a local file is missing or malformed, which no omitted object can explain."""
@@ -119,10 +121,14 @@ class _Run:
         return bool(self._sources.missing) or any(isinstance(item.document, DocumentError) for item in inputs)
 
     def _workspace(self, apis: Sequence[str]) -> Workspace:
-        workspace = self._layout.workspace(uses_helm=self._uses_helm)
+        workspace = self._layout.workspace()
         if not self._uses_helm:
             return workspace
-        return replace(workspace, scripts={_HELM: helm_charts.script(self._tree.options.kube, apis)})
+        options = self._tree.options
+        helm = self._helm or Executable(Path(_HELM))
+        may_download = options.allow_remote and options.sandbox is Sandbox.OFF
+        script = helm_charts.script(helm, options.kube, apis, may_download=may_download)
+        return replace(workspace, scripts={_HELM: script}, needs=[executables.SHELL, helm.path, *helm.needs])
 
     def _objects(self, apis: Sequence[str]) -> list[Document]:
         sources = self._sources
@@ -134,7 +140,7 @@ class _Run:
             traced = [tracing.with_origin(document, self._layout.root) for document in self._render(wrapped, _WRAPPER)]
         except DocumentError:
             return self._render(workspace, directory)  # This gives the message that the user would see.
-        texts = [*map(json.encode, sources.kustomizations.values()), *map(self._tree.content, sources.others)]
+        texts = [*map(json.encode, sources.kustomizations.values()), *map(self._tree.content, sources.settings)]
         if not any(map(_ANNOTATIONS_PATH.search, texts)):
             return traced
         origins = {object_key(document.value): document.file for document in traced}
@@ -146,9 +152,8 @@ class _Run:
             helm_flags = [_ENABLE_HELM, f"--helm-command={root / _HELM}"] if self._uses_helm else []
             return [*_program(), str(root / directory), *helm_flags, *self._flags]
 
-        may_download = bool(self._sources.remote or self._sources.has_plugins) and self._tree.options.allow_remote
-        output = programs.render(command, workspace, self._cache, allow_remote=may_download)
-        return [replace(document, file="") for document in programs.parse(" ".join(_program()), output, self._cache)]
+        output = programs.render(self._tree, command, workspace)
+        return [replace(document, file="") for document in programs.parse(self._tree, " ".join(_program()), output)]
 
 
 def transform(tree: Tree, objects: Sequence[Document], content: JsonObject) -> list[Document]:
@@ -156,9 +161,9 @@ def transform(tree: Tree, objects: Sequence[Document], content: JsonObject) -> l
     stream = b"".join(b"---\n# \n%b\n" % json.encode(document.value) for document in objects)
     kustomization = json.encode(content | {"resources": ["objects.yaml"]})
     workspace = Workspace(files={"post-renderer/objects.yaml": stream, f"post-renderer/{FILE_NAMES[0]}": kustomization})
-    output = programs.render(lambda root: [*_program(), str(root / "post-renderer")], workspace, tree.cache)
+    output = programs.render(tree, lambda root: [*_program(), str(root / "post-renderer")], workspace)
     originals = {object_key(document.value): document for document in objects}
     return [
         replace(originals.get(object_key(document.value), document), value=document.value)
-        for document in programs.parse(" ".join(_program()), output, tree.cache)
+        for document in programs.parse(tree, " ".join(_program()), output)
     ]

@@ -14,36 +14,38 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.manifests.renderers.helm import template
+from crdkit.checkers.sandbox.executables import Executable
 
-_CHECKED_FIELDS: Final = ("name", "repo", "version", "releaseName")
 _SCRIPT: Final = """#!/bin/sh
 # {version!r}
 if [ "$1" = version ]; then echo v3.17.0; exit; fi
-workspace=$(dirname "$0")
+if [ "$1" != template ]; then {download}; fi
+shift
 for argument; do
   case $argument in
     -f|--values|--namespace|--generate-name|--name-template|--api-versions|--kube-version|--include-crds) ;;
-    --skip-tests|--no-hooks|--debug|--devel|--untar|--untardir|--repo|--version) ;;
+    --skip-tests|--no-hooks|--debug|--devel) ;;
     -*|*/../*|../*) echo "crdkit does not pass $argument to Helm" >&2; exit 1 ;;
-    "$workspace"/*|"$TMPDIR"/*) ;;
+    "${{0%/*}}"/*|"$TMPDIR"/*) ;;
     /*) echo "$argument leads out of the checkout" >&2; exit 1 ;;
   esac
 done
-export HELM_PLUGINS="$TMPDIR/none" HELM_CONFIG_HOME="$TMPDIR" HELM_CACHE_HOME="$TMPDIR" HELM_DATA_HOME="$TMPDIR"
-if [ "$1" = template ]; then shift; exec helm template {flags} "$@"; fi
-exec helm "$@"
+export HELM_CONFIG_HOME="$TMPDIR" HELM_CACHE_HOME="$TMPDIR" HELM_DATA_HOME="$TMPDIR"
+exec {helm} template {flags} "$@"
 """
+_NO_DOWNLOAD: Final = 'echo "kustomize may not download a chart; name the chart in helmCharts" >&2; exit 1'
 
 
-def script(kube: KubeVersion, apis: Sequence[str]) -> bytes:
+def script(helm: Executable, kube: KubeVersion, apis: Sequence[str], *, may_download: bool) -> bytes:
     """Return the script through which kustomize runs Helm.
 
     It rejects other flags and paths than kustomize's own, and describes the cluster to the charts. It claims to be
     Helm 3, since most versions of kustomize reject Helm 4, and has the real version for the sake of the cache key.
     """
-    flags = [f"--kube-version={kube}.0", *(f"--api-versions={api}" for api in apis)]
-    return _SCRIPT.format(version=template.version(), flags=shlex.join(flags)).encode()
+    flags = shlex.join([f"--kube-version={kube}.0", *(f"--api-versions={api}" for api in apis)])
+    path = shlex.quote(str(helm.path))
+    download = f'exec {path} "$@"' if may_download else _NO_DOWNLOAD
+    return _SCRIPT.format(version=helm.version, helm=path, flags=flags, download=download).encode()
 
 
 def spelled(mapping: Json, *names: str) -> JsonObject:
@@ -54,10 +56,10 @@ def spelled(mapping: Json, *names: str) -> JsonObject:
 
 
 def checked(entry: Json) -> JsonObject:
-    """Return an entry of ``helmCharts``. Raises `NoInput` if its names are flags or paths."""
-    entry = spelled(entry, *_CHECKED_FIELDS)
-    for text in (string_at(entry, field) for field in ("name", "version", "releaseName")):
-        if text.startswith("-") or ".." in Path(text).parts or Path(text).is_absolute():
+    """Return the settings of a chart. Raises `NoInput` if the file names that kustomize makes of them are paths."""
+    entry = spelled(entry, "name", "repo", "version", "chartHome")
+    for text in (string_at(entry, "name"), string_at(entry, "version")):
+        if ".." in Path(text).parts or Path(text).is_absolute():
             raise NoInput(f"helmCharts: {text} is not a valid name or version")
     result: JsonObject = entry
     return result

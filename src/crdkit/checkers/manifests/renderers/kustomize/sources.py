@@ -4,27 +4,33 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from functools import cached_property, partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.documents import DocumentError, NoInput
+from crdkit.checkers.manifests.files import Checkout
+from crdkit.checkers.manifests.renderers.kustomize import remotes
 from crdkit.checkers.manifests.tree import Tree
 
 FILE_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 RESOURCE_FIELDS: Final = ("resources", "bases")
 _BASE_FIELDS: Final = (*RESOURCE_FIELDS, "components")
 _KINDS: Final = ("", "Kustomization", "Component")
-_PLUGIN_FIELDS: Final = ("generators", "transformers", "validators")
+PLUGIN_FIELDS: Final = ("generators", "transformers", "validators")
+_DIRECTORY_FIELDS: Final = (*_BASE_FIELDS, *PLUGIN_FIELDS)
+_INLINE_FIELDS: Final = (*PLUGIN_FIELDS, "patches", "patchesStrategicMerge", "paths")
+_DOWNLOADS: Final = ".downloads"
 _FILE_FIELDS: Final = (
     *("additionalValuesFiles", "configurations", "crds", "env", "envs", "files", "path", "paths"),
     *("patches", "patchesStrategicMerge", "targetFilePath", "valuesFile"),
 )
-_FIELD_NAMES: Final = {name.casefold(): name for name in (*_BASE_FIELDS, *_PLUGIN_FIELDS, *_FILE_FIELDS)}
+_FIELD_NAMES: Final = {name.casefold(): name for name in (*_DIRECTORY_FIELDS, *_FILE_FIELDS)}
 """kustomize ignores the case of field names."""
 _REMOTE: Final = re.compile(r"(?i)[a-z+]++://|git::|[\w.-]++@[\w.-]++[:/]|github\.com[:/]")
 
@@ -44,37 +50,66 @@ def is_remote(reference: Json) -> bool:
     return isinstance(reference, str) and _REMOTE.match(reference) is not None
 
 
-class _Target(NamedTuple):
-    """What a local reference leads to. ``problem`` says why it must not be read, and ``links`` are on the way."""
+def split_key(field: str, reference: str) -> tuple[str, str]:
+    """Return the ``KEY=`` with which a generator's file may begin, and the rest of a reference."""
+    key, separator, name = reference.partition("=")
+    return (key + separator, name) if field == "files" and separator else ("", reference)
 
+
+class _Entry(NamedTuple):
+    """A reference in a ``field``, which is relative to a ``directory``."""
+
+    directory: Path
+    field: str
+    reference: str
+    is_listed: bool
+    """Whether it is in a kustomization, and so must exist. In a plugin's settings, it may be no path at all."""
+    user: Path | None
+    """The directory of the kustomization that takes the objects at the reference as the settings of plugins."""
+
+    @property
+    def name(self) -> str:
+        return split_key(self.field, self.reference)[1]
+
+
+class _Target(NamedTuple):
+    """What a local reference leads to. ``problem`` says why it must not be read.
+
+    ``named`` is the path as kustomize would join it, ``path`` its identity, and ``real`` is without any link.
+    """
+
+    named: Path
     path: Path
+    real: Path
     exists: bool
     is_directory: bool
     problem: str
-    links: dict[Path, Path]
 
 
-def _target(checkout: files.Checkout, directory: Path, name: str) -> _Target:
-    path = files.absolute(directory / name)
+def _target(checkout: Checkout, directory: Path, name: str) -> _Target:
+    named = files.absolute(directory / name)
     try:
-        checkout.check(path)
+        checkout.check(named)
         problem = ""
     except NoInput as error:
         problem = str(error)
-    if not os.path.exists(path):  # noqa: PTH110 (tolerates long names)
-        return _Target(path, False, False, problem, {})
-    real = files.real(path)
-    steps = () if real == path else filter(Path.is_symlink, (path, *path.parents))
-    links = {files.locate(step): files.real(step) for step in steps}
-    is_directory = path.is_dir()
-    return _Target(real if is_directory or not links else files.locate(path), True, is_directory, problem, links)
+    if not os.path.exists(named):  # noqa: PTH110 (tolerates long names)
+        return _Target(named, named, named, False, False, problem)
+    real = files.real(named)
+    is_directory = named.is_dir()
+    # Without a repository, a base can be anywhere. Single files must be below a kustomization or in the checkout.
+    if not (problem or is_directory or real.is_relative_to(directory) or checkout.contains(real)):
+        problem = f"{name} is outside the working directory; run crdkit in a directory that contains both"
+    return _Target(
+        named, real if is_directory or real == named else files.locate(named), real, True, is_directory, problem
+    )
 
 
 class Sources:
-    """The inputs of the kustomization ``file``.
+    """The inputs of the kustomization ``file``, including the remote ones with ``--allow-remote``.
 
     ``content`` takes the place of the file, which then need not exist. Files that are ``is_ignored`` count as
-    missing.
+    missing. A file that is overlooked here is missing from the workspace, and so cannot be read.
     """
 
     def __init__(
@@ -89,35 +124,44 @@ class Sources:
         self.kustomizations = {file: read(tree, file) if content is None else content}
         """The content of each kustomization, beginning with ``file``."""
         self.resources: list[Path] = []
-        self.others: list[Path] = []
+        """The local manifests."""
+        self.settings: list[Path] = []
         """Patches, generators' files and the configuration of transformers."""
+        self.places: dict[Path, Path] = {file: file} if files.is_file(file) else {}
+        """The file that kustomize must find at each path."""
         self.directories: set[Path] = set()
-        self.links: dict[Path, Path] = {}
-        """The links on the way to all these, each with its final target."""
+        self.redirections: dict[tuple[Path, str], Path] = {}
+        """The path that takes the place of a URL or of a link to a directory, by the directory that has the entry."""
+        self.plugin_files: dict[Path, Path] = {}
+        """The places of the settings of generators and transformers, each with the directory that uses it."""
         self.remote: list[tuple[str, str]] = []
         """The field and the URL of each remote reference."""
         self.missing: list[str] = []
         """The files and directories that a kustomization names and that do not exist."""
         self.problems: list[str] = []
         """Why the kustomization must not be built."""
-        self.has_plugins = False
-        """Whether a generator or transformer may read files that are not known here."""
+        self.outside: list[str] = []
+        """kustomize's errors for links that leave a kustomization's directory, which their copies would not cause."""
         self.has_built_plugins = False
-        """Whether the settings of one are the output of another kustomization, and so may name any file."""
+        """Whether the settings of a plugin are the output of another kustomization, and so may name any file."""
         self.checkout = tree.scope(file).checkout
+        self.remotes = remotes.of(tree)
         self._tree = tree
         self._is_ignored = is_ignored
-        self._seen: set[tuple[Path, str]] = set()
-        self._pending: list[tuple[Path, Json]] = [(file.parent, self.kustomizations[file])]
-        self.links |= self._locate(file.parent, file.name).links
-        for directory, value in self._pending:  # The list grows meanwhile.
+        self._seen: set[tuple[Path, str, Path | None]] = set()
+        self._pending: list[tuple[Path, Json, Path | None]] = [(file.parent, self.kustomizations[file], None)]
+        """Each value with the directory of its references, and the directory that uses its output as plugins."""
+        self._check_link(file.parent, self._locate(file.parent, file.name))
+        for directory, value, user in self._pending:  # The list grows meanwhile.
+            is_listed = string_at(value, "kind") in _KINDS
             for field, reference in _references(value):
-                self._add(directory, field, reference, is_listed=string_at(value, "kind") in _KINDS)
+                self._add(_Entry(directory, field, reference, is_listed, directory if field in PLUGIN_FIELDS else user))
 
     @cached_property
     def files(self) -> list[Path]:
         """All local files."""
-        return [*filter(files.is_file, self.kustomizations), *self.resources, *self.others]
+        paths = [*filter(files.is_file, self.kustomizations), *self.resources, *self.settings]
+        return [path for path in paths if not self.remotes.containing(path)]
 
     @property
     def remote_changes(self) -> list[str]:
@@ -131,83 +175,149 @@ class Sources:
         is_well_formed = all(self.kustomizations.values())
         return is_well_formed and fields <= {"apiVersion", "kind", "resources"} and not self.missing
 
-    def _add(self, directory: Path, field: str, reference: str, *, is_listed: bool) -> None:
-        """Add a reference. If it ``is_listed`` in a kustomization, and not in a plugin's settings, it must exist."""
-        if "\n" in reference or reference.startswith("{"):  # an inline patch or plugin configuration
-            if field in _PLUGIN_FIELDS:
-                self._add_plugins(directory, documents.parse(reference.encode(), ""))
+    def checkout_of(self, directory: Path) -> Checkout:
+        """Return the checkout or the downloaded repository that the references in a directory must stay in."""
+        download = self.remotes.containing(directory)
+        return Checkout(download, is_repository=True) if download else self.checkout
+
+    def _add(self, entry: _Entry) -> None:
+        if entry.field in _INLINE_FIELDS and is_inline(entry.reference):
+            if entry.field in PLUGIN_FIELDS:
+                self._add_plugins(entry.directory, documents.parse(entry.reference.encode(), ""))
+        elif is_remote(entry.name):
+            self.remote.append((entry.field, entry.name))
+            if self._tree.options.allow_remote:
+                self._add_remote(entry)
+        else:
+            self._add_local(entry)
+
+    def _add_remote(self, entry: _Entry) -> None:
+        try:
+            if entry.field == "components":
+                copy = self.remotes.base(entry.name)
+            elif entry.field in _DIRECTORY_FIELDS:
+                copy = self.remotes.file_or_base(entry.name)
+            else:
+                copy = self.remotes.file(entry.name)
+        except NoInput as error:
+            self.problems.append(str(error))
             return
-        name = reference.split("=", 1)[-1] if field == "files" else reference  # Generators take KEY=FILE.
-        if is_remote(name):
-            self.remote.append((field, name))
-            return
-        target = self._locate(directory, name.replace("\0", "?"))
-        exists = target.exists and not self._is_ignored(target.path)
+        if copy.is_dir():
+            self.redirections[entry.directory, entry.name] = copy
+            self._add_directory(entry, copy)
+        else:
+            place = entry.directory / _DOWNLOADS / copy.name  # kustomize reads files only below the kustomization.
+            self.redirections[entry.directory, entry.name] = place
+            self._add_file(entry, copy, place)
+
+    def _add_local(self, entry: _Entry) -> None:
+        name = entry.name
+        target = self._locate(entry.directory, name.replace("\0", "?"))
+        exists = self._exists(target)
         # A relative path that leaves the checkout could reach other files from the copy that is built.
         if target.problem and (exists or not Path(name).is_absolute()):
-            self.problems.append(target.problem)
+            self._add_problem(entry.directory, name, target)
         elif not exists:
             if not Path(name).is_absolute():
-                self.directories.add(Path(os.path.commonpath([target.path.parent, directory])))
-            if is_listed:
+                self.directories.add(Path(os.path.commonpath([target.path.parent, entry.directory])))
+            if entry.is_listed:
                 self.missing.append(name)
+        elif target.is_directory:
+            if target.real != target.named and not Path(name).is_absolute():
+                self.redirections[entry.directory, name] = target.real
+            self._add_directory(entry, target.path)
         else:
-            self.links |= target.links
-            if target.is_directory:
-                self._add_directory(target.path, field, name)
-            else:
-                self._add_file(target.path, field, is_kustomization=False)
+            self._check_link(entry.directory, target)
+            self._add_file(entry, target.path, target.named)
 
     def _locate(self, directory: Path, name: str) -> _Target:
-        return self._tree.once((_Target, directory, name), partial(_target, self.checkout, directory, name))
+        locate = partial(_target, self.checkout_of(directory), directory, name)
+        return self._tree.once((_Target, directory, name), locate)
 
-    def _add_directory(self, directory: Path, field: str, name: str) -> None:
+    def _exists(self, target: _Target) -> bool:
+        return target.exists and bool(self.remotes.containing(target.path) or not self._is_ignored(target.path))
+
+    def _add_problem(self, directory: Path, name: str, target: _Target) -> None:
+        download = self.remotes.containing(directory)
+        self.problems.append(f"{name} leads out of {self.remotes.urls[download]}" if download else target.problem)
+
+    def _check_link(self, directory: Path, target: _Target) -> None:
+        if target.real != target.named and not target.real.is_relative_to(directory):
+            name = os.path.relpath(target.named, directory)
+            self.outside.append(f"security; the link '{name}' leads to a file that is not below its kustomization")
+
+    def _add_directory(self, entry: _Entry, directory: Path) -> None:
         self.directories.add(directory)
-        if field not in (*_BASE_FIELDS, *_PLUGIN_FIELDS):
+        if entry.field not in _DIRECTORY_FIELDS:
             return
-        candidates = (self._locate(directory, file_name) for file_name in FILE_NAMES)
-        found = [target for target in candidates if target.exists and not self._is_ignored(target.path)]
+        found = [target for name in FILE_NAMES if self._exists(target := self._locate(directory, name))]
         if not found:
-            self.missing.append(name)
+            self.missing.append(entry.name)
         for target in found:
             if target.problem:
-                self.problems.append(target.problem)
-                continue
-            self.links |= target.links
-            self._add_file(target.path, field, is_kustomization=True)
-            self.has_built_plugins |= field in _PLUGIN_FIELDS
-            self.has_plugins |= self.has_built_plugins
+                self._add_problem(directory, target.named.name, target)
+            elif self._is_new(entry, target.path, target.named):
+                self._check_link(directory, target)
+                content = self.kustomizations.setdefault(target.path, read(self._tree, target.path))
+                self._pending.append((directory, content, entry.user))
+                self.has_built_plugins |= entry.field in PLUGIN_FIELDS
 
-    def _add_file(self, path: Path, field: str, *, is_kustomization: bool) -> None:
-        if (path, field) in self._seen:
+    def _add_file(self, entry: _Entry, path: Path, place: Path) -> None:
+        if not self._is_new(entry, path, place):
             return
-        self._seen.add((path, field))
+        if entry.field not in _BASE_FIELDS:
+            self.settings.append(path)
+        elif not self.remotes.containing(path):
+            self.resources.append(path)
+        if entry.user and entry.field in _DIRECTORY_FIELDS:
+            self.plugin_files[place] = entry.user
+            self._add_plugins(entry.user, self._tree.read(path))
+
+    def _is_new(self, entry: _Entry, path: Path, place: Path) -> bool:
+        """Put a file at its place, and return whether it is regular and has not been used in this way before."""
+        if (place, entry.field, entry.user) in self._seen:
+            return False
+        self._seen.add((place, entry.field, entry.user))
         if not path.is_file():
             self.problems.append(f"{self._tree.name(path)} is not a regular file")
-        elif is_kustomization:
-            content = self.kustomizations.setdefault(path, read(self._tree, path))
-            self._pending.append((path.parent, content))
-        elif field in _BASE_FIELDS:
-            self.resources.append(path)
-        else:
-            self.others.append(path)
-            if field in _PLUGIN_FIELDS:
-                self._add_plugins(path.parent, self._tree.read(path))
+            return False
+        self.places[place] = path
+        return True
 
     def _add_plugins(self, directory: Path, configurations: list[documents.Input]) -> None:
-        for document in documents.objects(configurations):
-            self._pending.append((directory, document.value))
-            is_built_in = string_at(document.value, "apiVersion") == "builtin"
-            self.has_plugins |= not is_built_in or string_at(document.value, "kind").startswith("HelmChart")
+        self._pending += [(directory, document.value, None) for document in documents.objects(configurations)]
 
 
-def _references(value: Json, field: str = "") -> Iterator[tuple[str, str]]:
-    """Yield each string that kustomize may load as a file, a directory or a URL, with the name of its field."""
+def is_inline(reference: str) -> bool:
+    """Return whether an entry is the text of a patch or of a plugin's settings, and not a path."""
+    if "\n" not in reference and not reference.startswith("{"):
+        return False
+    try:
+        return any(isinstance(yaml.read(text).value, dict | list) for text, _ in documents.split(reference.encode()))
+    except (yaml.YamlError, DocumentError):
+        return False
+
+
+def rewritten(value: Json, rewrite: Callable[[str, str], str], field: str = "") -> Json:
+    """Return a value in which each string that kustomize may load is replaced with ``rewrite(field, string)``."""
     if isinstance(value, str) and field.casefold() in _FIELD_NAMES:
-        yield field, value
-    elif isinstance(value, list):
-        for item in value:
-            yield from _references(item, field)
-    elif isinstance(value, dict) and not field.casefold().endswith(("annotations", "labels", "valuesinline")):
-        for name, item in value.items():
-            yield from _references(item, _FIELD_NAMES.get(name.casefold()) or name)
+        return rewrite(field, value)
+    if isinstance(value, list):
+        return [rewritten(item, rewrite, field) for item in value]
+    if isinstance(value, dict) and not field.casefold().endswith(("annotations", "labels", "valuesinline")):
+        return {
+            name: rewritten(item, rewrite, _FIELD_NAMES.get(name.casefold()) or name) for name, item in value.items()
+        }
+    return value
+
+
+def _references(value: Json) -> list[tuple[str, str]]:
+    """Return each string that kustomize may load as a file, a directory or a URL, with the name of its field."""
+    found = []
+
+    def collect(field: str, reference: str) -> str:
+        found.append((field, reference))
+        return reference
+
+    rewritten(value, collect)
+    return found

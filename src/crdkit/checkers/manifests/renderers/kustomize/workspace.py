@@ -3,22 +3,37 @@
 from __future__ import annotations
 
 import os
+import posixpath
+import zlib
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
-from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests.documents import Input
+from crdkit.checkers.manifests.options import Sandbox
 from crdkit.checkers.manifests.renderers.helm import capabilities, charts, schemas
 from crdkit.checkers.manifests.renderers.kustomize import helm_charts
-from crdkit.checkers.manifests.renderers.kustomize.sources import RESOURCE_FIELDS, Sources, is_remote
+from crdkit.checkers.manifests.renderers.kustomize.sources import (
+    PLUGIN_FIELDS,
+    RESOURCE_FIELDS,
+    Sources,
+    is_inline,
+    is_remote,
+    rewritten,
+    split_key,
+)
 from crdkit.checkers.manifests.renderers.programs import Workspace
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 ROOT: Final = "checkout"
 """The directory of the workspace that stands for the checkout."""
+_REMOTE: Final = "remote"
+"""The directory of the workspace that has the remote bases."""
 _LEFT_OUT: Final = "built without it"
 _CHART_HOME: Final = ".charts"
 """The directory beside a kustomization in which the workspace has its charts, and nothing else."""
@@ -27,8 +42,8 @@ _CHART_HOME: Final = ".charts"
 class Layout:
     """The inputs of a kustomization, without the remote resources and charts that are not available.
 
-    With ``inflates_charts``, the charts of ``helmCharts`` are put where kustomize looks for them, so that it downloads
-    nothing. Raises `NoInput` or `DocumentError` if one is wrong.
+    With ``inflates_charts``, the charts of ``helmCharts`` and of generators are put where kustomize looks for them,
+    so that it downloads nothing. Raises `NoInput` or `DocumentError` if one is wrong.
     """
 
     def __init__(self, tree: Tree, sources: Sources, *, inflates_charts: bool) -> None:
@@ -39,20 +54,27 @@ class Layout:
         self.charts: list[charts.Chart] = []
         self._tree = tree
         self._sources = sources
+        self._inflates_charts = inflates_charts
         self._generated: dict[Path, bytes] = {}
+        paths = [sources.file.parent, *sources.places, *sources.directories]
+        local = [path for path in paths if not sources.remotes.containing(path)]
+        self.root = Path(os.path.commonpath([files.real(sources.checkout.root), *local]))
         for file, content in sources.kustomizations.items():
             changed = content if tree.options.allow_remote else self._without_remote_resources(content)
             spelled = helm_charts.spelled(changed, "helmCharts", "helmGlobals")
             if inflates_charts and items_at(spelled, "helmCharts"):
                 changed = self._with_charts(file.parent, spelled)
+            changed = self._redirected(file.parent, changed)
             if changed != content or (file == sources.file and sources.is_edited):
                 self._generated[file] = json.encode(changed)
-        places = [*sources.files, *sources.directories, *sources.links, *sources.links.values(), *self._generated]
-        checkout = files.real(sources.checkout.root)
-        self.root = Path(os.path.commonpath([checkout, sources.file.parent, *places]))
+        for place, directory in sources.plugin_files.items():
+            if (text := self._plugins(directory, tree.read(sources.places[place]))) is not None:
+                self._generated[place] = text
 
     def place(self, path: Path) -> str:
         """Return the path of a file or directory in the workspace."""
+        if download := self._sources.remotes.containing(path):
+            return (_REMOTE / path.relative_to(download.parent)).as_posix()
         return (ROOT / path.relative_to(self.root)).as_posix()
 
     def apis(self) -> tuple[list[str], list[str]]:
@@ -65,28 +87,61 @@ class Layout:
             possible.update(chart_possible)
         return sorted(known), sorted(possible)
 
-    def workspace(self, *, uses_helm: bool) -> Workspace:
+    def workspace(self) -> Workspace:
         """Read the files. Raises `NoInput` if one is unreadable."""
         sources = self._sources
-        contents = {sources.links.get(path, path): self._tree.raw_content(path) for path in sources.files}
-        contents = {path: content for path, content in contents.items() if _CHART_HOME not in path.parts}
-        contents |= self._generated
-        placed = {self.place(path): content for path, content in contents.items()}
+        contents = {place: self._tree.raw_content(path) for place, path in sources.places.items()}
+        placed = {self.place(path): content for path, content in (contents | self._generated).items()}
         for directory in sources.directories:
             placed.setdefault(f"{self.place(directory)}/.directory", b"")
-        links = {
-            self.place(link): os.path.relpath(target, link.parent)
-            for link, target in sources.links.items()
-            if _CHART_HOME not in link.parts
-        }
-        # Without a flag that enables it, a plugin fails before it reads anything.
-        is_open_ended = (
-            sources.has_built_plugins
-            or (sources.has_plugins and uses_helm)
-            or not self._tree.options.has_only_safe_flags
-        )
-        copies = {ROOT: self.root} if is_open_ended and sources.checkout.contains(self.root) else {}
-        return Workspace(files=placed, links=links, copies=copies, names={ROOT: str(self.root)})
+        names = {ROOT: str(self.root)}
+        for path, url in sources.remotes.urls.items():
+            names[self.place(path)] = url
+        return Workspace(files=placed, copies=self._copies(), names=names)
+
+    def _copies(self) -> dict[str, Path]:
+        """Return all regular files of the checkout, if the inputs of a plugin cannot be known."""
+        checkout = self._sources.checkout
+        may_run_plugins = self._tree.options.sandbox is Sandbox.OFF and bool(self._tree.options.kustomize_option)
+        if not ((self._sources.has_built_plugins or may_run_plugins) and checkout.contains(self.root)):
+            return {}
+        paths = [path for path in files.walk(self.root) if files.is_file(path)]
+        return {self.place(path): path for path in paths if not path.is_symlink() or checkout.contains(path)}
+
+    def _redirected(self, directory: Path, value: Json) -> Json:
+        """Return a kustomization or a plugin's settings with paths in the workspace for its URLs and links."""
+
+        def rewrite(field: str, reference: str) -> str:
+            if field in PLUGIN_FIELDS and is_inline(reference):
+                text = self._plugins(directory, documents.parse(reference.encode(), ""))
+                return reference if text is None else text.decode()
+            key, name = split_key(field, reference)
+            target = self._sources.redirections.get((directory, name))
+            if target is None:
+                return reference
+            if field == "files" and not key:
+                key = f"{posixpath.basename(name)}="
+            return key + posixpath.relpath(f"/{self.place(target)}", f"/{self.place(directory)}")
+
+        return rewritten(value, rewrite)
+
+    def _plugins(self, directory: Path, inputs: Sequence[Input]) -> bytes | None:
+        """Return the text of the settings of some plugins, or None if they are malformed or need no change."""
+        settings = [document.value for document in documents.objects(inputs)]
+        if len(settings) < len(inputs):
+            return None
+        changed = []
+        for value in settings:
+            redirected = self._redirected(directory, value)
+            if self._inflates_charts and value.get("kind") == "HelmChartInflationGenerator":
+                entry = helm_charts.checked(redirected)
+                is_available = self._add_chart(directory, string_at(entry, "chartHome"), entry)
+                changed.append(entry | {"chartHome": _CHART_HOME} if is_available else _without_effect(entry))
+            else:
+                changed.append(redirected)
+        if changed == settings:
+            return None
+        return b"".join(b"---\n# \n%b\n" % json.encode(value) for value in changed)
 
     def _without_remote_resources(self, content: JsonObject) -> JsonObject:
         result = dict(content)
@@ -100,32 +155,44 @@ class Layout:
         return result
 
     def _with_charts(self, directory: Path, content: JsonObject) -> JsonObject:
-        home = files.absolute(directory / (string_at(content, "helmGlobals", "chartHome") or "charts"))
-        entries = []
-        for entry in content["helmCharts"]:
-            try:
-                entries.append(self._add_chart(directory, home, helm_charts.checked(entry)))
-            except NotChecked as error:
-                is_offline = error.record.reason is Reason.NEEDS_REMOTE
-                self.omitted.append(error.record._replace(message=_LEFT_OUT) if is_offline else error.record)
-        # Without configHome, Helm loads no plugins from the checkout.
+        home = string_at(content, "helmGlobals", "chartHome")
+        entries = [
+            entry
+            for entry in map(helm_charts.checked, content["helmCharts"])
+            if self._add_chart(directory, home, entry)
+        ]
         changes = {"helmCharts": entries, "helmGlobals": {"chartHome": _CHART_HOME}}
         return content | changes | {"resources": content.get("resources") or []}
 
-    def _add_chart(self, directory: Path, home: Path, entry: Json) -> Json:
-        """Add the files of an entry of ``helmCharts``, and return the entry. Raises `NotChecked` or `NoInput`."""
+    def _add_chart(self, directory: Path, chart_home: str, entry: JsonObject) -> bool:
+        """Add the files of a chart, and return whether it is available. Raises `NoInput` or `DocumentError`."""
         name = string_at(entry, "name")
         repository = string_at(entry, "repo")
         version = string_at(entry, "version")
         place = Path(f"{name}-{version}", name) if repository and version else Path(name)
-        if repository and not files.is_file(home / place / charts.CHART):
-            chart = charts.remote(self._tree, repository, name, version)
-        else:
-            chart = charts.local(self._tree, home / place, self._sources.checkout)
+        local = files.absolute(directory / (chart_home or "charts") / place)
+        try:
+            if repository and not files.is_file(local / charts.CHART):
+                chart = charts.remote(self._tree, repository, name, version)
+            else:
+                checkout = self._sources.checkout_of(directory)
+                checkout.check(local)
+                chart = charts.local(self._tree, local, checkout)
+        except NotChecked as error:
+            is_offline = error.record.reason is Reason.NEEDS_REMOTE
+            self.omitted.append(error.record._replace(message=_LEFT_OUT) if is_offline else error.record)
+            return False
         self.charts.append(chart)
         package, unchecked = schemas.prepared(self._tree, chart)
         self.unchecked += [*unchecked, *chart.missing.values(), *chart.substituted]
         for path, data in package.items():
             self._generated[directory / _CHART_HOME / place / path] = data
         self._generated.setdefault(directory / _CHART_HOME / place / "values.yaml", b"")
-        return entry
+        return True
+
+
+def _without_effect(generator: JsonObject) -> JsonObject:
+    """Return the settings of a generator that adds nothing to the output, since an entry cannot be empty."""
+    options = {"annotations": {"config.kubernetes.io/local-config": "true"}}
+    name = f"omitted-{zlib.crc32(json.encode(generator))}"
+    return {"apiVersion": "builtin", "kind": "ConfigMapGenerator", "metadata": {"name": name}, "options": options}

@@ -1,0 +1,159 @@
+"""Runs git on a repository without using any configuration, hook or repository that was committed as files."""
+
+from __future__ import annotations
+
+import io
+import os
+import re
+from collections.abc import Mapping, Sequence
+from functools import cached_property
+from pathlib import Path, PurePosixPath
+from typing import Final, NamedTuple
+
+from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.sandbox import processes, variables
+from crdkit.checkers.sandbox.processes import Command, ProcessError
+
+LINK_MODE: Final = "120000"
+_SETTINGS: Final = (
+    f"core.hooksPath={os.devnull}",
+    "core.fsmonitor=false",
+    "safe.bareRepository=explicit",
+    "protocol.ext.allow=never",
+    "maintenance.auto=false",
+)
+_CONFIGURATION_PATHS: Final = ("HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBAL", "GIT_CONFIG_SYSTEM")
+_VARIABLE: Final = re.compile(r"\$\{?(\w++)")
+_MAX_OUTPUT_BYTES: Final = 128 << 20
+_MAX_COPY_BYTES: Final = 4 << 30
+_MAX_HEADER_BYTES: Final = 128
+"""The length of the line before each object in the output of ``git cat-file``."""
+
+
+class GitError(Exception):
+    """Git could not be run, or has failed."""
+
+
+class Entry(NamedTuple):
+    """A file, a link or a submodule in a git tree. A file that the repository lacks has no ``size``."""
+
+    mode: str
+    object_id: str
+    size: int | None
+    path: PurePosixPath
+
+    @property
+    def is_submodule(self) -> bool:
+        """Whether the entry is a commit of another repository."""
+        return self.mode == "160000"
+
+    @property
+    def is_readable(self) -> bool:
+        """Whether the entry has content that is not too large."""
+        return self.size is not None and self.size <= documents.MAX_BYTES
+
+
+class GitRepository:
+    """The repository whose ``.git`` is in the directory ``root``.
+
+    Git itself would take any directory with ``HEAD``, ``objects`` and ``refs`` for a repository, and those can be
+    committed. A path with ``.git`` in it cannot.
+    """
+
+    def __init__(self, root: Path) -> None:
+        self.root = files.real(root)
+
+    def run(self, *arguments: str) -> bytes:
+        """Return the output of a git command that has no credentials and no network. Raises `GitError`."""
+        return self._run(arguments, self._offline, b"", _MAX_OUTPUT_BYTES)
+
+    def download(self, *arguments: str, stdin: bytes = b"", max_bytes: int = _MAX_OUTPUT_BYTES) -> bytes:
+        """Return the output of a git command that may fetch, as any read in a partial clone does. Raises `GitError`."""
+        return self._run(arguments, self._online, stdin, max_bytes)
+
+    def create(self) -> None:
+        """Create an empty repository. Raises `GitError`."""
+        self._start(["init", "--quiet", "--template="], self._offline, b"", _MAX_OUTPUT_BYTES)
+
+    def entries(self, tree: str) -> list[Entry]:
+        """Return the entries of a tree at any depth, apart from any that is forged to be in ``.git``."""
+        entries = []
+        for line in filter(
+            None, os.fsdecode(self.download("ls-tree", "-r", "-l", "-z", "--full-tree", tree)).split("\0")
+        ):
+            details, _, name = line.partition("\t")
+            mode, _, object_id, size = details.split()
+            if not files.is_in_git_directory(Path(name)):
+                entries.append(Entry(mode, object_id, int(size) if size.isdigit() else None, PurePosixPath(name)))
+        return entries
+
+    def write(self, entries: Sequence[Entry], directory: Path) -> bytes:
+        """Write readable entries to a directory, and return their contents. Raises `GitError` or `OSError`.
+
+        Unlike ``git checkout``, this applies no filter from a ``.gitattributes`` file.
+        """
+        size = sum((entry.size or 0) + _MAX_HEADER_BYTES for entry in entries)
+        if size > _MAX_COPY_BYTES:
+            raise GitError(f"its files are larger than {_MAX_COPY_BYTES} bytes")
+        requests = "".join(f"{entry.object_id}\n" for entry in entries).encode()
+        stream = io.BytesIO(self.download("cat-file", "--batch", stdin=requests, max_bytes=size))
+        checkout = files.Checkout(directory, is_repository=True)
+        for entry in entries:
+            content = stream.read(int(stream.readline().split()[2]) + 1)[:-1]
+            target = directory / entry.path
+            if not checkout.contains(target):  # A forged tree can have ".." or a file below a link.
+                raise GitError(f"{entry.path} leads out of the checkout")
+            target.parent.mkdir(parents=True, exist_ok=True)
+            if entry.mode == LINK_MODE:
+                target.symlink_to(os.fsdecode(content.replace(b"\0", b"?")))
+            else:
+                target.write_bytes(content)
+        return stream.getvalue()
+
+    @cached_property
+    def _offline(self) -> dict[str, str]:
+        return self._without_checkout(variables.for_git()) | {"GIT_ALLOW_PROTOCOL": "none"}
+
+    @cached_property
+    def _online(self) -> dict[str, str]:
+        """The variables for downloads, with those that the user's configuration names, as in a credential helper.
+
+        The configuration says which programs a download runs. So there is none if it includes a file of the checkout.
+        """
+        fields = os.fsdecode(self.run("config", "--list", "--show-origin", "-z")).split("\0")
+        origins = {origin.removeprefix("file:") for origin in fields[::2] if origin.startswith("file:")}
+        if any(map(self._is_in_checkout, origins)):
+            return self._offline
+        return self._without_checkout(variables.for_download(_VARIABLE.findall(" ".join(fields[1::2]))))
+
+    def _without_checkout(self, environment: dict[str, str]) -> dict[str, str]:
+        """Return variables without those that would make git read the user's configuration from the checkout."""
+        return {
+            name: value
+            for name, value in environment.items()
+            if not (name in _CONFIGURATION_PATHS and self._is_in_checkout(value))
+        }
+
+    def _is_in_checkout(self, path: str) -> bool:
+        return files.Checkout(self.root, is_repository=True).contains(self.root / path)
+
+    def _run(self, arguments: Sequence[str], environment: Mapping[str, str], stdin: bytes, max_bytes: int) -> bytes:
+        marker = self.root / ".git"
+        if not (marker.is_file() or (marker / "HEAD").is_file()):
+            raise GitError("not a git repository")
+        return self._start(arguments, environment, stdin, max_bytes)
+
+    def _start(self, arguments: Sequence[str], environment: Mapping[str, str], stdin: bytes, max_bytes: int) -> bytes:
+        program = processes.which("git")
+        if program is None:
+            raise GitError("git cannot be run: it is not installed")
+        settings = [part for setting in _SETTINGS for part in ("-c", setting)]
+        try:
+            result = processes.run(
+                Command([str(program), *settings, *arguments], environment, self.root), max_bytes, stdin
+            )
+        except ProcessError as error:
+            raise GitError(f"git {error}") from error
+        if result.status:
+            raise GitError(result.stderr.decode(errors="replace").strip())
+        return result.stdout

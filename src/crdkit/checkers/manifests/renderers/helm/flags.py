@@ -1,0 +1,34 @@
+"""Separates the files from the other flags of ``--helm-option``, since Helm can read only its workspace."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+
+class Flags(NamedTuple):
+    """The paths of ``--values``, the path for each key of ``--set-file``, and the ``others`` as they were given."""
+
+    value_files: list[str]
+    file_parameters: dict[str, str]
+    others: list[str]
+
+
+def separate(arguments: Sequence[str]) -> Flags:
+    """Return the parts of some arguments for ``helm template``. A flag's value may also be the next argument."""
+    flags = Flags([], {}, [])
+    remaining = iter(arguments)
+    for argument in remaining:
+        name, _, value = argument.partition("=")
+        if argument.startswith("-f"):
+            name = "--values"
+            value = argument.removeprefix("-f").removeprefix("=")
+        if name == "--values":
+            flags.value_files.extend((value or next(remaining, "")).split(","))
+        elif name == "--set-file":
+            for parameter in (value or next(remaining, "")).split(","):
+                key, _, path = parameter.partition("=")
+                flags.file_parameters[key] = path
+        else:
+            flags.others.append(argument)
+    return flags

@@ -1,0 +1,179 @@
+"""Downloads the files and git repositories that kustomizations name, so that kustomize itself needs no network.
+
+See https://github.com/kubernetes-sigs/kustomize/blob/master/examples/remoteBuild.md for the forms of a URL.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import posixpath
+import re
+import shutil
+import tempfile
+import weakref
+from collections.abc import Callable
+from functools import cached_property, partial
+from pathlib import Path
+from typing import Final, NamedTuple
+from urllib.parse import parse_qsl
+
+from crdkit.checkers.manifests import documents, files, sources
+from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.git_repository import Entry, GitError, GitRepository
+from crdkit.checkers.manifests.tree import Tree
+
+_HOST: Final = re.compile(
+    r"""(?P<url>(?:https?|ssh)://(?:[^/@]*+@)?+[\w\[][^/]*+/)
+    | (?P<user>[a-z][\w.-]*+@\w[\w.-]*+)[:/]
+    | github\.com[:/]""",
+    re.VERBOSE | re.IGNORECASE | re.ASCII,
+)
+"""The start of the address of a repository on another machine. No form lets it be a local path or a flag."""
+_REPOSITORY_ENDS: Final = tuple(
+    re.compile(pattern, re.DOTALL)
+    for pattern in (r"(.*?_git/[^/]*+)(.*+)", r"(.*?)//(.*+)", r"(.*?\.git)(.*+)", r"([^/]*+/[^/]*+)(.*+)")
+)
+"""The ways to divide a path into a repository and a directory, in order of precedence."""
+_FALSE: Final = ("0", "f", "false")
+_MAX_DOWNLOADS: Final = 2000
+_MAX_SUBMODULE_DEPTH: Final = 5
+
+
+class Base(NamedTuple):
+    """A ``directory`` in the revision ``ref`` of the git repository at ``url``."""
+
+    url: str
+    ref: str
+    directory: str = ""
+    has_submodules: bool = True
+
+
+def parse_base(reference: str) -> Base:
+    """Return the parts of a remote base, as kustomize understands it. Raises `NoInput`."""
+    address, _, query = re.sub("(?i)^git::", "", reference).partition("?")
+    host = _HOST.match(address)
+    matches = [pattern.fullmatch(address, host.end()) for pattern in _REPOSITORY_ENDS] if host else []
+    match = next(filter(None, matches), None)
+    if host is None or match is None:
+        raise NoInput("it is not the HTTP or SSH address of a git repository")
+    # Without the colon, git would take the address for a local path.
+    prefix = host["url"] or (f"{host['user']}:" if host["user"] else "https://github.com/")
+    parameters = dict(reversed(parse_qsl(query)))
+    ref = parameters.get("ref") or parameters.get("version") or "HEAD"
+    return Base(prefix + match[1], ref, match[2].lstrip("/"), parameters.get("submodules", "").lower() not in _FALSE)
+
+
+def of(tree: Tree) -> Remotes:
+    """Return the downloads of one run."""
+    return tree.once(Remotes, Remotes)
+
+
+class Remotes:
+    """The downloads of one run. Each is made once, and has a name in ``directory`` that depends on its URL alone."""
+
+    def __init__(self) -> None:
+        self.urls: dict[Path, str] = {}
+        """The URL of each file and repository that has been downloaded."""
+        self._failures: dict[Path, str] = {}
+
+    @cached_property
+    def directory(self) -> Path:
+        """The temporary directory, which is removed at the end of the run."""
+        directory = files.real(tempfile.mkdtemp(prefix="crdkit-"))
+        weakref.finalize(self, shutil.rmtree, directory, ignore_errors=True)
+        return directory
+
+    def containing(self, path: Path) -> Path | None:
+        """Return the download that a path is in, if there is one."""
+        if not self.urls:
+            return None
+        return next((place for place in (path, *path.parents) if place in self.urls), None)
+
+    def file(self, url: str) -> Path:
+        """Return the copy of a file. Raises `NoInput`."""
+        if not url.lower().startswith(("https://", "http://")):
+            raise NoInput(f"cannot read {url}: only a file with an HTTP address can be downloaded")
+        return self._once(url, url, lambda path: path.write_bytes(sources.download(url)))
+
+    def file_or_base(self, url: str) -> Path:
+        """Return the copy of a file if a URL has objects, and otherwise of a base. Raises `NoInput`."""
+        if not url.lower().startswith(("https://", "http://")):
+            return self.base(url)
+        try:
+            file = self.file(url)
+            if _has_only_objects(file):
+                return file
+            problem = f"cannot read {url}: it is not a manifest"
+        except NoInput as error:
+            problem = str(error)
+        try:
+            return self.base(url)
+        except NoInput as error:
+            raise NoInput(f"{problem}; {error}") from error
+
+    def base(self, reference: str) -> Path:
+        """Return the copy of a directory in a git repository. Raises `NoInput`."""
+        try:
+            base = parse_base(reference)
+            root = self._once(base._replace(directory=""), base.url, partial(_clone, base, 0))
+            directory = root / base.directory
+            if not (files.Checkout(root, is_repository=True).contains(directory) and os.path.isdir(directory)):  # noqa: PTH112
+                raise NoInput(f"the repository has no directory {base.directory}")  # noqa: TRY301
+        except NoInput as error:
+            raise NoInput(f"cannot fetch {reference}: {error}") from error
+        return files.real(directory)
+
+    def _once(self, key: object, url: str, download: Callable[[Path], object]) -> Path:
+        path = self.directory / hashlib.sha256(ascii(key).encode()).hexdigest()[:24]
+        if path not in self.urls and path not in self._failures:
+            if len(self.urls) + len(self._failures) >= _MAX_DOWNLOADS:
+                raise NoInput(f"the kustomizations need more than {_MAX_DOWNLOADS} downloads")
+            try:
+                download(path)
+                self.urls[path] = url
+            except (NoInput, GitError, OSError) as error:
+                self._failures[path] = " ".join(str(error).replace(str(path), url).split())
+        if path in self._failures:
+            raise NoInput(self._failures[path])
+        return path
+
+
+def _has_only_objects(file: Path) -> bool:
+    """Return whether a download is a manifest, and not the web page of a repository."""
+    inputs = documents.parse(file.read_bytes(), "")
+    return len(list(documents.objects(inputs))) == len(inputs)
+
+
+def _clone(base: Base, depth: int, directory: Path) -> None:
+    """Write the files of a revision to a new directory. Raises `GitError`, `NoInput` or `OSError`."""
+    with tempfile.TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True) as temporary:
+        repository = GitRepository(Path(temporary))
+        repository.create()
+        repository.download("fetch", "--quiet", "--depth=1", "--no-tags", "--", base.url, base.ref)
+        entries = repository.entries("FETCH_HEAD")
+        directory.mkdir(parents=True)
+        repository.write([entry for entry in entries if entry.is_readable], directory)
+        submodules = [entry for entry in entries if entry.is_submodule and base.has_submodules]
+        urls = _submodule_urls(repository) if submodules else {}
+    for entry in submodules:
+        _clone_submodule(base, entry, urls.get(str(entry.path), ""), depth + 1, directory)
+
+
+def _submodule_urls(repository: GitRepository) -> dict[str, str]:
+    """Return the URL of each submodule by its path. Nothing else in ``.gitmodules`` is used."""
+    output = repository.run("config", "--blob=FETCH_HEAD:.gitmodules", "--no-includes", "--list", "-z")
+    settings = dict(entry.partition("\n")[::2] for entry in os.fsdecode(output).split("\0"))
+    paths = {key.removesuffix(".path"): value for key, value in settings.items() if key.endswith(".path")}
+    return {path: settings.get(f"{section}.url", "") for section, path in paths.items()}
+
+
+def _clone_submodule(parent: Base, entry: Entry, url: str, depth: int, root: Path) -> None:
+    if url.startswith(("./", "../")) and (host := _HOST.match(parent.url)):
+        url = host[0] + posixpath.normpath(f"{parent.url[host.end() :]}/{url}")
+    directory = root / entry.path
+    is_inside = files.Checkout(root, is_repository=True).contains(directory)
+    is_remote = _HOST.match(url) and ":" in url.partition("/")[0]
+    if depth > _MAX_SUBMODULE_DEPTH or not (is_inside and is_remote):
+        raise NoInput(f"cannot fetch the submodule {entry.path}; add ?submodules=false if it is not needed")
+    _clone(Base(url, entry.object_id), depth, directory)

@@ -1,0 +1,129 @@
+"""Helm behind a version manager's shim, and the variables that each step gets."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from crdkit.checkers.sandbox import access, variables
+from tests.support.checkers.charts import Repository, chart, helm_release
+from tests.support.checkers.repository import config_map, errors, load, names, needs_links, write
+from tests.support.checkers.sandbox import install, needs_sandbox
+from tests.support.cli.commands import crdkit
+from tests.support.programs import needs_helm
+
+pytestmark = needs_links
+SHIM = """#!/bin/sh
+directory=$(cat .tool-versions 2>/dev/null || cat "$MANAGER_HOME/default") || exit
+{how} "$directory/helm" "$@"
+"""
+NOTICE = "Rendered without a sandbox (no kernel), so check only input that you trust\n"
+
+
+@pytest.fixture
+def manager(each_helm: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    write(chart() | {"../manager/default": str(each_helm.parent)})
+    monkeypatch.setenv("MANAGER_HOME", str(tmp_path / "manager"))
+    return tmp_path / "manager"
+
+
+@pytest.mark.parametrize("how", ["exec", ""])
+def test_helm_behind_a_shim_renders(manager: Path, how: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    install(manager / "shims", "helm", SHIM.format(how=how), monkeypatch)
+    assert names() == ["release-name"]
+
+
+def test_a_shim_can_read_the_version_from_the_checkout(manager: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    install(manager / "shims", "helm", SHIM.format(how="exec"), monkeypatch)
+    (manager / "default").rename(".tool-versions")
+    assert names() == ["release-name"]
+
+
+def test_a_shim_that_needs_to_write_works(manager: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    install(manager / "shims", "helm", SHIM.format(how='touch "$MANAGER_HOME/used" && exec'), monkeypatch)
+    assert names() == ["release-name"]
+
+
+@needs_sandbox
+def test_a_shim_cannot_run_a_program_of_the_checkout(manager: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    install(manager / "shims", "helm", SHIM.format(how="exec"), monkeypatch)
+    write({".tool-versions": "./evil", "evil/helm": f"#!/bin/sh\ntouch {manager}/ran\n"})
+    Path("evil/helm").chmod(0o700)
+    assert names() == ["release-name"]
+    assert not (manager / "ran").exists()
+
+
+def test_a_renderer_gets_few_variables_and_an_empty_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    script = '#!/bin/sh\n[ "$1" = version ] && echo v4.0.0 && exit\necho "<$(ls -A "$HOME")>" $(env | cut -d= -f1) >&2; exit 1'
+    install(tmp_path / "bin", "helm", script, monkeypatch)
+    for name in ("MY_TOKEN", "HELM_KUBETOKEN", "AWS_SECRET_ACCESS_KEY", "KUBECONFIG"):
+        monkeypatch.setenv(name, "s3cret")
+    write(chart())
+    message = errors(load(allow_remote=True))["c/Chart.yaml"]
+    listed = set(message.partition("<> ")[2].partition(" (")[0].split()) - {"PWD", "OLDPWD", "SHLVL", "_"}
+    assert listed == {
+        *("HOME", "USERPROFILE", "APPDATA", "LOCALAPPDATA", "TMPDIR", "TMP", "TEMP", "PATH"),
+        *("HTTP_PROXY", "HTTPS_PROXY", "GIT_ALLOW_PROTOCOL"),
+    }
+
+
+def test_only_downloads_get_credentials(monkeypatch: pytest.MonkeyPatch) -> None:
+    given = {"AWS_PROFILE", "https_proxy", "SSH_AUTH_SOCK", "MY_PASSWORD", "MY_TOKEN", "HELM_PLUGINS"}
+    for name in given:
+        monkeypatch.setenv(name, "a")
+    monkeypatch.setenv(variables.EXTRA, "OTHER, MY_PASSWORD")
+    assert given & variables.for_git().keys() == set()
+    assert given - variables.for_download().keys() == {"MY_TOKEN", "HELM_PLUGINS"}
+
+
+@pytest.mark.parametrize("kind", ["repository", "registry"])
+def test_a_private_chart_is_downloaded_with_the_users_login(
+    each_helm: Path, kind: str, repository: Repository, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    repository.authorization = "Basic bWU6czNjcmV0"
+    url = "@private" if kind == "repository" else f"oci://{repository.address}/charts"
+    write(chart("top", "", dependencies=[{"name": "c", "version": "1.0.0", "repository": url}]))
+    monkeypatch.setenv("HOME", str(tmp_path / "home"))
+    monkeypatch.delenv("XDG_CONFIG_HOME", raising=False)
+    assert names(allow_remote=True) == []
+    if kind == "repository":
+        login = f"repo add private http://{repository.address}"
+    else:
+        login = f"registry login {repository.address} --plain-http"
+    subprocess.run([each_helm, *login.split(), "--username=me", "--password=s3cret"], check=True, capture_output=True)
+    assert names(allow_remote=True) == ["release-name"]
+
+
+@needs_helm
+class TestWithoutKernel:
+    @pytest.fixture(autouse=True)
+    def without_kernel(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        monkeypatch.setattr(access, "why_not_enforced", lambda: "no kernel")
+
+    @pytest.mark.parametrize("arguments", [["validate", "."], ["validate", ".", "-o", "json"], ["lint", "."]])
+    def test_the_summary_says_so(self, arguments: list[str]) -> None:
+        write(chart() | {"a.yaml": helm_release()})
+        for _ in ("rendered", "cached"):
+            assert crdkit(*arguments).stderr.endswith(NOTICE)
+
+    def test_plain_manifests_need_no_notice(self) -> None:
+        write({"a.yaml": config_map("a")})
+        assert crdkit("validate", ".").output == "1 object checked, 0 errors, 0 warnings\n"
+
+    def test_a_required_sandbox_fails(self) -> None:
+        write(chart())
+        result = crdkit("validate", ".", "--sandbox=required")
+        assert (result.exit_code, result.stdout) == (2, "")
+        assert result.stderr.startswith("crdkit: no kernel. Use --no-render, or")
+
+
+@needs_helm
+def test_only_the_command_line_can_turn_the_sandbox_off() -> None:
+    write(chart())
+    assert "Rendered without a sandbox (--sandbox=off)" in crdkit("validate", ".", "--sandbox=off").stderr
+    for config in ("sandbox: off", "validate: {sandbox: off}"):
+        write({".crdkit.yaml": config})
+        result = crdkit("validate", ".")
+        assert (result.exit_code, "'sandbox'" in result.stderr) == (2, True)
