@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 import io
+import logging
 import sys
 from collections.abc import Mapping
 from typing import Any, Final
@@ -11,6 +12,7 @@ from typing import Any, Final
 import click
 from click.shell_completion import CompletionItem
 
+from crdkit.checkers.report import escaping
 from crdkit.cli import options
 
 SECTIONS: Final = {
@@ -62,8 +64,20 @@ SUBCOMMANDS: Final = {
 """The commands of each group, whose modules are in a package of the group's name."""
 
 
+class _LogFormatter(logging.Formatter):
+    """Escapes log messages, such as those of the API server's code, which can quote a manifest."""
+
+    def format(self, record: logging.LogRecord) -> str:
+        return escaping.terminal(super().format(record), multiline=True)
+
+
 def _configure_output() -> None:
-    """Write UTF-8 to files and pipes in every locale, and escape the characters that a terminal cannot encode."""
+    """Write UTF-8 to files and pipes in every locale, and escape the characters that a terminal cannot encode.
+
+    Log messages that no handler receives go to standard error, so they are escaped like all other messages.
+    """
+    if logging.lastResort:
+        logging.lastResort.setFormatter(_LogFormatter())
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(encoding=None if stream.isatty() else "utf-8", errors="backslashreplace")
@@ -82,6 +96,14 @@ class _LazyGroup(click.Group):
         # On Windows, click would expand the wildcards in --exclude patterns and CEL expressions too.
         kwargs["windows_expand_args"] = False
         return super().main(*args, **kwargs)
+
+    def invoke(self, ctx: click.Context) -> Any:
+        try:
+            return super().invoke(ctx)
+        except click.ClickException as error:
+            # It can quote the configuration file, or a file name that a shell has expanded to an argument.
+            error.message = escaping.terminal(error.message, multiline=True)
+            raise
 
     def list_commands(self, ctx: click.Context) -> list[str]:
         return sorted(self._summaries)

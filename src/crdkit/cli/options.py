@@ -14,6 +14,7 @@ from click.shell_completion import CompletionItem
 
 from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
 from crdkit.apiserver.directories import STORE, default_data_directory
+from crdkit.checkers.report import escaping
 
 if TYPE_CHECKING:
     from crdkit.simulation.programs.options import Programs
@@ -266,11 +267,13 @@ def gates(command: Callable[..., Any]) -> Callable[..., Any]:
 def _configure(kube: KubeVersion, feature_gates: Sequence[str], runtime_config: Sequence[str]) -> KubeVersion:
     from crdkit.apimachinery.scheme import runtime_config as flags  # noqa: PLC0415 (--help must not load the tables)
 
-    report = click.get_current_context().obj or partial(click.echo, err=True)
+    report = click.get_current_context().obj or partial(click.echo, err=True)  # noqa: TID251 (escaped below)
     try:
         gate_settings = flags.parse_feature_gates(feature_gates)
         api_settings = flags.parse_runtime_config(runtime_config)
-        return flags.configure(kube, gate_settings, api_settings, lambda message: report(f"warning: {message}"))
+        return flags.configure(
+            kube, gate_settings, api_settings, lambda message: report(escaping.terminal(f"warning: {message}"))
+        )
     except ValueError as error:
         raise click.UsageError(str(error)) from error
 

@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.manifests.renderers.kustomize.standalone import UNUSED_PATCH
-from crdkit.checkers.report import baseline, formats
+from crdkit.checkers.report import baseline, escaping, formats
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
@@ -45,8 +45,18 @@ def require_unix(feature: str) -> None:
 
 
 def warn(message: str) -> None:
-    """Print a message that may quote a manifest on standard error."""
-    click.echo("\n".join(map(formats.printable, message.split("\n"))), err=True)
+    """Print a message that may quote untrusted text on standard error."""
+    write(escaping.terminal(message, multiline=True), err=True)
+
+
+def echo(line: str) -> None:
+    """Print a line that may quote untrusted text on standard output."""
+    write(escaping.terminal(line))
+
+
+def write(output: str, *, err: bool = False, newline: bool = True) -> None:
+    """Print output as it is. It must come from a function in `escaping`, or be the data that a command produces."""
+    click.echo(output, err=err, nl=newline)  # noqa: TID251 (the one place that prints)
 
 
 @contextmanager
@@ -185,13 +195,13 @@ def finish(
     """
     shown = formats.without_repeats(report) if is_brief and output == "text" else report
     if rendered := formats.render(shown, formats.Output(output)):
-        click.echo(rendered)
+        write(rendered)
     if hidden := len(report.grouped()) - len(shown.grouped()):
-        click.echo(f"and {hidden} more like these warnings; --verbose lists them")
+        echo(f"and {hidden} more like these warnings; --verbose lists them")
     if output in ("text", "github", "sarif"):
         if verbose and (listing := formats.unchecked_text(report)):
-            click.echo(listing, err=True)
-        click.echo(formats.summary(report), err=True)
+            write(listing, err=True)
+        write(formats.summary(report), err=True)
     if not (failed or report.checked):
         fail(f"nothing was checked: {hint}")
     sys.exit(1 if failed else 0)

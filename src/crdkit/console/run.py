@@ -17,7 +17,7 @@ from crdkit.apiserver.settings import LOOPBACK
 from crdkit.checkers.applier import Applier
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.report import formats
+from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Report
 from crdkit.console import problems
 from crdkit.console.gateway import Gateway
@@ -82,7 +82,7 @@ async def _reload(files: WatchedFiles, applier: Applier, gateway: Gateway) -> No
             if not await asyncio.to_thread(files.refresh):
                 continue
         except NoInput as error:
-            sys.stderr.write(f"Cannot reload the files: {formats.printable(str(error))}\n")
+            sys.stderr.write(f"Cannot reload the files: {escaping.terminal(str(error))}\n")
             continue
         report, applied = await applier.apply(files.manifests.distinct())
         described = problems.describe(report, applied)

@@ -35,7 +35,7 @@ def test_text_is_sorted_by_file_and_line(report: Report) -> None:
     assert formats.render(report, Output.TEXT).split("\n") == [
         "a.yaml:7: error: CronTab default/bad: <nil>: Invalid value: <b> & c",
         "a.yaml:9: warning: CronTab default/bad: spec.b: 50% odd",
-        "really [some-rule]",
+        "    really [some-rule]",
         "    why: because",
         "    fix: do that",
         "b,c.yaml:4: error: yaml: line 4: broken\\x07",
@@ -87,7 +87,7 @@ def test_github_annotations_are_escaped(report: Report) -> None:
     assert formats.render(report, Output.GITHUB).split("\n") == [
         "::error file=a.yaml,line=7,title=CronTab default/bad::<nil>: Invalid value: <b> & c",
         "::warning file=a.yaml,line=9,title=CronTab default/bad::spec.b: 50%25 odd%0Areally [some-rule]%0Abecause%0Ado that",
-        "::error file=b%2Cc.yaml,line=4,title=crdkit::yaml: line 4: broken\x07",
+        "::error file=b%2Cc.yaml,line=4,title=crdkit::yaml: line 4: broken\\x07",
     ]
 
 
@@ -161,17 +161,25 @@ def test_text_groups_objects_and_explains_a_rule_once() -> None:
     ]
 
 
-def test_markdown_is_escaped(report: Report) -> None:
-    assert formats.render(report, Output.MARKDOWN).splitlines()[2:] == [
-        "- **error** a.yaml:7: CronTab default/bad: &lt;nil&gt;: Invalid value: &lt;b&gt; &amp; c",
-        r"- **warning** a.yaml:9: CronTab default/bad: spec.b: 50% odd really \[some-rule\]",
-        r"- **error** b,c.yaml:4: yaml: line 4: broken\\x07",
+def test_markdown_quotes_findings_as_code(report: Report) -> None:
+    assert formats.render(report, Output.MARKDOWN).splitlines() == [
+        "```text",
+        "2 objects checked, 2 errors, 1 warning, 2 skipped (no CRD for Pod: 2)",
+        "```",
+        "",
+        "- **error** `a.yaml:7: CronTab default/bad: <nil>: Invalid value: <b> & c`",
+        "- **warning** `a.yaml:9: CronTab default/bad: spec.b: 50% odd really [some-rule]`",
+        r"- **error** `b,c.yaml:4: yaml: line 4: broken\x07`",
     ]
 
 
-@pytest.mark.parametrize(("text", "escaped"), [(" ::a::b", r" \::a::b"), ("a::b", "a::b"), ("##[a]", r"##\[a]")])
-def test_commands_of_ci_runners_are_escaped(text: str, escaped: str) -> None:
-    assert formats.printable(text) == escaped
+def test_markdown_fits_in_a_comment_and_leaves_out_errors_last() -> None:
+    warnings = [Finding(BAD, line, Severity.WARNING, "", "é" * 500) for line in range(200)]
+    text = formats.render(Report([*warnings, Finding(BAD, 999, Severity.ERROR, "", "x" * 5000)]), Output.MARKDOWN)
+    assert len(text.encode()) < 65_536
+    assert "1 error, 200 warnings" in text
+    assert "- **error** " in text
+    assert text.endswith(f"too long to show {200 - text.count('- **warning** ')} more; `-o text` lists them.")
 
 
 def test_long_lists_are_abbreviated() -> None:

@@ -36,7 +36,9 @@ def test_json_and_markdown():
         "spec.color": {"color": "example"},
         "spec.tags": {"tags": ["example", "example"]},
     }
-    assert "- **breaking** spec.size: maximum 5 added\n  <details>" in run("diff old.json new.json -o markdown").stdout
+    assert (
+        "- **breaking** `spec.size: maximum 5 added`\n  <details>" in run("diff old.json new.json -o markdown").stdout
+    )
 
 
 @pytest.mark.parametrize(

@@ -3,27 +3,25 @@
 from __future__ import annotations
 
 import enum
-import html
 import os
-import re
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
-from itertools import accumulate
+from itertools import accumulate, groupby
 from typing import Final, NamedTuple
 from xml.etree import ElementTree as ET
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.report import sarif
+from crdkit.checkers.report import escaping, sarif
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.unchecked import NOT_YAML, Unchecked
 
 _MAX_TALLY_LENGTH: Final = 110
 _MAX_ALIKE: Final = 3
-_CONTROL: Final = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029]")
-_MARKDOWN_SYNTAX: Final = re.compile(r"[\\`*_\[\]|~$]")
-_ILLEGAL_IN_XML: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
+_MAX_MARKDOWN_BYTES: Final = 60_000
+"""A comment on GitHub can have 65,536 characters. The rest is left for the text that a job adds."""
+WHOLE_IN_JSON: Final = ("file", "object", "field", "message", "example", "oldObject")
+"""The keys whose values ``-o json`` never shortens: those that a baseline compares, and objects to apply."""
 
 
 class Output(enum.StrEnum):
@@ -67,7 +65,7 @@ def summary(report: Report) -> str:
         lines.append(f"{counted(len(report.partial), report.noun)} checked only in part ({reasons})")
     if skipped := [cause for cause in report.files.values() if cause]:
         lines.append(f"{counted(len(skipped), 'file')} skipped ({_tally(skipped)}); --verbose lists them")
-    return "\n".join(map(printable, [*lines, *report.hints]))
+    return "\n".join(map(escaping.terminal, [*lines, *report.hints]))
 
 
 def _tally(causes: Iterable[Unchecked]) -> str:
@@ -127,13 +125,7 @@ def unchecked_text(report: Report) -> str:
     lines = (
         ": ".join(filter(None, (file, status, name, cause.with_remedy()))) for file, name, status, cause in entries
     )
-    return "\n".join(map(printable, lines))
-
-
-def printable(text: str) -> str:
-    """Escape text from a manifest, so that a terminal or a CI runner cannot take any part of it for a command."""
-    escaped = _CONTROL.sub(lambda match: match[0].encode("unicode_escape").decode(), text).replace("##[", "##\\[")
-    return escaped.replace("::", "\\::", 1) if escaped.lstrip().startswith("::") else escaped
+    return "\n".join(map(escaping.terminal, lines))
 
 
 def counted(number: int, noun: str) -> str:
@@ -150,16 +142,11 @@ def abbreviate(items: list[str], limit: int = 3) -> str:
 def _format_finding(finding: Finding) -> str:
     """Format a finding as ``file:line: severity: object: message``, followed by its lint rule's advice."""
     name = f"{finding.subject.name}: " if finding.subject.name else ""
-    first, *rest = f"{printable(f'{finding.file}:{finding.line}: {finding.severity}: {name}')}{finding.text}".split(
-        "\n"
-    )
-    return "\n".join(
-        [
-            *map(printable, (first, *rest)),
-            *(f"    {printable(line)}" for line in finding.detail_lines),
-            *(f"    {label}: {text}" for label, text in (("why", finding.why), ("fix", finding.fix)) if text),
-        ]
-    )
+    location = escaping.terminal(f"{finding.file}:{finding.line}: {finding.severity}: {name}")
+    advice = [f"{label}: {text}" for label, text in (("why", finding.why), ("fix", finding.fix)) if text]
+    lines = [escaping.terminal(location + finding.text, multiline=True)]
+    lines += [escaping.terminal(f"    {line}") for line in (*finding.detail_lines, *advice)]
+    return "\n".join(lines)
 
 
 def _text(report: Report) -> str:
@@ -171,18 +158,43 @@ def _text(report: Report) -> str:
     return "\n".join(lines)
 
 
-def _markdown(report: Report) -> str:
-    lines = [f"{escape_markdown(line)}\n" for line in summary(report).split("\n")]
-    for finding in report.grouped():
-        text = ": ".join(filter(None, (f"{finding.file}:{finding.line}", finding.subject.name, finding.text)))
-        lines.append(f"- **{finding.severity}** {escape_markdown(text)}")
-        lines += [f"  - {escape_markdown(line)}" for line in finding.detail_lines]
+class MarkdownItem(NamedTuple):
+    """A list item in a Markdown report, and the heading above it. Items with a lower ``rank`` are more important."""
+
+    text: str
+    rank: int
+    heading: str = ""
+
+
+def markdown_report(summary: str, items: Sequence[MarkdownItem]) -> str:
+    """Join the parts of a Markdown report. The least important items are left out if it would not fit in a comment."""
+    room = _MAX_MARKDOWN_BYTES - len(summary.encode())
+    shown = set()
+    headings = {""}
+    for index, item in sorted(enumerate(items), key=lambda entry: entry[1].rank):
+        text = item.text if item.heading in headings else f"\n### {item.heading}\n\n{item.text}"
+        size = len(text.encode()) + 1
+        if size <= room:
+            room -= size
+            shown.add(index)
+            headings.add(item.heading)
+    lines = [summary]
+    for heading, group in groupby((items[index] for index in sorted(shown)), lambda item: item.heading):
+        lines.append(f"\n### {heading}\n" if heading else "")
+        lines += [item.text for item in group]
+    if omitted := len(items) - len(shown):
+        lines.append(f"\nThis report is too long to show {omitted} more; `-o text` lists them.")
     return "\n".join(lines)
 
 
-def escape_markdown(text: str) -> str:
-    """Return text from a manifest as one line of literal Markdown."""
-    return _MARKDOWN_SYNTAX.sub(r"\\\g<0>", html.escape(printable(text.replace("\n", " ")), quote=False))
+def _markdown(report: Report) -> str:
+    items = []
+    for finding in report.grouped():
+        text = ": ".join(filter(None, (f"{finding.file}:{finding.line}", finding.subject.name, finding.text)))
+        lines = [f"- **{finding.severity}** {escaping.markdown(text)}"]
+        lines += [f"  - {escaping.markdown(line)}" for line in finding.detail_lines]
+        items.append(MarkdownItem("\n".join(lines), list(Severity).index(finding.severity)))
+    return markdown_report(escaping.markdown(summary(report), language="text"), items)
 
 
 def finding_json(finding: Finding) -> JsonObject:
@@ -204,7 +216,7 @@ def _json(report: Report) -> str:
     counts = {"checked": len(report.checked), "skipped": dict(report.skipped), **report.statistics}
     used = [file for file, cause in report.files.items() if cause is None]
     coverage = {"files": used, "unchecked": unchecked(report)} | ({"hints": report.hints} if report.hints else {})
-    return json.encode({"findings": findings, **counts, **coverage}).decode()
+    return escaping.json({"findings": findings, **counts, **coverage}, whole=WHOLE_IN_JSON)
 
 
 def _github(report: Report) -> str:
@@ -213,18 +225,13 @@ def _github(report: Report) -> str:
 
 def _annotation(finding: Finding) -> str:
     advice = "".join(f"\n{text}" for text in (*finding.detail_lines, finding.why, finding.fix) if text)
-    title = _escape_property(finding.subject.name or "crdkit")
-    location = f"file={_escape_property(finding.file.replace(os.sep, '/'))},line={finding.line},title={title}"
+    properties = {
+        "file": finding.file.replace(os.sep, "/"),
+        "line": str(finding.line),
+        "title": finding.subject.name or "crdkit",
+    }
     command = "notice" if finding.severity is Severity.NOTE else finding.severity
-    return f"::{command} {location}::{_escape_data(finding.text + advice)}"
-
-
-def _escape_data(text: str) -> str:
-    return text.replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
-
-
-def _escape_property(text: str) -> str:
-    return _escape_data(text).replace(":", "%3A").replace(",", "%2C")
+    return escaping.annotation(command, properties, finding.text + advice)
 
 
 def _junit(report: Report) -> str:
@@ -242,8 +249,7 @@ def _junit(report: Report) -> str:
         element.set("failures", str(len(element.findall(".//testcase[failure]"))))
     for suite in root:
         suite.set("skipped", str(len(suite.findall("testcase[skipped]"))))
-    ET.indent(root)
-    return '<?xml version="1.0" encoding="UTF-8"?>\n' + _ILLEGAL_IN_XML.sub("\ufffd", ET.tostring(root, "unicode"))
+    return escaping.junit(root)
 
 
 def _case(subject: Subject, findings: Iterable[Finding], skip_reason: Unchecked | None) -> ET.Element:

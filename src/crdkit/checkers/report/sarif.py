@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 from typing import Final
 from urllib.parse import quote
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Finding, Report
 
 _DEFAULT_RULE: Final = "validation"
@@ -22,7 +23,7 @@ def render(report: Report) -> str:
         "properties": {"checked": len(report.checked), "skipped": dict(report.skipped)},
     }
     schema = "https://json.schemastore.org/sarif-2.1.0.json"
-    return json.encode({"$schema": schema, "version": "2.1.0", "runs": [run]}).decode()
+    return escaping.json({"$schema": schema, "version": "2.1.0", "runs": [run]}, whole=["message"])
 
 
 def _rule(finding: Finding) -> JsonObject:
@@ -40,7 +41,7 @@ def _result(finding: Finding) -> JsonObject:
     return {
         "ruleId": finding.rule or _DEFAULT_RULE,
         "level": finding.severity.value,
-        "message": {"text": "\n".join([title, *finding.detail_lines])},
+        "message": {"text": escaping.sarif("\n".join([title, *finding.detail_lines]))},
         "locations": [{"physicalLocation": location}],
     }
 
@@ -49,4 +50,4 @@ def _uri(file: str) -> str:
     if file.startswith(("https://", "http://")):
         return file
     path = Path(file)
-    return path.as_uri() if path.is_absolute() else quote(path.as_posix())
+    return path.as_uri() if path.is_absolute() else quote(os.fsencode(path.as_posix()))

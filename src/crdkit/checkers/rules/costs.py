@@ -13,7 +13,6 @@ from crdkit.apiextensions.crd.schemas import version_schema
 from crdkit.apiextensions.schema.rules.cost_report import ASSUMED_LENGTH, CostEstimate, Suggestion, estimate_rules
 from crdkit.apiextensions.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound
 from crdkit.apiextensions.schema.structural import NotStructural
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
@@ -24,6 +23,7 @@ from crdkit.cel.limits import PER_CALL_LIMIT
 from crdkit.checkers.diff.expressions.terms import parse_term
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input
+from crdkit.checkers.report import escaping
 from crdkit.checkers.report.formats import counted
 
 _MAX_EXPRESSION_WIDTH: Final = 72
@@ -107,7 +107,8 @@ def _estimate_crd(file: str, document: Document, kube: KubeVersion) -> Iterator[
 
 def as_text(costs: Costs, *, all_rules: bool = False) -> str:
     """Format the estimates, most expensive first. Rules under 1% of the limit appear only with ``all_rules``."""
-    return "\n".join(line for version in costs.versions for line in _version_lines(version, all_rules=all_rules))
+    lines = (line for version in costs.versions for line in _version_lines(version, all_rules=all_rules))
+    return "\n".join(map(escaping.terminal, lines))
 
 
 def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
@@ -136,7 +137,7 @@ def _estimate_lines(estimate: CostEstimate, line: int) -> Iterator[str]:
     expression = textwrap.shorten(estimate.expression, _MAX_EXPRESSION_WIDTH, placeholder=" ...")
     yield f"  line {line}: {field_name(estimate.at)}: {expression}"
     if estimate.error:
-        yield textwrap.indent(estimate.error, "    ")
+        yield from escaping.terminal(textwrap.indent(estimate.error, "    "), multiline=True).split("\n")
         return
     if not estimate.is_unbounded:
         times = f"{estimate.per_evaluation:,} x {estimate.cardinality:,} evaluations = "
@@ -229,7 +230,7 @@ def _format_share(share: float) -> str:
 
 def as_json(costs: Costs) -> str:
     """Format the estimates as a JSON array with one item per CRD version."""
-    return json.encode([_version_json(version) for version in costs.versions]).decode()
+    return escaping.json([_version_json(version) for version in costs.versions], whole=["expression", "rewrite"])
 
 
 def _version_json(version: VersionCosts) -> JsonObject:

@@ -13,13 +13,14 @@ from typing_extensions import Unpack
 
 from crdkit.apiextensions.crd import decoding
 from crdkit.apiextensions.crd.decoding import DecodeError
-from crdkit.apimachinery.gocompat import json, yaml
+from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.errors import CelError
 from crdkit.checkers.dry_run.crd import read_single_crd
 from crdkit.checkers.manifests import documents
+from crdkit.checkers.report import escaping
 from crdkit.checkers.rules import expressions
 from crdkit.checkers.rules.expressions import FieldPathError, SchemaField, field_value
 from crdkit.cli import options, reporting
@@ -85,12 +86,12 @@ def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Un
     except FieldPathError as error:
         reporting.fail(str(error))
     except CelError as error:
-        click.echo(str(error), err=True)
+        reporting.warn(str(error))
         for pattern, hint in _HINTS.items():
             if match := pattern.search(str(error)):
-                click.echo(f"hint: {match.expand(hint)}", err=True)
+                reporting.warn(f"hint: {match.expand(hint)}")
         sys.exit(1)
-    click.echo(json.encode(result) if output == "json" else _as_text(result))
+    reporting.write(escaping.json(result, whole=["value"]) if output == "json" else _as_text(result))
 
 
 def _run(expression: str, variables: expressions.Variables, kube: KubeVersion) -> JsonObject:
@@ -107,10 +108,12 @@ def _run(expression: str, variables: expressions.Variables, kube: KubeVersion) -
 
 
 def _as_text(result: JsonObject) -> str:
+    type_line = escaping.terminal(f"type:  {result['type']}")
     if result["value"] is None:
-        return f"type:  {result['type']}\ncost:  at most {result['estimate']:,}"
+        return f"{type_line}\ncost:  at most {result['estimate']:,}"
+    value_line = escaping.terminal(f"value: {result['value']}", whole=True)
     estimate = "" if result["estimate"] is None else f" (at most {result['estimate']:,})"
-    return f"value: {result['value']}\ntype:  {result['type']}\ncost:  {result['cost']:,}{estimate}"
+    return f"{value_line}\n{type_line}\ncost:  {result['cost']:,}{estimate}"
 
 
 def _read_variables(inputs: _Inputs, kube: KubeVersion) -> expressions.Variables:

@@ -40,5 +40,5 @@ def cost(
         reporting.warn(f"crdkit: {error}")
     if not report.versions:
         reporting.fail("no CRDs found")
-    click.echo(costs.as_json(report) if output == "json" else costs.as_text(report, all_rules=all_rules))
+    reporting.write(costs.as_json(report) if output == "json" else costs.as_text(report, all_rules=all_rules))
     sys.exit(reporting.EXIT_CANNOT_RUN if report.parse_errors else 1 if report.is_rejected else 0)

@@ -94,9 +94,9 @@ def diff(
     remaining = _apply_baseline(values["baseline"], relevant, affected, documents)
     report = DiffReport(documents, remaining, affected, len(changes) - len(remaining))
     if rendered := report.render(Output(output)):
-        click.echo(rendered)
+        reporting.write(rendered)
     if output in ("github", "sarif"):
-        click.echo(report.summary(), err=True)
+        reporting.warn(report.summary())
     failing = (Verdict.BREAKING, Verdict(fail_on.severity))
     sys.exit(1 if report.verdict in failing else 0)
 

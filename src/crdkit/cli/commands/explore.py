@@ -231,11 +231,11 @@ def _explore(run_options: _RunOptions, ignore: list[str], disabled: frozenset[st
     outcome = _Outcome(Evaluator(_exploration(setup, run_options), ignore, disabled))
     with reporting.progress() as progress:
         explorer = Explorer(
-            setup, outcome.evaluator, jobs, progress, lambda found: reporting.warn(text.announcement(found))
+            setup, outcome.evaluator, jobs, progress, lambda found: reporting.write(text.announcement(found), err=True)
         )
         with closing(explorer):
             explorer.make_references()
-            reporting.warn(text.describe_reference(outcome.evaluator.reference))
+            reporting.write(text.describe_reference(outcome.evaluator.reference), err=True)
             try:
                 explorer.explore(outcome.evaluator.exploration.only, run_options.time_limit)
             except KeyboardInterrupt:
@@ -359,15 +359,15 @@ def _print(report: ExplorationReport, output: str, html: Path | None, fail_on: o
     from crdkit.explore.verdicts.causes import Severity
 
     if output == "json":
-        click.echo(structured.to_json(report))
+        reporting.write(structured.to_json(report))
     elif output == "junit":
-        click.echo(structured.to_junit(report, Severity(fail_on.severity)))
+        reporting.write(structured.to_junit(report, Severity(fail_on.severity)))
     elif rendered := text.render(report):
-        click.echo(f"\n{rendered}\n")
+        reporting.write(f"\n{rendered}\n")
     if not report.exploration.only:  # With fewer histories, entries for the others would match nothing.
         for entry in report.ignore.unused():
             reporting.warn(f"crdkit: warning: nothing was ignored by {entry!r}")
-    reporting.warn(text.summary(report))
+    reporting.write(text.summary(report), err=True)
     if html:
         try:
             html.write_text(page.render(report), encoding="utf-8")

@@ -57,7 +57,9 @@ def lint(
     """
     if list_rules:
         for rule in linter.RULES:
-            click.echo(f"{rule.id} ({rule.severity})\n    why: {rule.why}\n    fix: {rule.fix}")
+            reporting.echo(f"{rule.id} ({rule.severity})")
+            reporting.echo(f"    why: {rule.why}")
+            reporting.echo(f"    fix: {rule.fix}")
         return
     report = _run(_Options(**values))
     baseline.apply(report, eligible=lambda finding: finding.rule)  # No rule runs on a CRD that the server rejects.

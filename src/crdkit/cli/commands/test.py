@@ -47,8 +47,8 @@ def test(*, paths: Sequence[str], min_coverage: int, reading: ReadOptions, outpu
     if not (runner.report.checked or runner.report.has_errors):
         reporting.fail("no test cases found")
     if rendered := formats.render(runner.report, formats.Output(output)):
-        click.echo(rendered)
-    click.echo(runner.summary(), err=True)
+        reporting.write(rendered)
+    reporting.warn(runner.summary())
     raise SystemExit(1 if runner.report.has_errors else 0)
 
 

@@ -9,7 +9,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import Json
-from crdkit.checkers.report.formats import printable
+from crdkit.checkers.report import escaping
 from crdkit.explore.report.report import ExplorationFinding, ExplorationReport, command_line
 from crdkit.explore.traces.histories import History, InjectedFault
 from crdkit.explore.verdicts import invariants
@@ -51,7 +51,7 @@ def render(finding: ExplorationFinding, report: ExplorationReport, path: Path) -
     if finding.results[0].history.check != "reference" and (entries := _violations_of_references(report)):
         content["ignore"] = [*content.get("ignore", ()), *entries]
     comments = [f"{finding.title}.", command_line(exploration, [str(path), *exploration.options])]
-    return "".join(f"# {printable(line)}\n" for line in comments) + yaml.encode(content).decode()
+    return "".join(f"# {escaping.terminal(line, whole=True)}\n" for line in comments) + yaml.encode(content).decode()
 
 
 def _violations_of_references(report: ExplorationReport) -> list[str]:

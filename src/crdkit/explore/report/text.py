@@ -7,7 +7,8 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.checkers.report.formats import abbreviate, counted, printable
+from crdkit.checkers.report import escaping
+from crdkit.checkers.report.formats import abbreviate, counted
 from crdkit.explore.report import timeline
 from crdkit.explore.report.report import ExplorationFinding, ExplorationReport
 from crdkit.explore.traces.fields import format_path, without_times
@@ -199,4 +200,4 @@ def _indented(lines: Iterable[str]) -> list[str]:
 
 
 def _joined(lines: Iterable[str]) -> str:
-    return "\n".join(map(printable, lines))
+    return "\n".join(map(escaping.terminal, lines))

@@ -112,7 +112,7 @@ def test_example(proof, text, is_shown):
 def test_affected_object_makes_a_compatible_change_breaking():
     lines = render(Output.MARKDOWN, COMPATIBLE, objects=OBJECTS).splitlines()
     assert lines[0] == "## CRD changes: breaking"
-    assert lines[-4:] == ["### Existing objects", "", "- a.yaml:1: Widget one loses fields", "  - spec.a: pruned"]
+    assert lines[-4:] == ["### Existing objects", "", "- `a.yaml:1: Widget one loses fields`", "  - `spec.a: pruned`"]
 
 
 def test_json():

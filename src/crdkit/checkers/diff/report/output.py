@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -17,8 +16,17 @@ from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
 from crdkit.checkers.diff.report import findings
 from crdkit.checkers.diff.schema.declarations import Entry, Place, group
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Finding, Report
-from crdkit.checkers.report.formats import Output, counted, escape_markdown, finding_json, printable, render
+from crdkit.checkers.report.formats import (
+    WHOLE_IN_JSON,
+    MarkdownItem,
+    Output,
+    counted,
+    finding_json,
+    markdown_report,
+    render,
+)
 
 _MAX_EXAMPLE_LENGTH: Final = 1500
 _LABELS: Final = ("breaking", "review", "undecided", "compatible")
@@ -51,9 +59,9 @@ class DiffReport:
     def render(self, output: Output) -> str:
         """Return the report in any format."""
         if output is Output.TEXT:
-            return "\n".join(map(printable, "\n".join(self._text()).split("\n")))
+            return "\n".join(map(escaping.terminal, self._text()))
         if output is Output.MARKDOWN:
-            return "\n".join(self._markdown())
+            return markdown_report(f"## CRD changes: {self.verdict}\n\n{self.summary()}", list(self._markdown_items()))
         if output is not Output.JSON:
             return render(self._report(self._entry_findings(output)), output)
         result: JsonObject = {"verdict": self.verdict, "changes": [entry.as_json() for entry in group(self.changes)]}
@@ -61,7 +69,8 @@ class DiffReport:
             result["objects"] = asdict(self.objects)
         # These serve as a baseline, which accepts each place by itself.
         located = [findings.change_finding(change, self.documents[change.crd]) for change in self._notable]
-        return json.dumps(result | {"findings": list(map(finding_json, self._report(located).ordered()))}, indent=2)
+        result["findings"] = list(map(finding_json, self._report(located).ordered()))
+        return escaping.json(result, whole=WHOLE_IN_JSON, indented=True)
 
     @property
     def _notable(self) -> list[Change]:
@@ -104,27 +113,25 @@ class DiffReport:
                 yield f"  {entry.first.label:<10}  {_headline(entry)}"
                 yield from (f"{'':<16}at {place}" for place in _listed_places(entry))
                 if entry.first.proof:
-                    yield textwrap.indent(_example(entry.first.proof), " " * 16)
+                    yield from textwrap.indent(_example(entry.first.proof), " " * 16).split("\n")
         for obj in self._affected:
             headline, *details = _describe_object(obj)
             yield from (headline, *(f"  {detail}" for detail in details))
         yield self.summary()
 
-    def _markdown(self) -> Iterator[str]:
-        yield f"## CRD changes: {self.verdict}\n\n{self.summary()}"
+    def _markdown_items(self) -> Iterator[MarkdownItem]:
         for heading, entries in self._groups():
-            yield f"\n### {heading}\n"
+            title = heading if heading == _SEVERAL_CRDS else escaping.markdown(heading)
             for entry in entries:
-                yield f"- **{entry.first.label}** {escape_markdown(_headline(entry))}"
+                lines = [f"- **{entry.first.label}** {escaping.markdown(_headline(entry))}"]
                 if places := _listed_places(entry):
-                    yield _details("Places", "\n".join(f"- {escape_markdown(place)}" for place in places))
+                    lines.append(_details("Places", escaping.markdown("\n".join(places), language="text")))
                 if entry.first.proof:
-                    yield _details("Example", f"```yaml\n{_example(entry.first.proof)}\n```")
-        if self._affected:
-            yield "\n### Existing objects\n"
+                    lines.append(_details("Example", escaping.markdown(_example(entry.first.proof), language="yaml")))
+                yield MarkdownItem("\n".join(lines), _LABELS.index(entry.first.label), title)
         for obj in self._affected:
-            headline, *details = map(escape_markdown, _describe_object(obj))
-            yield from (f"- {headline}", *(f"  - {detail}" for detail in details))
+            headline, *details = map(escaping.markdown, _describe_object(obj))
+            yield MarkdownItem("\n  - ".join([f"- {headline}", *details]), 0, "Existing objects")
 
 
 def _heading(entry: Entry) -> str:

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.report import formats
+from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Severity, format_details
 from crdkit.checkers.versions.tester.problems import Step
 
@@ -48,7 +48,7 @@ class ConversionFinding:
 
     def __str__(self) -> str:
         title = ": ".join(filter(None, (self.severity, self.field, self.message)))
-        return "\n    ".join([f"{title} [{self.rule}]", *format_details(self.details)])
+        return "\n    ".join(map(escaping.terminal, [f"{title} [{self.rule}]", *format_details(self.details)]))
 
 
 @record
@@ -75,7 +75,7 @@ class ConversionReport:
         lines = list(map(str, one_per_cause(self.findings)))
         lines.append(summary([self]))
         if self.not_exercised:
-            lines.append(f"not exercised: {', '.join(self.not_exercised)}")
+            lines.append(escaping.terminal(f"not exercised: {', '.join(self.not_exercised)}"))
         return "\n".join(lines)
 
 

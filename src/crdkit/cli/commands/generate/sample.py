@@ -71,7 +71,7 @@ def sample(
             except (InvalidCRD, sampler.SampleError) as error:
                 errors.append(f"{document.file}:{document.line()}: {error}")
             progress.advance()
-    click.echo(_render(objects, output), nl=False)
+    reporting.write(_render(objects, output), newline=False)
     for message in (*warnings, *errors):
         reporting.warn(message)
     sys.exit(1 if errors else 0)

@@ -54,7 +54,7 @@ def schema(*, paths: tuple[str, ...], reading: ReadOptions, output_dir: Path, **
             path.write_text(json.dumps(content, indent=2) + "\n", encoding="utf-8")
     except OSError as error:
         reporting.fail(f"cannot write {error.filename}: {error.strerror}")
-    click.echo(f"Wrote {counted(len(schemas), 'schema')} to {output_dir}")
+    reporting.echo(f"Wrote {counted(len(schemas), 'schema')} to {output_dir}")
 
 
 def _served_versions(paths: tuple[str, ...], reading: ReadOptions) -> list[CRDVersion]:

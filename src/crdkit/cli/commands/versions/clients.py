@@ -8,8 +8,8 @@ from typing import Final
 
 import click
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apiserver.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
+from crdkit.checkers.report import escaping
 from crdkit.checkers.report.formats import counted
 from crdkit.cli import options, reporting
 
@@ -39,16 +39,17 @@ def clients(*, name: str, log: Path, output: str) -> None:
     if not events:
         reporting.fail(f"{log} contains no audit events")
     if unreadable:
-        click.echo(f"{log}: {counted(unreadable, 'line')} could not be read.", err=True)
+        reporting.warn(f"{log}: {counted(unreadable, 'line')} could not be read.")
     if output == "json":
-        click.echo(json.encode([asdict(usage) for usage in usages]).decode())
+        reporting.write(escaping.json([asdict(usage) for usage in usages]))
     elif usages:
-        click.echo(_table(usages))
+        for line in _table(usages):
+            reporting.echo(line)
     else:
-        click.echo(f"{log} contains no requests for {name}.", err=True)
+        reporting.warn(f"{log} contains no requests for {name}.")
 
 
-def _table(usages: list[VersionUsage]) -> str:
+def _table(usages: list[VersionUsage]) -> list[str]:
     rows = [
         _HEADER,
         *(
@@ -57,6 +58,4 @@ def _table(usages: list[VersionUsage]) -> str:
         ),
     ]
     widths = [max(len(row[column]) for row in rows) for column in range(len(_HEADER))]
-    return "\n".join(
-        "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows
-    )
+    return ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows]

@@ -52,11 +52,11 @@ def convert(
     found = manifests.distinct()
     results = asyncio.run(convert_all(found, version, kube=kube_version, function=function, services=services))
     if not results:
-        click.echo("crdkit: no objects found to convert", err=True)
+        reporting.warn("crdkit: no objects found to convert")
     separator = ""
     for result in results:
         if result.object is not None:
-            click.echo(separator + yaml.encode(result.object).decode(), nl=False)
+            reporting.write(separator + yaml.encode(result.object).decode(), newline=False)
             separator = "---\n"
         for problem in result.problems:
             reporting.warn(problem)

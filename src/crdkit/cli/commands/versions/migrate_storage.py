@@ -48,10 +48,10 @@ def migrate_storage(
         with contextlib.closing(Client(config)) as client:
             migrations = [Migration(client, crd) for crd in migrator.find_crds(client, names)]
             if not migrations:
-                click.echo("nothing to migrate")
+                reporting.echo("nothing to migrate")
             lossy = [migration for migration in migrations if _report_losses(client, migration)]
             if lossy and not (force or dry_run):
-                click.echo("crdkit: nothing was written; use --force to migrate and accept these losses", err=True)
+                reporting.warn("crdkit: nothing was written; use --force to migrate and accept these losses")
                 sys.exit(1)
             results = [_migrate(client, migration, dry_run=dry_run, force=force) for migration in migrations]
     except (ConfigError, ApiError, Unreachable) as error:
@@ -95,25 +95,25 @@ def _migrate(client: Client, migration: Migration, *, dry_run: bool, force: bool
         try:
             objects = migrator.scan(client, crd, progress.advance)
         except ApiError as error:
-            click.echo(f"{name}: {error}", err=True)
+            reporting.warn(f"{name}: {error}")
             return False
         if dry_run:
             count = sum(bool(reference.other_versions) for reference in objects)
             if not (count or migrator.needs_migration(crd)):
-                click.echo(f"{name}: nothing to migrate")
+                reporting.echo(f"{name}: nothing to migrate")
                 return True
             stored = ", ".join(crd["status"]["storedVersions"])
-            click.echo(f"{name}: {counted(len(objects), 'object')}, stored as {stored}, to be stored as {target}")
+            reporting.echo(f"{name}: {counted(len(objects), 'object')}, stored as {stored}, to be stored as {target}")
             if count:
-                click.echo(f"{name}: the managedFields of {counted(count, 'object')} name another version")
+                reporting.echo(f"{name}: the managedFields of {counted(count, 'object')} name another version")
             return not (objects and (migrator.needs_migration(crd) or migrator.has_stale_entries(crd, objects)))
         progress.begin(f"Migrating {name}", len(objects))
         result = migration.run(objects, progress.advance, force=force)
     for failure in result.failures:
-        click.echo(f"{name}: {failure}", err=True)
+        reporting.warn(f"{name}: {failure}")
     skipped = f", {result.skipped} changed by other clients" if result.skipped else ""
     stored = "" if result.failures else f"; now stored only as {target}"
-    click.echo(f"{name}: {counted(result.written, 'object')} written{skipped}{stored}")
+    reporting.echo(f"{name}: {counted(result.written, 'object')} written{skipped}{stored}")
     if result.converted:
-        click.echo(f"{name}: converted the managedFields of {counted(result.converted, 'object')}")
+        reporting.echo(f"{name}: converted the managedFields of {counted(result.converted, 'object')}")
     return not result.failures

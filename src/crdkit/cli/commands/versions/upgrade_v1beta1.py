@@ -73,13 +73,13 @@ def upgrade_v1beta1(
 def _report_syntax_errors(file: str, result: Upgraded) -> bool:
     """Print a file's syntax errors and return whether there are any."""
     for error in result.malformed:
-        click.echo(f"{file}:{error.line}: error: {error}", err=True)
+        reporting.warn(f"{file}:{error.line}: error: {error}")
     return bool(result.malformed)
 
 
 def _report_v1beta1(file: str, result: Upgraded) -> None:
     for crd in result.rewritten:
-        click.echo(f"{file}:{crd.line}: {crd.name} uses apiextensions.k8s.io/v1beta1")
+        reporting.echo(f"{file}:{crd.line}: {crd.name} uses apiextensions.k8s.io/v1beta1")
 
 
 def _report_notes(file: str, result: Upgraded) -> bool:
@@ -87,7 +87,7 @@ def _report_notes(file: str, result: Upgraded) -> bool:
     for crd in result.rewritten:
         for note in crd.notes:
             label = "action required" if note.needs_action else "note"
-            click.echo(f"{file}: {crd.name}: {label}: {note.message}", err=True)
+            reporting.warn(f"{file}: {crd.name}: {label}: {note.message}")
     return any(note.needs_action for crd in result.rewritten for note in crd.notes)
 
 
