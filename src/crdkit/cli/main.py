@@ -102,7 +102,7 @@ class _LazyGroup(click.Group):
             return super().invoke(ctx)
         except click.ClickException as error:
             # It can quote the configuration file, or a file name that a shell has expanded to an argument.
-            error.message = escaping.terminal(error.message, multiline=True)
+            error.message = escaping.terminal(error.message, multiline=True)  # type: ignore[misc]  # declared final
             raise
 
     def list_commands(self, ctx: click.Context) -> list[str]:
