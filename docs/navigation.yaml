@@ -90,6 +90,7 @@ subtrees:
   - file: docs/reference/compatibility
   - file: docs/reference/validate
   - file: docs/reference/inputs
+  - file: docs/reference/sandbox
   - file: docs/reference/gitops
   - file: docs/reference/versions
   - file: docs/reference/conversion-tests
