@@ -37,7 +37,7 @@ _OPTIONS: Final = (
     ),
     click.option(
         "--allow-remote/--no-allow-remote",
-        help="Download the Helm charts, kustomize bases and test inputs that files refer to by URL.",
+        help="Use the Helm charts, kustomize bases, test inputs and conversion webhooks that files refer to by URL.",
     ),
     _repeatable("--kustomize-option", "FLAG", "Pass a flag to kustomize build."),
     _repeatable("--helm-option", "FLAG", "Pass a flag to helm template."),

@@ -14,6 +14,7 @@ import click
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.records import record
+from crdkit.checkers import limits
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.manifests.renderers.kustomize.standalone import UNUSED_PATCH
@@ -56,6 +57,16 @@ def input_errors() -> Iterator[None]:
         yield
     except documents.NoInput as error:
         fail(str(error))
+
+
+@contextmanager
+def within_limits(subject: str) -> Iterator[None]:
+    """Exit with status 2 if the work on ``subject`` reaches the time or memory limit, as a search for values can."""
+    try:
+        with limits.enforce(time.monotonic() + limits.TIME_LIMIT_SECONDS):
+            yield
+    except limits.LimitReached as limit:
+        fail(f"{subject}: not checked: reached {limit}")
 
 
 class ProgressBar(Progress):

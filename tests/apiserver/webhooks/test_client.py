@@ -136,6 +136,23 @@ async def test_loopback_is_trusted_only_without_a_ca_bundle(authority, tmp_path,
     assert not ServiceResolver({"hooks.prod": "10.0.0.1:443"}, trust_loopback=True).is_trusted(config)
 
 
+@pytest.mark.parametrize(
+    ("host", "is_loopback"),
+    [
+        ("localhost", True),
+        ("[::1]:9443", True),
+        ("localhost.example.com:443", False),
+        ("10.0.0.1", False),
+        ("[", False),
+    ],
+)
+def test_a_url_is_trusted_only_on_loopback_and_on_request(host, is_loopback):
+    trusting = ServiceResolver(trust_loopback=True)
+    assert trusting.is_trusted(ClientConfig(host)) is is_loopback
+    assert not trusting.is_trusted(ClientConfig(host, ca_bundle=b"bundle"))
+    assert not ServiceResolver().is_trusted(ClientConfig(host))
+
+
 async def test_redirect_without_location_is_returned(caller, authority, context):
     async with webhook_server(http_response(b"", "302 Found"), context) as server:
         assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=30)).status == 302

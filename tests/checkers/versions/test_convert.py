@@ -123,7 +123,7 @@ def test_the_command_calls_the_webhook(tmp_path):
     files = [
         write(tmp_path, "all.yaml", make_crd(conversion=conversion_), ferry(hostPort="a:1"), ferry("b", version=V1))
     ]
-    code, out, err = run(files[0], "--to", "v1")
+    code, out, err = run(files[0], "--to", "v1", "--allow-remote")
     assert code == 1
     assert out.startswith("apiVersion: example.com/v1\n")
     cause = 'Post "https://127.0.0.1:1/convert?timeout=30s": dial tcp 127.0.0.1:1: connect: connection refused'

@@ -93,7 +93,7 @@ def test_the_configuration_file_has_a_section_of_its_own():
 
 def run_process(arguments):
     """Run the command in a process of its own, whose TLS connections end with it."""
-    command = [sys.executable, "-m", "crdkit", "versions", "test", *arguments.split()]
+    command = [sys.executable, "-m", "crdkit", "versions", "test", "--allow-remote", *arguments.split()]
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 

@@ -58,7 +58,7 @@ async def run_by_size(queue: Hashable, size: int, function: Callable[P, T], /, *
     the same ``queue``, such as the writes of one resource, run one at a time. That limits memory use, and leaves
     threads free for other queues.
     """
-    if not _has_event_loop():
+    if not has_event_loop():
         return function(*args, **kwargs)
     size_class = bisect_left(_SIZE_CLASSES, size)
     async with _queues.setdefault((asyncio.get_running_loop(), size_class, queue), asyncio.Lock()):
@@ -72,7 +72,7 @@ async def run_coroutine_in_thread(coroutine: Coroutine[Any, Any, T]) -> T:
     The threads have no event loop, so the coroutine may wait for I/O only through `run_on_event_loop`. Raises
     `RuntimeError` if it waits for anything else.
     """
-    if not _has_event_loop():
+    if not has_event_loop():
         return await coroutine
     task = None
     try:
@@ -91,7 +91,7 @@ async def run_on_event_loop(call: Callable[[], Coroutine[Any, Any, T]]) -> T:
 
     The worker thread is free in the meantime, so a slow webhook does not hold up other work.
     """
-    return await (call() if _has_event_loop() else _LoopCall(call))
+    return await (call() if has_event_loop() else _LoopCall(call))
 
 
 class _LoopCall(Generic[T]):
@@ -126,7 +126,8 @@ def _pool(name: str, workers: int) -> ThreadPoolExecutor:
     return ThreadPoolExecutor(workers, thread_name_prefix=f"crdkit-{name}")
 
 
-def _has_event_loop() -> bool:
+def has_event_loop() -> bool:
+    """Return whether an event loop is running in this thread."""
     try:
         asyncio.get_running_loop()
     except RuntimeError:
@@ -135,7 +136,7 @@ def _has_event_loop() -> bool:
 
 
 async def _run(pool: ThreadPoolExecutor, call: Callable[[], T]) -> T:
-    if not _has_event_loop():  # already in a worker thread
+    if not has_event_loop():  # already in a worker thread
         return call()
     return await asyncio.get_running_loop().run_in_executor(pool, copy_context().run, call)
 

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 
+from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.diff.changes import Change, Verdict
@@ -125,7 +126,10 @@ def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: b
             changes += skipped_by_upgrade(name, copies, is_added=True)
         return moves + changes
     stored_versions = manifest.get("status", {}).get("storedVersions") if old.is_cluster else None
-    changes = diff_crds(old.load(name), crd, stored_versions=stored_versions or (), checks_objects=checks_objects)
+    try:
+        changes = diff_crds(old.load(name), crd, stored_versions=stored_versions or (), checks_objects=checks_objects)
+    except StatusError as error:  # Defaults can make an example too large for the server.
+        raise NoInput(f"{name}: not checked: {error}") from error
     if changes:
         changes += skipped_by_upgrade(name, copies, is_added=False)
     return moves + changes

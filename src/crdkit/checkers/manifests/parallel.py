@@ -8,6 +8,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import Any, Final, TypeVar
 
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
@@ -55,25 +56,47 @@ def run_all(
 
 def _run_forked(tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Progress) -> list[_Result]:
     from concurrent.futures import ProcessPoolExecutor  # noqa: PLC0415 (small inputs need no workers)
-    from multiprocessing import get_context  # noqa: PLC0415
+    from multiprocessing import active_children, get_context  # noqa: PLC0415
 
     results = []
+    other_children = set(active_children())
     pool = ProcessPoolExecutor(min(jobs, len(tasks)), get_context("fork"), _start_worker, (tasks,))
+    size = max(1, len(tasks) // (jobs * _BATCHES_PER_JOB))
     try:
-        batch = max(1, len(tasks) // (jobs * _BATCHES_PER_JOB))
-        for result in pool.map(_run_task, range(len(tasks)), chunksize=batch):
-            results.append(result)
-            progress.advance()
+        # A worker that has not set its handler yet would print a traceback at Ctrl-C.
+        _block_interrupts(blocked=True)
+        try:
+            # The pool's own map() cancels futures, which makes the pool print a traceback if a worker has ended.
+            batches = [pool.submit(_run_tasks, start, start + size) for start in range(0, len(tasks), size)]
+        finally:
+            _block_interrupts(blocked=False)
+        for batch in batches:
+            for result in batch.result():
+                results.append(result)
+                progress.advance()
+    except KeyboardInterrupt:
+        # Only a terminal sends the signal to the workers too.
+        for worker in set(active_children()) - other_children:
+            assert worker.pid is not None
+            with suppress(ProcessLookupError):
+                os.kill(worker.pid, signal.SIGINT)
+        raise
     finally:
         pool.shutdown(cancel_futures=True)
     return results
 
 
+def _block_interrupts(*, blocked: bool) -> None:
+    if sys.platform != "win32":
+        signal.pthread_sigmask(signal.SIG_BLOCK if blocked else signal.SIG_UNBLOCK, [signal.SIGINT])
+
+
 def _start_worker(tasks: Sequence[Callable[[], Any]]) -> None:
     if signal.getsignal(signal.SIGINT) is not signal.SIG_IGN:  # A background job ignores it.
         signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C ends a worker at once and without a traceback.
+    _block_interrupts(blocked=False)
     _inherited[:] = tasks
 
 
-def _run_task(index: int) -> Any:
-    return _inherited[index]()
+def _run_tasks(start: int, stop: int) -> list[Any]:
+    return [task() for task in _inherited[start:stop]]

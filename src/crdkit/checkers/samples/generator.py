@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.samples import scalars
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, Step, value_at
+from crdkit.checkers.samples.nodes import MAX_SIZE, Element, Node, SchemaPath, Step, size_of, value_at
 
 _MAX_REPAIR_ATTEMPTS: Final = 600
 _MAX_RESIZE_ATTEMPTS: Final = 20
@@ -21,8 +21,6 @@ _MAX_ELEMENTS: Final = 10_001
 """The size of the largest generated list or map."""
 _MAX_EDITED_ELEMENTS: Final = 300
 """The size of the largest list or map to try while repairing a value. It is lower, as each try is validated."""
-_MAX_NESTED_VALUES: Final = 100_000
-"""Stops nested minItems from multiplying into a huge object."""
 _MAP_KEY: Final = "key"
 _EMBEDDED_TYPE: Final = {"apiVersion": "example.com/v1", "kind": "Example"}
 
@@ -47,6 +45,8 @@ class Generator:
 
     def _build_minimal(self, node: Node) -> Json:
         schema = node.schema
+        if node.is_oversized:
+            return {"array": [], "string": ""}.get(schema.type, self._resource_fields(node))
         if schema.type == "array" and not schema.enum:
             return self.repair(node, self._resize_list(node, [], schema.min_items or 0))
         if schema.type in ("object", "") and not (schema.int_or_string or schema.enum):
@@ -57,15 +57,23 @@ class Generator:
 
     def _required_fields(self, node: Node) -> JsonObject:
         fields = {name: self.minimal(child) for name in node.required if (child := node.child(name))}
-        if node.schema.embedded_resource:
-            type_fields = self._root_type if node is self._root else _EMBEDDED_TYPE
-            fields |= {name: value for name, value in type_fields.items() if node.properties[name].accepts(value)}
-            fields["metadata"] = {"name": self.minimal(node.properties["metadata"].properties["name"])}
-        return fields
+        return fields | self._resource_fields(node)
+
+    def _resource_fields(self, node: Node) -> JsonObject:
+        """Return the apiVersion, kind and metadata of a resource, and nothing for other fields."""
+        if not node.schema.embedded_resource:
+            return {}
+        type_fields = self._root_type if node is self._root else _EMBEDDED_TYPE
+        fields: JsonObject = {
+            name: value for name, value in type_fields.items() if node.properties[name].accepts(value)
+        }
+        return fields | {"metadata": {"name": self.minimal(node.properties["metadata"].properties["name"])}}
 
     def full(self, node: Node) -> Json:
         """Generate a value for a schema with as many fields as can be valid together, and non-empty lists and maps."""
         value = self.minimal(node)
+        if node.is_oversized:
+            return value
         implicit = RESOURCE_FIELDS if node.schema.embedded_resource else ()
         children = {step: self.full(child) for step, child in node.children.items() if step not in implicit}
         usable = {step: child for step, child in children.items() if node.children[step].accepts(child)}
@@ -77,7 +85,7 @@ class Generator:
         for step, child in usable.items():
             for option in (child, self.minimal(node.children[step])):
                 extended = self.repair(node, self._with_child(node, value, step, option), (step,), attempts=30)
-                if _count_values(extended) >= _count_values(value) and node.accepts(extended):
+                if size_of(extended) >= size_of(value) and node.accepts(extended):
                     value = extended
                     break
         return value
@@ -131,7 +139,7 @@ class Generator:
         Returns the first valid copy, or ``value`` itself after ``attempts`` tries. The field at the path ``keep`` is
         never changed, and only copies that satisfy ``condition`` are considered.
         """
-        if not node.relates_children or node.accepts(value):
+        if not node.relates_children or node.is_oversized or node.accepts(value):
             return value
         queue, seen, kept = [(0, 0, value)], {repr(value)}, value_at(value, keep)
         while queue:
@@ -150,6 +158,8 @@ class Generator:
 
         ``hints`` says which fields to change and which constants to try.
         """
+        if node.is_oversized:
+            return
         if isinstance(value, dict):
             names = [name for name in node.properties if name in hints.fields]
             edits = [self._field_edits(node, value, name, hints) for name in names]
@@ -208,14 +218,14 @@ class Generator:
             if len(grown) >= size or (child := node.child(name)) is None:
                 break
             grown.setdefault(name, self.minimal(child))
-            size = min(size, _MAX_NESTED_VALUES // _count_values(grown[name]))
+            size = min(size, MAX_SIZE // size_of(grown[name]))
         return grown
 
     def _resize_list(self, node: Node, items: list[Json], size: int) -> list[Json]:
         if node.items is None or size <= len(items):
             return items[:size]
         items = items or [self.minimal(node.items)]
-        size = min(size, _MAX_ELEMENTS, _MAX_NESTED_VALUES // _count_values(items[0]))
+        size = min(size, _MAX_ELEMENTS, MAX_SIZE // size_of(items[0]))
         more: Iterator[Json] = iter(())
         if node.schema.list_type in ("set", "map") or node.schema.validations:
             others = self._distinct(node.items, items[0], {*node.schema.list_map_keys, *node.hints.fields})
@@ -246,11 +256,6 @@ class Generator:
 def _map_keys() -> Iterator[str]:
     yield _MAP_KEY
     yield from (f"{_MAP_KEY}{number}" for number in range(1, _MAX_ELEMENTS))
-
-
-def _count_values(value: Json) -> int:
-    children = value.values() if isinstance(value, dict) else value if isinstance(value, list) else ()
-    return 1 + sum(map(_count_values, children))
 
 
 def _unseen(values: Iterable[Json], seen: set[str]) -> Iterator[Json]:

@@ -15,6 +15,7 @@ from crdkit.apiextensions.schema.structural import ABSENT, TYPE_FIELDS, Structur
 from crdkit.apiextensions.schema.validation.validator import Validator
 from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -22,6 +23,9 @@ from crdkit.checkers.samples.hints import Hints, junctor_branches
 
 ANY: Final = Structural(preserve_unknown_fields=True, nullable=True)
 """The schema of a preserved unknown field."""
+MAX_SIZE: Final = 100_000
+"""The `size_of` the largest value to generate. It is about as much as a request can hold."""
+_CHARACTERS_PER_VALUE: Final = 32
 _STRING: Final = Structural(type="string")
 
 
@@ -52,6 +56,15 @@ def value_at(value: Json, path: SchemaPath) -> Json:
         elif isinstance(value, dict):
             value = next(iter(value.values())) if step is Element.VALUE else value.get(step, ABSENT)
     return value
+
+
+def size_of(value: Json) -> int:
+    """Count the values in a value, and long strings and keys as several. A part that is shared counts each time."""
+    if isinstance(value, dict):
+        return 1 + sum(len(key) // _CHARACTERS_PER_VALUE + size_of(child) for key, child in value.items())
+    if isinstance(value, list):
+        return 1 + sum(map(size_of, value))
+    return 1 + len(value) // _CHARACTERS_PER_VALUE if isinstance(value, str) else 1
 
 
 class Node:
@@ -123,6 +136,26 @@ class Node:
         """The fields that a client must send: those that are required and have no default."""
         return [name for name in self.schema.required if not self.schema.properties.get(name, ANY).has_default]
 
+    @property
+    def is_oversized(self) -> bool:
+        """Whether even the smallest valid value is too large to generate, as with ``minItems: 1000000000``."""
+        return self.least_size > MAX_SIZE
+
+    @cached_property
+    def least_size(self) -> int:
+        """A lower bound for the `size_of` a valid value."""
+        schema = self.schema
+        if schema.enum:
+            return min(map(size_of, schema.enum))
+        if schema.type == "string":
+            return 1 + (schema.min_length or 0) // _CHARACTERS_PER_VALUE
+        if self.items:
+            return 1 + (schema.min_items or 0) * self.items.least_size
+        required = sum(child.least_size for name in set(self.required) if (child := self.child(name)))
+        value_size = self.values.least_size if self.values and schema.values and not self.properties else 1
+        count = (schema.min_properties or 0) if schema.type == "object" else 0
+        return 1 + max(required, count * value_size)
+
     @cached_property
     def finite_values(self) -> list[Json]:
         """Every value that a boolean, or an enum of strings or integers, can have. Empty for other nodes."""
@@ -148,10 +181,14 @@ class Node:
 
     def count_errors(self, value: Json, old: Json = None) -> int:
         """Count the validation errors that ``value`` would have after defaulting. ``old`` is ``oldSelf`` in CEL."""
-        value = self._defaulted(value)
+        try:
+            value = self._defaulted(value)
+            old = self._defaulted(old)
+        except StatusError:  # The defaults make the value too large.
+            return 1
         errors = [*self._validator.validate(value, ROOT), *self._unique_lists.validate(value)]
         if self._rules and not any(error.kind is ErrorKind.TYPE_INVALID for error in errors):
-            errors += self._rules.validate_value(value, self._defaulted(old), ROOT).errors
+            errors += self._rules.validate_value(value, old, ROOT).errors
         return len(errors)
 
     def accepts(self, value: Json) -> bool:

@@ -65,6 +65,9 @@ class Sampler:
 
         Raises `SampleError` if no valid object is found.
         """
+        failure = f"cannot generate a valid {self.crd.kind} in {self.version.api_version}"
+        if self.root.is_oversized:
+            raise SampleError(f"{failure}: the smallest one is too large")
         if full:
             candidates = [self.embed((), self.generator.full(self.root))]
         else:
@@ -77,7 +80,7 @@ class Sampler:
             result = self.write(obj)
             if result.accepted:
                 return obj
-        raise SampleError(f"cannot generate a valid {self.crd.kind} in {self.version.api_version}: {result.message}")
+        raise SampleError(f"{failure}: {result.message}")
 
     def embed(self, path: SchemaPath, value: Json) -> JsonObject:
         """Generate a small custom resource that has ``value`` at the field ``path``. It may be invalid."""

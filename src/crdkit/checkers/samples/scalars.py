@@ -22,6 +22,7 @@ from crdkit.checkers.samples.hints import Hints
 MAX_STRING_LENGTH: Final = 1_100_000
 """Long enough to exceed a maxLength of 1 MiB, and short enough for etcd to store."""
 _MATCHES_PER_PATTERN: Final = 12
+_MAX_PATTERN_STEPS: Final = 100_000
 _UUID: Final = "123e4567-e89b-{}2d3-a456-426614174000"
 _FORMAT_EXAMPLES: Final = {
     "bsonobjectid": "0123456789abcdef01234567",
@@ -142,6 +143,26 @@ class _ReadableRandom(random.Random):
         return super().randint(a, max(a, min(b, a + 2)))
 
 
+class _TooManySteps(Exception):
+    """Generating strings from a pattern takes too long."""
+
+
+class _BoundedXeger(Xeger):
+    """Generates strings from regular expressions in a limited number of steps. Nested repetitions multiply them."""
+
+    _steps = 0
+
+    @override
+    def _handle_state(self, state: Any) -> Any:
+        opcode, operand = state
+        self._steps += 1
+        if opcode.name == "IN":  # A character class is expanded into a list each time.
+            self._steps += sum(bounds[1] - bounds[0] for kind, bounds in operand if kind.name == "RANGE") // 50
+        if self._steps > _MAX_PATTERN_STEPS:
+            raise _TooManySteps
+        return super()._handle_state(state)
+
+
 @functools.lru_cache(maxsize=256)
 def _matching_strings(pattern: str) -> tuple[str, ...]:
     """Generate example strings for a schema's ``pattern``, or none if Python cannot parse it.
@@ -150,9 +171,14 @@ def _matching_strings(pattern: str) -> tuple[str, ...]:
     """
     for syntax, replacement in _RE2_SYNTAX.items():
         pattern = syntax.sub(replacement, pattern)
-    generator = Xeger(_ReadableRandom(0))
+    generator = _BoundedXeger(_ReadableRandom(0))
+    strings = []
     with warnings.catch_warnings(action="ignore", category=FutureWarning):
         try:
-            return tuple(generator.xeger(pattern) for _ in range(_MATCHES_PER_PATTERN))
-        except (re.error, IndexError):  # IndexError: a character class has no printable member
+            for _ in range(_MATCHES_PER_PATTERN):
+                strings.append(generator.xeger(pattern))  # noqa: PERF401 (the first ones are kept after an exception)
+        except (re.error, IndexError, RecursionError):  # IndexError: a character class has no printable member
             return ()
+        except _TooManySteps:
+            return tuple(strings)
+    return tuple(strings)

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
+from crdkit.checkers import limits
 from crdkit.checkers.dry_run.cluster import TargetCluster, start_cluster
 from crdkit.checkers.manifests import parallel
 from crdkit.checkers.manifests.documents import Input
@@ -90,9 +90,7 @@ def _run_batch(steps: Sequence[Step], plan: Plan, settings: Settings, advance: C
         async with start_cluster(settings.kube) as cluster:
             await Runner(cluster, steps, plan, settings, report).run(advance)
 
-    # With a factory, the runner leaves the thread's current event loop alone.
-    with asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:
-        runner.run(run())
+    limits.run_interruptibly(run())
     return report
 
 

@@ -15,11 +15,11 @@ from crdkit.apiserver.conversion.converter import Converter, convert_and_prune
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.apiserver.registry.metadata import metadata_of
-from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
 from crdkit.checkers.manifests.identity import group_kind
+from crdkit.checkers.versions.webhooks import GuardedCaller
 
 
 class ConversionResult(NamedTuple):
@@ -39,14 +39,17 @@ async def convert_all(
     kube: KubeVersion,
     function: ConversionFunction | None,
     services: ServiceResolver,
+    allow_remote: bool,
 ) -> list[ConversionResult]:
     """Convert each custom resource in the input to ``version``, and validate it against that version's schema.
 
-    ``function``, if given, stands in for the conversion webhook. Otherwise the webhook is called, and ``services``
-    resolves its Service to an address. Raises `NoInput` for a malformed document or an invalid CRD.
+    ``function``, if given, stands in for the conversion webhook. Otherwise the webhook is called, as far as
+    ``services`` and ``allow_remote`` let a `GuardedCaller`.
+
+    Raises `NoInput` for a malformed document or an invalid CRD.
     """
     crds, objects = _split_inputs(inputs, kube)
-    caller = HttpCaller(services)
+    caller = GuardedCaller(services, allow_remote=allow_remote)
     try:
         factory = ConverterFactory(caller)
         return [await _convert_document(document, crds, version, function, factory) for document in objects]

@@ -106,7 +106,8 @@ def _compare(old: Revision, new: Revision, *, checks_objects: bool) -> list[Chan
     with reporting.progress() as progress:
         progress.begin("Comparing", len(names))
         for name in names:
-            changes += diff_revisions(old, new, name, checks_objects=checks_objects)
+            with reporting.within_limits(name):
+                changes += diff_revisions(old, new, name, checks_objects=checks_objects)
             progress.advance()
     return changes
 

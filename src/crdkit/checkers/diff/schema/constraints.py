@@ -176,10 +176,8 @@ class Constraints:
             yield self._difference(describe("format", old.format or None, new.format or None), "format", safe=safe)
 
     def _enum(self, old: Structural, new: Structural) -> Iterator[Difference]:
-        removed, added = (
-            [value for value in left.enum if not any(deep_equal(value, other) for other in right.enum)]
-            for left, right in ((old, new), (new, old))
-        )
+        removed = _missing_values(old.enum, new.enum)
+        added = _missing_values(new.enum, old.enum)
         if removed and new.enum:
             yield self._difference(describe("enum values", removed, None), "enum", safe=False)
         if added and old.enum:
@@ -245,3 +243,10 @@ def _reach(schema: Structural, sign: int, bound: float | None, exclusive: bool) 
     if bound is None:
         return math.inf, True
     return (sign * int(bound) - exclusive, True) if schema.type == "integer" else (sign * bound, not exclusive)
+
+
+def _missing_values(values: Sequence[Json], others: Sequence[Json]) -> list[Json]:
+    """Return the values of one enum that another lacks."""
+    spellings = set(map(repr, others))  # This spares most values of a long enum the comparison with all others.
+    candidates = (value for value in values if repr(value) not in spellings)
+    return [value for value in candidates if not any(deep_equal(value, other) for other in others)]

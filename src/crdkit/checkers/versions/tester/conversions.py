@@ -9,8 +9,10 @@ from typing import Final
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.converter import Converter, webhook_error
+from crdkit.apiserver.conversion.function import FunctionConverter
 from crdkit.apiserver.conversion.webhook import WebhookConverter
 from crdkit.apiserver.webhooks.caller import ConnectFailed
+from crdkit.checkers.limits import OutOfTime
 
 _HANGING_SECONDS: Final = 5
 """A call that has taken this long when the time limit ends it counts as a failure."""
@@ -21,12 +23,8 @@ _SYSTEM_METADATA: Final = {
 }
 
 
-class OutOfTime(Exception):
-    """The time limit has passed."""
-
-
 class Unreachable(Exception):
-    """No connection to the conversion webhook could be made. ``str()`` is the server's message."""
+    """The conversion webhook cannot be called, or does not respond. ``str()`` is the server's message."""
 
 
 class TimedConverter:
@@ -38,6 +36,8 @@ class TimedConverter:
     def __init__(self, converter: Converter, deadline: float) -> None:
         self._converter = converter
         self._deadline = deadline
+        self.has_hung = False
+        """Whether the time limit has interrupted a call of the user's function."""
 
     def check_time(self) -> None:
         """Raise `OutOfTime` if the deadline has passed."""
@@ -50,7 +50,7 @@ class TimedConverter:
         if obj.get("metadata"):  # Server-side apply may have removed it.
             obj = obj | {"metadata": _SYSTEM_METADATA | obj["metadata"]}
         if not isinstance(self._converter, WebhookConverter):  # A function may run without an event loop.
-            return await self._converter.convert(obj, api_version)
+            return await self._call_function(obj, api_version)
         remaining = self._deadline - time.monotonic()
         try:
             async with asyncio.timeout(remaining):
@@ -62,4 +62,11 @@ class TimedConverter:
         except ConversionFailed as error:
             if isinstance(error.__cause__, ConnectFailed):
                 raise Unreachable(str(error)) from error
+            raise
+
+    async def _call_function(self, obj: JsonObject, api_version: str) -> JsonObject:
+        try:
+            return await self._converter.convert(obj, api_version)
+        except OutOfTime:
+            self.has_hung = isinstance(self._converter, FunctionConverter)
             raise

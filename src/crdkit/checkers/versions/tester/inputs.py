@@ -5,14 +5,15 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.conversion.function import ConversionFunction
-from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.limits import LimitReached
 from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
 from crdkit.checkers.manifests.identity import display_name, group_kind
 from crdkit.checkers.report.fields import manifest_path, matches_any
@@ -22,10 +23,10 @@ from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.versions.convert import converter_for, load_crd
 from crdkit.checkers.versions.tester import results
-from crdkit.checkers.versions.tester.conversions import Unreachable
 from crdkit.checkers.versions.tester.problems import RULES, Rule
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
-from crdkit.checkers.versions.tester.tester import ConversionTest
+from crdkit.checkers.versions.tester.tester import ConversionTest, enforce_limits
+from crdkit.checkers.versions.webhooks import GuardedCaller
 
 _LISTED_FIELDS: Final = 10
 
@@ -36,6 +37,7 @@ class Settings(NamedTuple):
     kube_version: KubeVersion
     function: ConversionFunction | None
     services: ServiceResolver
+    allow_remote: bool
     seed: int
     time_limit: float
 
@@ -61,26 +63,20 @@ class Results:
         deadline = time.monotonic() + settings.time_limit
         targets = self._read(inputs, settings.kube_version)
         progress.begin("Testing conversions", sum(target.test.total_steps for target in targets))
-        caller = HttpCaller(settings.services)
+        caller = GuardedCaller(settings.services, allow_remote=settings.allow_remote)
         factory = ConverterFactory(caller)
-        unreachable = []
-
-        async def run(test: ConversionTest) -> ConversionReport:
-            try:
-                converter = converter_for(test.crd, settings.function, factory)
-                return await test.run(converter, settings.seed, deadline, progress)
-            except Unreachable as error:
-                unreachable.append(str(error))
-                return test.not_run(str(error))
-
         try:
-            # While one CRD waits for its webhook, another can generate and compare objects.
-            reports = await asyncio.gather(*(run(target.test) for target in targets))
+            with suppress(LimitReached), enforce_limits(deadline):
+                # While one CRD waits for its webhook, another can generate and compare objects.
+                async with asyncio.TaskGroup() as tasks:
+                    for test, _, _ in targets:
+                        converter = converter_for(test.crd, settings.function, factory)
+                        tasks.create_task(test.run(converter, settings.seed, deadline, progress))
         finally:
             await caller.close()
-        if unreachable and len(unreachable) == len(targets):
-            raise NoInput(unreachable[0])
-        self._tested = list(zip(targets, reports, strict=True))
+        if targets and all(target.test.unreachable for target in targets):
+            raise NoInput(targets[0].test.unreachable)
+        self._tested = [(target, target.test.report(deadline)) for target in targets]
         for target in targets:
             if not target.test.crd.uses_webhook and settings.function is None:
                 self._report.add_hint(f"{target.subject.name} has no webhook, so only its apiVersion is converted")
@@ -138,9 +134,8 @@ class Results:
 def _add_gaps(report: Report, target: _Target, tested: ConversionReport, ignored_fields: Sequence[str]) -> None:
     """Record what the test of a CRD has not covered."""
     missing = [field for field in tested.not_exercised if not matches_any(field.partition(" ")[2], ignored_fields)]
-    for field in missing:
-        report.add_partial(target.subject, Unchecked(Reason.NOT_EXERCISED, field))
     if missing:
+        report.partial[target.subject] = [Unchecked(Reason.NOT_EXERCISED, field) for field in missing]
         report.add_hint(f"not exercised in {target.subject.name}: {abbreviate(missing, _LISTED_FIELDS)}")
     if any(RULES[finding.rule] is Rule.TIME_LIMIT for finding in tested.findings):
         report.add_partial(target.subject, Unchecked(Reason.INCONCLUSIVE, "the time limit ended the test"))

@@ -13,7 +13,7 @@ from typing_extensions import override
 from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.samples.generator import Generator
-from crdkit.checkers.samples.nodes import Node, SchemaPath
+from crdkit.checkers.samples.nodes import MAX_SIZE, Node, SchemaPath, size_of
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.fields import Part, Path, all_fields, is_within, replaced, subfields, whole
 from crdkit.checkers.versions.tester.values import Syntax, Values, ValueSource, is_arbitrary, is_free_form
@@ -67,6 +67,16 @@ def undeclared_path(part: Part) -> Path:
     return ()
 
 
+def _within_oversized(node: Node) -> Iterator[Node]:
+    """Yield the fields at or below ``node`` that are too large to generate, and the fields inside those."""
+    if node.is_oversized:
+        yield node
+        yield from (inner for _, inner in all_fields(node))
+    else:
+        for child in subfields(node).values():
+            yield from _within_oversized(child)
+
+
 class _Builder(Generator):
     """A `Generator` that fills in required fields with the values that a conversion is known to accept."""
 
@@ -77,7 +87,7 @@ class _Builder(Generator):
 
     @override
     def minimal(self, node: Node) -> Json:
-        if node not in self._owner.paths:
+        if node not in self._owner.paths or node.is_oversized:
             return super().minimal(node)
         if node is not self._owner.root and not subfields(node):
             return next(iter(self._owner.usable(node)), super().minimal(node))
@@ -115,6 +125,7 @@ class ObjectGenerator:
         self.sampler: Final = sampler
         self.root: Final = sampler.root
         self.paths: Final = {self.root: ()} | {node: field for field, node in all_fields(self.root)}
+        self._oversized: Final = set(_within_oversized(self.root))
         self._random = Random(seed)  # noqa: S311 (not for security)
         self.source: Final = ValueSource(self._random)
         self.exercised: Final[set[SchemaPath]] = set()
@@ -250,6 +261,8 @@ class ObjectGenerator:
 
         The cases are its values or sizes, and the absence of each of its optional subfields.
         """
+        if node in self._oversized:
+            return
         for value in self._choices(node):
             # The user's values have been tested only in their own objects, and may select a branch of the conversion.
             is_new = not self.has_tested(node, value) or value in self._sample_values[node]
@@ -265,7 +278,9 @@ class ObjectGenerator:
         return self.around(node, {key: value for key, value in self.shallow(node).items() if key != name})
 
     def is_excluded(self, node: Node) -> bool:
-        """Return whether `exclude` has ruled out a field, or one that contains it, for good."""
+        """Return whether `exclude` or its size has ruled out a field, or one that contains it, for good."""
+        if node in self._oversized:
+            return True
         field = self.paths[node]
         excluded = (self.paths[other] for other, count in self._exclusions.items() if count > 1)
         return any(is_within(field, parent) for parent in excluded)
@@ -290,6 +305,8 @@ class ObjectGenerator:
 
     def draw(self, node: Node, style: Style) -> Json:
         """Generate a random value for a field. It is valid unless no valid one was found."""
+        if node.is_oversized:
+            return self.minimal(node)
         if node is not self.root and not subfields(node):
             return self._scalar(node, style)
         value = self._object(node, style) if node.properties else self._collection(node, style, self._size(node, style))
@@ -327,7 +344,7 @@ class ObjectGenerator:
         return fields
 
     def _is_drawn(self, node: Node, style: Style) -> bool:
-        if self._exclusions[node] or self._random.random() >= style.density:
+        if self._exclusions[node] or node.is_oversized or self._random.random() >= style.density:
             return False
         if subfields(node):
             return style.depth > 0
@@ -350,7 +367,11 @@ class ObjectGenerator:
         (child,) = subfields(node).values()
         # All items but the last are sparse, so that nested lists do not multiply into a huge object.
         sparse = style._replace(density=style.density / 2, several=0.0)
-        items = [self.draw(child, style if index == size - 1 else sparse) for index in range(size)]
+        items: list[Json] = []
+        room = MAX_SIZE
+        while len(items) < size and room > 0:
+            items.append(self.draw(child, style if len(items) == size - 1 else sparse))
+            room -= size_of(items[-1])
         if node.items:
             repeated = [*items, *items[:1]]
             if style.repeated and self._random.random() < style.repeated and node.accepts(repeated):

@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.conversion.converter import convert_and_prune
@@ -97,15 +98,15 @@ class Route:
         for source, target in pairwise(self.versions):
             try:
                 view, pruned = await convert_and_prune(self.converter, current, target)
-            except ConversionFailed as error:
+                # The server applies defaults to what it reads from storage and to what a client writes.
+                current = deep_copy(view)
+                if defaults:
+                    target.compiled.apply_defaults(current)
+            except (ConversionFailed, StatusError) as error:  # Defaults can make an object too large.
                 trip.failure = Failure(f"{source.name} -> {target.name}", str(error))
                 break
             if not trip.views:
                 trip.pruned = pruned
-            # The server applies defaults to what it reads from storage and to what a client writes.
-            current = deep_copy(view)
-            if defaults:
-                target.compiled.apply_defaults(current)
             trip.views.append(deep_copy(current) if target.storage else view)
         return trip
 

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import time
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
-from itertools import permutations
+from contextlib import AbstractContextManager, suppress
+from dataclasses import replace
+from itertools import islice
 from typing import Final, TypeAlias
 
 from crdkit.apimachinery.meta.offload import run_sync
@@ -13,11 +15,14 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import value_at
 from crdkit.apiserver.conversion.converter import Converter, NoneConverter
 from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
+from crdkit.checkers import limits
 from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
+from crdkit.checkers.limits import TIME_LIMIT_SECONDS
+from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
-from crdkit.checkers.samples.nodes import format_schema_path
+from crdkit.checkers.samples.nodes import SchemaPath, format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.conversions import OutOfTime, TimedConverter, Unreachable
+from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreachable
 from crdkit.checkers.versions.tester.fields import all_fields, subfields
 from crdkit.checkers.versions.tester.grouping import group_by_cause
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, Proof, Rule
@@ -25,7 +30,11 @@ from crdkit.checkers.versions.tester.results import ConversionFinding, Conversio
 from crdkit.checkers.versions.tester.route_test import RouteTest, count_steps
 from crdkit.checkers.versions.tester.routes import Route, write_errors
 
-TIME_LIMIT_SECONDS: Final = 300.0
+_GRACE_SECONDS: Final = 1.0
+"""How long after the time limit a step of the test may run before it is interrupted."""
+_GROUPING_SECONDS: Final = 5.0
+"""How long after the time limit the findings may be grouped."""
+_MAX_UNGROUPED: Final = 10
 _SAMPLE_METADATA: Final = ("name", "namespace", "labels", "annotations")
 
 _Tests: TypeAlias = dict[tuple[str, ...], RouteTest]
@@ -56,7 +65,15 @@ def check_conversion(
         raise ValueError(f"{crd.name} has no two versions to convert between")
     for obj in objects:
         test.add_sample(obj)
-    return run_sync(test.run(converter, seed, time.monotonic() + time_limit))
+    deadline = time.monotonic() + time_limit
+    with suppress(limits.LimitReached), enforce_limits(deadline):
+        run_sync(test.run(converter, seed, deadline))
+    return test.report(deadline)
+
+
+def enforce_limits(deadline: float) -> AbstractContextManager[None]:
+    """Return a context that interrupts `ConversionTest.run` if it overruns its deadline or uses too much memory."""
+    return limits.enforce(deadline + _GRACE_SECONDS)
 
 
 class ConversionTest:
@@ -67,16 +84,22 @@ class ConversionTest:
         in_use = [version for version in crd.stored.versions if version.served or version.storage]
         self._samplers = {version.name: Sampler(crd, version.name) for version in in_use}
         self._samples: dict[str, list[JsonObject]] = defaultdict(list)
+        self._tests: _Tests = {}
+        self._gaps: list[ConversionFinding] | None = None
+        """The findings about what was not tested, or None if there was no time to finish."""
+        self._has_tried_all_routes = False
+        self.unreachable = ""
+        """The error of a webhook that has never responded."""
 
     @property
     def has_routes(self) -> bool:
         """Whether there is anything to convert."""
-        return bool(self._routes())
+        return any(self._routes())
 
     @property
     def total_steps(self) -> int:
         """About how often `run` advances the progress."""
-        return sum(count_steps(self._samplers[route[0]].root) for route in self._routes())
+        return sum(count_steps(self._samplers[name].root) * self._count_routes(name) for name in self.crd.versions)
 
     def add_sample(self, obj: JsonObject) -> None:
         """Add one of the user's objects. Raises `ValueError` unless a client could write it."""
@@ -89,51 +112,56 @@ class ConversionTest:
             raise ValueError(f"not valid in {version.name}: {errors[0]}")
         self._samples[version.name].append(self.crd.prune(sample))
 
-    def _routes(self) -> list[tuple[str, ...]]:
-        """Return the names of the versions on each route.
+    def _routes(self) -> Iterator[tuple[str, ...]]:
+        """Yield the names of the versions on each route. With many versions, there are too many for a list.
 
         An object goes from each served version to each other one and back. Between two versions that are not stored,
         a server also takes it through the storage version.
         """
         storage = self.crd.stored.storage_version.name
-        pairs = [pair for pair in permutations(self._samplers, 2) if pair[0] in self.crd.versions]
-        direct = [(source, other, source) for source, other in pairs]
-        return direct + [(pair[0], storage, pair[1], storage, pair[0]) for pair in pairs if storage not in pair]
+        for source, other in self._pairs():
+            yield source, other, source
+        for source, other in self._pairs():
+            if storage not in (source, other):
+                yield source, storage, other, storage, source
 
-    async def run(
-        self, converter: Converter, seed: int, deadline: float, progress: Progress = NO_PROGRESS
-    ) -> ConversionReport:
-        """Run the test until ``deadline``, in the seconds of `time.monotonic`.
+    def _pairs(self) -> Iterator[tuple[str, str]]:
+        return ((source, other) for source in self.crd.versions for other in self._samplers if other != source)
 
-        Raises `Unreachable` if the webhook never responds.
-        """
+    def _count_routes(self, source: str) -> int:
+        """Return the number of `_routes` that start in a served version."""
+        direct = len(self._samplers) - 1
+        return direct if self._samplers[source].version.storage else 2 * direct - 1
+
+    async def run(self, converter: Converter, seed: int, deadline: float, progress: Progress = NO_PROGRESS) -> None:
+        """Run the test until ``deadline``, in the seconds of `time.monotonic`. Call this within `enforce_limits`."""
         timed = TimedConverter(converter, deadline)
-        tests: _Tests = {}
-        for names in self._routes():
-            route = Route([self._samplers[name] for name in names], timed)
-            tests[names] = RouteTest(route, self._samples[names[0]], seed, progress)
+        tests = self._tests.values()
         try:
-            await self._run_tests(tests)
-            silent = [test.route.name for test in tests.values() if not test.converted]
-            gaps = [_gap(Rule.NOT_TESTED, f"no object came back from {name}") for name in silent]
-        except OutOfTime:
-            gaps = [_gap(Rule.TIME_LIMIT, "the time limit ended the test")]
-            if not any(test.converted for test in tests.values()):
-                gaps = [_gap(Rule.NOT_TESTED, "no object came back within the time limit")]
+            await self._run_tests(timed, seed, progress)
+            silent = [test.route.name for test in tests if not test.converted]
+            self._gaps = [_gap(Rule.NOT_TESTED, f"no object came back from {name}") for name in silent]
+        except limits.OutOfTime:
+            if timed.has_hung:
+                self._gaps = [_gap(Rule.NOT_TESTED, "the conversion function did not return within the time limit")]
+        except limits.OutOfMemory as limit:
+            self._gaps = [_gap(Rule.NOT_TESTED, f"{limit} ended the test")]
         except Unreachable as error:
-            if not any(test.converted or test.proofs for test in tests.values()):
-                raise
-            gaps = [_gap(Rule.NOT_TESTED, "the webhook stopped responding", str(error))]
-        return self._report(tests, [*_findings(tests), *gaps])
+            message = "the webhook stopped responding"
+            if not any(test.converted or test.proofs for test in tests):
+                message = "the webhook cannot be reached"
+                self.unreachable = str(error)
+            self._gaps = [_gap(Rule.NOT_TESTED, message, str(error))]
 
-    def not_run(self, error: str) -> ConversionReport:
-        """Return the report for a webhook that cannot be reached."""
-        return self._report({}, [_gap(Rule.NOT_TESTED, "the webhook does not respond", error)])
-
-    async def _run_tests(self, tests: _Tests) -> None:
+    async def _run_tests(self, converter: TimedConverter, seed: int, progress: Progress) -> None:
+        tests = self._tests
         # Most problems show in the first stage, so a time limit should let every route have that.
-        for test in tests.values():
-            await test.run_random()
+        for names in self._routes():
+            converter.check_time()
+            route = Route([self._samplers[name] for name in names], converter)
+            tests[names] = RouteTest(route, self._samples[names[0]], seed, progress)
+            await tests[names].run_random()
+        self._has_tried_all_routes = True
         for test in tests.values():
             await test.run_untested()
         for (source, other, *rest), test in tests.items():
@@ -143,35 +171,60 @@ class ConversionTest:
                 await test.run_edits(reverse)
                 await test.run_edits(test)
 
-    def _report(self, tests: _Tests, findings: list[ConversionFinding]) -> ConversionReport:
+    def report(self, deadline: float) -> ConversionReport:
+        """Return the results so far, however `run` has ended. ``deadline`` is the one that it was given."""
+        objects = sum(test.converted for test in self._tests.values())
+        findings = _findings(self._tests, deadline + _GROUPING_SECONDS)
+        if self._gaps is not None:
+            findings += self._gaps
+        elif self._has_tried_all_routes:
+            findings.append(_gap(Rule.TIME_LIMIT, "the time limit ended the test"))
+        elif objects:
+            gap = _gap(Rule.TIME_LIMIT, "the time limit ended the test before all random objects were tried")
+            findings.append(replace(gap, severity=Severity.ERROR))
+        else:
+            findings.append(_gap(Rule.NOT_TESTED, "no object came back within the time limit"))
+        findings.sort(key=lambda finding: finding.severity)
+        return ConversionReport(findings, objects, *self._coverage())
+
+    def _coverage(self) -> tuple[list[str], list[str], list[str]]:
+        """Return the fields that were exercised on all routes, the others, and those with equivalent values."""
+        routes: Counter[tuple[str, SchemaPath]] = Counter()
+        changed_form: set[tuple[str, SchemaPath]] = set()
+        for (name, *_), test in self._tests.items():
+            routes.update((name, field) for field in test.generator.exercised)
+            changed_form.update((name, field) for field in test.equivalent)
         exercised = []
         not_exercised = []
         equivalent = []
         for name in self.crd.versions:
-            own = [test for names, test in tests.items() if names[0] == name]
             for field, node in all_fields(self._samplers[name].root):
                 label = f"{name} {format_schema_path(field)}"
-                if any(field in test.equivalent for test in own):
+                if (name, field) in changed_form:
                     equivalent.append(label)
                 if subfields(node):
                     continue
-                if own and all(field in test.generator.exercised for test in own):
+                if routes[name, field] == self._count_routes(name):
                     exercised.append(label)
                 else:
                     not_exercised.append(label)
-        findings.sort(key=lambda finding: finding.severity)
-        objects = sum(test.converted for test in tests.values())
-        return ConversionReport(findings, objects, exercised, not_exercised, equivalent)
+        return exercised, not_exercised, equivalent
 
 
 def _gap(rule: Rule, message: str, result: str = "") -> ConversionFinding:
     return ConversionFinding(rule.id, rule.severity, "", "", message, {}, (), result)
 
 
-def _findings(tests: _Tests) -> Iterator[ConversionFinding]:
-    for cause, group in enumerate(group_by_cause(tests.values())):
-        for test, proof in group:
-            yield _finding(test, proof, cause)
+def _findings(tests: _Tests, deadline: float) -> list[ConversionFinding]:
+    """Return the findings with their causes, or only the first few if they cannot be grouped before ``deadline``."""
+    try:
+        with limits.enforce(deadline):
+            groups = group_by_cause(tests.values())
+    except limits.LimitReached:
+        proofs = islice(((test, proof) for test in tests.values() for proof in test.proofs.values()), _MAX_UNGROUPED)
+        findings = [_finding(test, proof, cause) for cause, (test, proof) in enumerate(proofs)]
+        return [*findings, _gap(Rule.NOT_TESTED, "there are too many findings to report")]
+    return [_finding(test, proof, cause) for cause, group in enumerate(groups) for test, proof in group]
 
 
 def _finding(test: RouteTest, proof: Proof, cause: int) -> ConversionFinding:

@@ -63,7 +63,8 @@ def sample(
         for document in crds:
             try:
                 crd = CRD.from_manifest(document.value, kube_version)
-                objects.append(sampler.sample(crd, version, full=full))
+                with reporting.within_limits(crd.name):
+                    objects.append(sampler.sample(crd, version, full=full))
                 warnings += (
                     f"warning: {crd.name}: omitted {path}: found no value that keeps the object valid"
                     for path in (sampler.omitted_fields(crd, objects[-1]) if full else ())

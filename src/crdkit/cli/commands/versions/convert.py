@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import sys
 
 import click
@@ -11,6 +10,7 @@ from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.conversion.function import ConversionFunction
 from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.checkers import limits
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.versions.convert import convert_all
 from crdkit.cli import conversion, inputs, options, reporting
@@ -42,6 +42,7 @@ def convert(
 
     Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
     Include the CRDs; they are not printed. A CRD's conversion webhook is called unless --using is given.
+    Its Service needs --service-resolver, and its URL needs --allow-remote.
 
     Exits with 0 on success, 1 if an object could not be converted, loses fields or is invalid afterwards, and 2 if
     the input could not be read.
@@ -50,7 +51,11 @@ def convert(
         manifests = inputs.load(paths, reading, progress)
     reporting.warn_about(manifests)
     found = manifests.distinct()
-    results = asyncio.run(convert_all(found, version, kube=kube_version, function=function, services=services))
+    results = limits.run_interruptibly(
+        convert_all(
+            found, version, kube=kube_version, function=function, services=services, allow_remote=reading.allow_remote
+        )
+    )
     if not results:
         click.echo("crdkit: no objects found to convert", err=True)
     separator = ""

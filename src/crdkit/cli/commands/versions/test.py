@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
 from typing import Any
 
 import click
 
+from crdkit.checkers import limits
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.tester.inputs import Results, Settings
@@ -48,12 +48,13 @@ def test(
     output: str,
     verbose: bool,
     baseline: reporting.BaselineFiles,
-    **settings: Any,
+    **values: Any,
 ) -> None:
     """Test that the conversion between the versions of a CRD fails for no valid object, and loses nothing.
 
     Generates objects in every served version, and sends them to each other version and back. Custom resources in the
-    input are tested too. A CRD's conversion webhook is called unless --using is given.
+    input are tested too. A CRD's conversion webhook is called unless --using is given. Its Service needs
+    --service-resolver, and its URL needs --allow-remote.
 
     Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
 
@@ -62,7 +63,8 @@ def test(
     results = Results()
     with reporting.progress() as progress:
         manifests = inputs.load(paths, reading, progress)
-        asyncio.run(results.test(manifests.distinct(), Settings(**settings), progress))
+        settings = Settings(allow_remote=reading.allow_remote, **values)
+        limits.run_interruptibly(results.test(manifests.distinct(), settings, progress))
     report = results.report(ignore_field, baseline.accepted)
     manifests.add_to(report)
     if fail_on.unchecked:

@@ -1,0 +1,168 @@
+"""Ends a computation at a time limit, at a memory limit or at Ctrl-C, even if it never checks for them.
+
+This uses signal handlers, which Python runs only in the main thread. In other threads, nothing is interrupted.
+"""
+
+from __future__ import annotations
+
+import _thread
+import asyncio
+import inspect
+import signal
+import sys
+import threading
+import time
+from collections.abc import Callable, Coroutine, Iterator
+from contextlib import contextmanager
+from types import FrameType
+from typing import Any, Final, TypeVar
+
+from crdkit.apimachinery.meta.offload import has_event_loop
+
+TIME_LIMIT_SECONDS: Final = 300.0
+MEMORY_LIMIT_BYTES: Final = 1 << 30
+_CHECK_SECONDS: Final = 0.1
+
+_Result = TypeVar("_Result")
+
+
+class LimitReached(asyncio.CancelledError):
+    """A limit has ended a computation. As with any cancellation, ``except Exception`` does not catch this."""
+
+
+class OutOfTime(LimitReached):
+    """The time limit has passed."""
+
+
+class OutOfMemory(LimitReached):
+    """The process has grown by more than `MEMORY_LIMIT_BYTES`."""
+
+
+@contextmanager
+def enforce(deadline: float) -> Iterator[None]:
+    """Raise `LimitReached` wherever the ``with`` block is, if it uses too much memory or is still running at a time.
+
+    ``deadline`` is in the seconds of `time.monotonic`. The exception is raised again and again until the block ends.
+    Under an event loop, it is raised in the task that is running, so a task that waits needs a timeout of its own.
+    """
+    max_memory = _peak_memory() + MEMORY_LIMIT_BYTES
+    is_asynchronous = has_event_loop()
+    is_active = False
+
+    def check(_number: int, frame: FrameType | None) -> None:
+        # An exception must not break the event loop, or the code that starts and stops the timer.
+        if not is_active or _module(frame) in (__name__, "contextlib") or (is_asynchronous and not _is_in_task(frame)):
+            return
+        if _peak_memory() > max_memory:
+            raise OutOfMemory(f"the memory limit of {MEMORY_LIMIT_BYTES >> 20} MiB")
+        if time.monotonic() > deadline:
+            raise OutOfTime("the time limit")
+
+    if threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    with _call_periodically(check):
+        is_active = True
+        try:
+            yield
+        finally:
+            is_active = False
+
+
+def _module(frame: FrameType | None) -> str:
+    return str(frame.f_globals.get("__name__")) if frame else ""
+
+
+def _is_in_task(frame: FrameType | None) -> bool:
+    """Return whether an exception in a stack frame would reach a coroutine without passing through asyncio's code."""
+    while frame and not _module(frame).startswith("asyncio."):
+        if frame.f_code.co_flags & inspect.CO_COROUTINE:
+            return True
+        frame = frame.f_back
+    return False
+
+
+@contextmanager
+def _handling(number: int, handler: Callable[[int, Any], None]) -> Iterator[None]:
+    previous = signal.signal(number, handler)
+    try:
+        yield
+    finally:
+        signal.signal(number, previous)
+
+
+@contextmanager
+def _simulate_alarms(handler: Callable[[int, Any], None]) -> Iterator[None]:
+    """Call a signal handler periodically on a system without SIGALRM. This does not end a call that blocks."""
+    finished = threading.Event()
+
+    def interrupt() -> None:
+        while not finished.wait(_CHECK_SECONDS):
+            _thread.interrupt_main(signal.SIGTERM)  # Windows itself never sends this signal.
+
+    thread = threading.Thread(target=interrupt, daemon=True)
+    with _handling(signal.SIGTERM, handler):
+        thread.start()
+        try:
+            yield
+        finally:
+            finished.set()
+            thread.join()
+
+
+if sys.platform == "win32":
+    _call_periodically = _simulate_alarms
+
+    def _peak_memory() -> int:
+        """Return 0, since the standard library cannot measure memory on Windows."""
+        return 0
+
+else:
+
+    @contextmanager
+    def _call_periodically(handler: Callable[[int, Any], None]) -> Iterator[None]:
+        """Call a signal handler periodically. A timer that is already running, such as pytest's, is paused."""
+        with _handling(signal.SIGALRM, handler):
+            previous = signal.setitimer(signal.ITIMER_REAL, _CHECK_SECONDS, _CHECK_SECONDS)
+            try:
+                yield
+            finally:
+                signal.setitimer(signal.ITIMER_REAL, *previous)
+
+    def _peak_memory() -> int:
+        """Return the largest number of bytes that this process has had in memory."""
+        import resource  # noqa: PLC0415 (Unix only)
+
+        peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+        return peak if sys.platform == "darwin" else peak * 1024
+
+
+def run_interruptibly(coroutine: Coroutine[Any, Any, _Result]) -> _Result:
+    """Run a coroutine in a new event loop, and raise `KeyboardInterrupt` at the first Ctrl-C.
+
+    `asyncio.run` only cancels the coroutine when it next waits, which one that computes may never do.
+    """
+    is_interrupted = False
+
+    def interrupt(_number: int, frame: FrameType | None) -> None:
+        nonlocal is_interrupted
+        is_interrupted = True
+        for task in asyncio.all_tasks(loop):
+            task.cancel()
+        loop.call_soon_threadsafe(lambda: None)  # This wakes the loop.
+        if _is_in_task(frame):
+            raise asyncio.CancelledError
+
+    # With a factory, the runner leaves the thread's current event loop alone.
+    with asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:
+        is_main_thread = threading.current_thread() is threading.main_thread()
+        if not is_main_thread or signal.getsignal(signal.SIGINT) is not signal.default_int_handler:
+            return runner.run(coroutine)
+        loop = runner.get_loop()
+        main = loop.create_task(coroutine)
+        try:
+            with _handling(signal.SIGINT, interrupt):
+                return loop.run_until_complete(main)
+        finally:
+            if is_interrupted:
+                raise KeyboardInterrupt
