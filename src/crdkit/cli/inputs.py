@@ -38,7 +38,7 @@ _OPTIONS: Final = (
     ),
     click.option(
         "--allow-remote/--no-allow-remote",
-        help="Download the Helm charts, kustomize bases and test inputs that files refer to by URL.",
+        help="Use the Helm charts, kustomize bases, test inputs and conversion webhooks that files refer to by URL.",
     ),
     click.option(
         "--sandbox",
