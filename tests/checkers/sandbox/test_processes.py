@@ -5,7 +5,10 @@ from __future__ import annotations
 import ast
 import os
 import re
+import signal
+import subprocess
 import sys
+from contextlib import suppress
 from pathlib import Path
 
 import psutil
@@ -14,6 +17,7 @@ import pytest
 import crdkit
 from crdkit.checkers.sandbox import processes
 from crdkit.checkers.sandbox.processes import Command, ProcessError
+from tests.support.checkers.charts import chart
 from tests.support.checkers.repository import needs_links, write
 from tests.support.waiting import wait_until
 
@@ -76,6 +80,40 @@ def test_an_interruption_kills_the_program_and_its_children(monkeypatch: pytest.
     with pytest.raises(KeyboardInterrupt):
         processes.run(python(f"import subprocess, sys; subprocess.run([sys.executable, '-c', {child!r}])"), 100)
     wait_until(lambda: not any(map(is_running, started)))
+
+
+@pytest.mark.usefixtures("each_helm")
+@pytest.mark.skipif(sys.platform != "linux", reason="needs worker processes")
+@pytest.mark.parametrize(("jobs", "number"), [(1, signal.SIGINT), (2, signal.SIGINT), (1, signal.SIGTERM)])
+def test_a_signal_ends_an_endless_template(jobs: int, number: int, tmp_path: Path) -> None:
+    endless = "{{ $all := until 9999 }}{{ range $all }}{{ range $all }}{{ range $all }}{{ end }}{{ end }}{{ end }}"
+    write(chart("a", endless) | chart("b", endless) | {"../temporary/keep": ""})
+    code = (
+        "import functools, signal; from crdkit.checkers.manifests import parallel; from crdkit.cli.main import main\n"
+        "signal.signal(signal.SIGINT, signal.default_int_handler)\n"
+        "parallel.run_all = functools.partial(parallel.run_all, at_once=True); main()"
+    )
+    command = [sys.executable, "-c", code, "validate", ".", f"--jobs={jobs}"]
+    variables = os.environ | {"TMPDIR": str(tmp_path / "temporary")}
+
+    def renderers() -> list[psutil.Process]:
+        with suppress(psutil.Error):  # A process may end while it is inspected.
+            found = [child for child in parent.children(recursive=True) if "template" in child.cmdline()]
+            if len(found) == jobs and all(child.cpu_times().user > 0.3 for child in found):
+                return found
+        return []
+
+    with subprocess.Popen(command, env=variables, stderr=subprocess.PIPE, start_new_session=True) as process:
+        try:
+            parent = psutil.Process(process.pid)
+            started = wait_until(renderers, seconds=90)
+            process.send_signal(number)
+            assert b"Traceback" not in process.communicate(timeout=30)[1]
+            assert not any(map(is_running, started))
+        finally:
+            with suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+    assert [path.name for path in (tmp_path / "temporary").iterdir()] == ["keep"]
 
 
 def is_running(process: psutil.Process) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -97,6 +98,33 @@ def paused(command: Command) -> Iterator[int]:
         first_byte.start()
         _wait([first_byte], time.monotonic() + TIMEOUT_SECONDS)
         yield process.pid
+
+
+@contextmanager
+def cleanup_before_termination() -> Iterator[None]:
+    """Let the ``with`` block clean up before a signal ends the process, as SIGTERM does, or Ctrl-C in a worker.
+
+    Helm catches both signals and goes on rendering, so it would otherwise outlive crdkit.
+    """
+    received: list[int] = []
+
+    def interrupt(number: int, _frame: object) -> None:
+        received.append(number)
+        if len(received) == 1:  # A second signal must not interrupt the cleanup.
+            raise KeyboardInterrupt
+
+    is_main_thread = threading.current_thread() is threading.main_thread()
+    numbers = (signal.SIGINT, signal.SIGTERM) if is_main_thread else ()
+    fatal = [number for number in numbers if signal.getsignal(number) is signal.SIG_DFL]
+    try:
+        for number in fatal:
+            signal.signal(number, interrupt)
+        yield
+    finally:
+        for number in fatal:
+            signal.signal(number, signal.SIG_DFL)
+        if received:
+            signal.raise_signal(received[0])
 
 
 def _narrow_pipe() -> tuple[int, int]:

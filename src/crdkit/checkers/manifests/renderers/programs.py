@@ -177,7 +177,7 @@ def _unconfined(arguments: Sequence[str]) -> Iterator[Command]:
 
 def _run_in(name: str, workspace: Workspace, prepare: Callable[[Path], AbstractContextManager[Command]]) -> Rendered:
     """Return what a program prints. Raises `ProgramError` if it has crashed or could not run, which is not cached."""
-    with executables.temporary_directory() as directory:
+    with processes.cleanup_before_termination(), executables.temporary_directory() as directory:
         try:
             with prepare(directory) as command:
                 return Rendered(run(name, command))
