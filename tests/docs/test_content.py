@@ -55,3 +55,10 @@ def test_every_block_of_the_quick_starts_runs() -> None:
 def test_lazily_imported_names_are_visible_to_the_reference_generator() -> None:
     for module in (crdkit, crdkit.testing):
         assert set(module.__all__) <= set(dir(module))
+
+
+def test_security_policy_names_only_tests_that_exist() -> None:
+    named = set(re.findall(r"`(test_\w+)`", (ROOT / "SECURITY.md").read_text(encoding="utf-8")))
+    sources = "".join(file.read_text(encoding="utf-8") for file in ROOT.glob("tests/**/test_*.py"))
+    assert named
+    assert named - set(re.findall(r"def (test_\w+)", sources)) == set()
