@@ -2,7 +2,7 @@ name: crdkit validate
 description: Validate Kubernetes manifests as the API server would, and annotate the pull request.
 inputs:
   args:
-    description: Paths and options for crdkit validate, quoted as in a shell. They override .crdkit.yaml.
+    description: Paths and options for crdkit validate, quoted as in a shell. Variables are not expanded.
     default: ""
   sandbox:
     description: >-

@@ -7,12 +7,13 @@ from pathlib import Path
 
 import pytest
 
+from crdkit.checkers.manifests.options import Sandbox
 from crdkit.checkers.sandbox import access, variables
 from tests.support.checkers.charts import Repository, chart, helm_release
 from tests.support.checkers.repository import config_map, errors, load, names, needs_links, write
 from tests.support.checkers.sandbox import install, needs_sandbox
 from tests.support.cli.commands import crdkit
-from tests.support.programs import needs_helm
+from tests.support.programs import HELM_3, needs_helm
 
 pytestmark = needs_links
 SHIM = """#!/bin/sh
@@ -127,3 +128,12 @@ def test_only_the_command_line_can_turn_the_sandbox_off() -> None:
         write({".crdkit.yaml": config})
         result = crdkit("validate", ".")
         assert (result.exit_code, "'sandbox'" in result.stderr) == (2, True)
+
+
+@pytest.mark.parametrize("each_helm", [HELM_3], indirect=True)
+def test_a_post_renderer_runs_only_without_the_sandbox(each_helm: Path) -> None:
+    write(chart() | {"rename": "#!/bin/sh\nsed s/release-name/renamed/"})
+    Path("rename").chmod(0o700)
+    flags = ("--post-renderer=./rename",)
+    assert "needs --sandbox=off" in errors(load(helm_option=flags))["c/Chart.yaml"]
+    assert names(helm_option=flags, sandbox=Sandbox.OFF) == ["renamed"]

@@ -79,6 +79,12 @@ class ReadOptions:
         """The values of ``substitute``, by name."""
         return dict(setting.partition("=")[::2] for setting in self.substitute)
 
+    @property
+    def has_only_safe_flags(self) -> bool:
+        """Whether no flag can ask kustomize or Helm for something that the sandbox denies."""
+        given = {"helm-option": self.helm_option, "kustomize-option": self.kustomize_option}
+        return all(flag.partition("=")[0] in _SAFE_FLAGS[key] for key, flags in given.items() for flag in flags)
+
     @classmethod
     def from_config(cls, values: Mapping[str, Any], kube: KubeVersion) -> ReadOptions:
         """Build the options from the keys of a configuration file, ignoring those that are not about reading."""

@@ -102,7 +102,8 @@ class Layout:
     def _copies(self) -> dict[str, Path]:
         """Return all regular files of the checkout, if the inputs of a plugin cannot be known."""
         checkout = self._sources.checkout
-        may_run_plugins = self._tree.options.sandbox is Sandbox.OFF and bool(self._tree.options.kustomize_option)
+        options = self._tree.options
+        may_run_plugins = options.sandbox is Sandbox.OFF and not options.has_only_safe_flags
         if not ((self._sources.has_built_plugins or may_run_plugins) and checkout.contains(self.root)):
             return {}
         paths = [path for path in files.walk(self.root) if files.is_file(path)]
