@@ -148,6 +148,7 @@ class BaselineFiles:
         if path is None:
             return [False] * len(findings)
         try:
+            files.Checkout.around(path).check(path)
             data = baseline.encode(findings) if self.write else documents.read_bytes(str(path))
             if self.write:
                 path.write_bytes(data)
@@ -156,6 +157,8 @@ class BaselineFiles:
             fail(f"{path}: {error.strerror}")
         except ValueError as error:
             fail(f"{path}: {error}")
+        except documents.NoInput as error:
+            fail(str(error))
         result = [known.accepts(finding) for finding in findings]
         warn(f"{known.accepted} suppressed by {path}" + (f", {known.unused} no longer found" if known.unused else ""))
         return result

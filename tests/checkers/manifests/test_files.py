@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.manifests.files import Checkout, Listing
+from crdkit.checkers.manifests.files import Checkout, Listing, new_path
 from tests.support.checkers.repository import needs_links, write
 
 pytestmark = needs_links
@@ -75,3 +75,24 @@ def test_a_link_to_another_repository_does_not_make_that_the_checkout() -> None:
 @pytest.mark.parametrize("name", [".git", ".GIT", "a/.git. ", "GIT~1"])
 def test_no_spelling_of_the_git_directory_is_in_the_checkout(name: str) -> None:
     assert not Checkout.around(".").contains(f"{name}/config")
+
+
+def test_parent_of_a_link_must_be_in_the_checkout_by_name_too() -> None:
+    write({"a/b/c/d": "", "a/token": ""})
+    Path("link").symlink_to("a/b")
+    assert Checkout.around(".").contains("link/../token")
+    assert not Checkout.around(".").contains("link/../../token")
+
+
+@pytest.mark.parametrize("name", ["link/a", "link/new/a", "../a", "a/../../a", "/a", "."])
+def test_a_new_file_is_not_created_through_a_link_or_outside(name: str) -> None:
+    Path("link").symlink_to("..")
+    with pytest.raises(OSError, match=r"below a link|leads out"):
+        new_path(Path.cwd(), name)
+    assert not Path("../new").exists()
+
+
+def test_a_new_file_replaces_a_link() -> None:
+    Path("link").symlink_to("../token")
+    new_path(Path.cwd(), "link").write_text("new")
+    assert Path("../token").read_text() == "s3cret"

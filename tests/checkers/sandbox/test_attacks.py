@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import shutil
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -104,6 +105,26 @@ def test_a_download_of_a_generator_cannot_write_through_a_link(tmp_path: Path, r
     assert repository.requests == []
     validate("--allow-remote")
     assert not (tmp_path / "c").exists()
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="depends on the longest path of the system")
+@pytest.mark.parametrize("how", ["file", "directory"])
+def test_a_link_that_is_too_deep_to_resolve_is_not_followed(how: str, tmp_path: Path) -> None:
+    """Python cannot read a link whose absolute path is too long, but the kernel follows it behind a short one."""
+    room = 4090 - len(f"{Path.cwd()}/.hidden/")
+    deep = Path(".hidden", *["a" * 199] * (room // 200), "b" * (room % 200))
+    deep.mkdir(parents=True)
+    (deep / "a-link-to-outside").symlink_to(tmp_path)
+    write(
+        chart(
+            template="{{ range .Files.Glob `**` }}{{ if eq (toString .) `s3cret` }}{{ fail `s3cret` }}{{ end }}{{ end }}"
+        )
+    )
+    Path(".short").symlink_to(deep)
+    Path("c/link").symlink_to("../.short" if how == "directory" else "../.short/a-link-to-outside/token")
+    status, output = validate()
+    assert (status != 0, "s3cret" in output) == (True, False)
+    assert "leads out of the checkout" in output or "File name too long" in output
 
 
 def test_a_directory_of_generators_cannot_use_the_network(repository: Repository) -> None:

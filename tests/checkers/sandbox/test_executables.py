@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -11,13 +12,17 @@ from crdkit.checkers.manifests.options import Sandbox
 from crdkit.checkers.sandbox import access, variables
 from tests.support.checkers.charts import Repository, chart, helm_release
 from tests.support.checkers.repository import config_map, errors, load, names, needs_links, write
-from tests.support.checkers.sandbox import install, needs_sandbox
+from tests.support.checkers.sandbox import install
 from tests.support.cli.commands import crdkit
 from tests.support.programs import HELM_3, needs_helm
 
 pytestmark = needs_links
 SHIM = """#!/bin/sh
-directory=$(cat .tool-versions 2>/dev/null || cat "$MANAGER_HOME/default") || exit
+version=$(cut -d' ' -f2 .tool-versions 2>/dev/null)
+case $version in
+  path:*) directory=${{version#path:}} ;;
+  *) directory=$(cat "$MANAGER_HOME/${{version:-default}}") || exit ;;
+esac
 {how} "$directory/helm" "$@"
 """
 NOTICE = "Rendered without a sandbox (no kernel), so check only input that you trust\n"
@@ -36,10 +41,23 @@ def test_helm_behind_a_shim_renders(manager: Path, how: str, monkeypatch: pytest
     assert names() == ["release-name"]
 
 
-def test_a_shim_can_read_the_version_from_the_checkout(manager: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("pin", [{".tool-versions": "go 1.0\nhelm 3.9.0"}, {"mise.toml": '[tools]\nhelm = "3.9.0"'}])
+def test_a_shim_gets_the_version_of_the_checkout(
+    manager: Path, pin: dict[str, object], monkeypatch: pytest.MonkeyPatch
+) -> None:
     install(manager / "shims", "helm", SHIM.format(how="exec"), monkeypatch)
-    (manager / "default").rename(".tool-versions")
+    (manager / "default").rename(manager / "3.9.0")
+    write(pin)
     assert names() == ["release-name"]
+
+
+def test_helm_can_be_a_link_to_a_file_of_any_name(each_helm: Path, tmp_path: Path) -> None:
+    shutil.copy(each_helm, tmp_path / "v1.2.3")
+    (tmp_path / "each-helm/helm").unlink()
+    (tmp_path / "each-helm/helm").symlink_to(tmp_path / "v1.2.3")
+    write(chart() | {"a.yaml": helm_release()})
+    assert names(follow_releases=True) == ["web", "web"]
+    (tmp_path / "v1.2.3").unlink()
 
 
 def test_a_shim_that_needs_to_write_works(manager: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -47,10 +65,10 @@ def test_a_shim_that_needs_to_write_works(manager: Path, monkeypatch: pytest.Mon
     assert names() == ["release-name"]
 
 
-@needs_sandbox
 def test_a_shim_cannot_run_a_program_of_the_checkout(manager: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     install(manager / "shims", "helm", SHIM.format(how="exec"), monkeypatch)
-    write({".tool-versions": "./evil", "evil/helm": f"#!/bin/sh\ntouch {manager}/ran\n"})
+    monkeypatch.setattr(access, "why_not_enforced", lambda: "no kernel")  # The kernel would hide the attempt.
+    write({".tool-versions": f"helm path:{Path.cwd()}/evil", "evil/helm": f"#!/bin/sh\ntouch {manager}/ran\n"})
     Path("evil/helm").chmod(0o700)
     assert names() == ["release-name"]
     assert not (manager / "ran").exists()

@@ -279,6 +279,22 @@ def test_test_file_cannot_use_the_kubeconfig() -> None:
     assert "cannot use your kubeconfig" in crdkit("test", "--allow-remote").stdout
 
 
+@pytest.mark.parametrize("crd", ["./cluster:prod", "old:a.test.yaml", "-"])
+def test_crd_of_a_test_file_is_only_a_path(crd: str) -> None:
+    write({"a.test.yaml": {"crd": crd, "cases": [{"name": "a", "object": {}}]}})
+    commit()
+    assert f"the path ./{crd.removeprefix('./')} does not exist" in crdkit("test").stdout
+
+
+@needs_links
+@pytest.mark.parametrize("option", ["--baseline", "--write-baseline"])
+def test_baseline_cannot_be_a_link_out_of_the_checkout(option: str) -> None:
+    write({"a.yaml": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}})
+    Path("baseline").symlink_to("../token")
+    result = crdkit("validate", "a.yaml", option, "baseline")
+    assert (result.exit_code, "leads out" in result.stderr, Path("../token").read_text()) == (2, True, "s3cret")
+
+
 def test_other_files_are_not_quoted_and_not_read_without_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     result = crdkit("validate", "../token")
     assert (result.exit_code, "s3cret" in result.output) == (1, False)

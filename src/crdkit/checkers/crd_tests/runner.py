@@ -17,7 +17,7 @@ from crdkit.checkers.crd_tests.coverage import RuleCoverage, track_rules
 from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import files, loading, sources
+from crdkit.checkers.manifests import documents, files, loading, sources
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
@@ -92,6 +92,8 @@ class Runner:
             checkout = files.Checkout.around(document.file)
             for path in (source, *glob.glob(source, recursive=True)):  # noqa: PTH207 (the pattern may be absolute)
                 checkout.check(path)
+            if not Path(source).is_absolute() and (":" in source or source == documents.STDIN):
+                source = f"./{source}"  # It must not be taken for a cluster, a git revision or standard input.
         elif source.startswith(sources.CLUSTER):
             raise NoInput("a test file cannot use your kubeconfig; name a path or a URL")
         elif not self._options.allow_remote:

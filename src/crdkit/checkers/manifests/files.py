@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import errno
 import glob
 import os
 from collections.abc import Callable, Iterable, Iterator
-from pathlib import Path
+from pathlib import Path, PurePath
 from typing import Final, NamedTuple
 
 from crdkit.checkers.manifests.documents import STDIN, NoInput
@@ -52,9 +53,32 @@ class Checkout(NamedTuple):
 
     def contains(self, path: str | Path) -> bool:
         """Return whether a path is in the checkout, and not in ``.git``, which may have credentials."""
-        if "\0" in str(path) or not (target := real(path)).is_relative_to(root := real(self.root)):
-            return False
-        return not is_in_git_directory(target.relative_to(root))
+        root = real(self.root)
+        # The kernel applies ".." to the target of a link, but Helm, kustomize and `absolute` to the link's name.
+        for form in {Path(path).absolute(), absolute(path)}:
+            target = _verified_target(form)
+            if target is None or not target.is_relative_to(root) or is_in_git_directory(target.relative_to(root)):
+                return False
+        return True
+
+
+def _verified_target(path: Path) -> Path | None:
+    """Return a path with all links resolved, or None if the kernel would resolve it differently.
+
+    `real` takes a link that it cannot read for a directory, as when the link's own path is too long.
+    """
+    if "\0" in str(path):
+        return None
+    try:
+        target = Path(os.path.realpath(path, strict=True))
+        return target if target.samefile(path) else None
+    except OSError as error:
+        reason = error.errno
+    try:
+        path.stat()
+    except OSError as error:
+        return real(path) if error.errno == reason else None
+    return None
 
 
 class Scope(NamedTuple):
@@ -175,6 +199,24 @@ def walk(directory: Path) -> Iterator[Path]:
         names[:] = [name for name in names if name != ".git"]
         links = [name for name in names if Path(parent, name).is_symlink()]
         yield from (Path(parent, name) for name in (*file_names, *links))
+
+
+def new_path(directory: Path, name: str | PurePath) -> Path:
+    """Create the directories on the way to a new file in a directory, and return its path. Raises `OSError`.
+
+    Any file that is there is removed. The path never goes through a link or leaves the directory.
+    """
+    path = absolute(directory / name)
+    if path == directory or not path.is_relative_to(directory):
+        raise OSError(errno.EINVAL, f"{name} leads out of the checkout")
+    parent = directory
+    for part in path.relative_to(directory).parts[:-1]:
+        parent /= part
+        if parent.is_symlink():
+            raise OSError(errno.EINVAL, f"{name} is below a link")
+        parent.mkdir(exist_ok=True)
+    path.unlink(missing_ok=True)
+    return path
 
 
 def is_in_git_directory(path: Path) -> bool:

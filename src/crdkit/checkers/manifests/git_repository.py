@@ -5,7 +5,7 @@ from __future__ import annotations
 import io
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 from pathlib import Path, PurePosixPath
 from typing import Final, NamedTuple
@@ -57,11 +57,14 @@ class GitRepository:
     """The repository whose ``.git`` is in the directory ``root``.
 
     Git itself would take any directory with ``HEAD``, ``objects`` and ``refs`` for a repository, and those can be
-    committed. A path with ``.git`` in it cannot.
+    committed. A path with ``.git`` in it cannot. No configuration is used that lies in this repository's files, in
+    those of the working directory, or in other ``untrusted`` checkouts.
     """
 
-    def __init__(self, root: Path) -> None:
+    def __init__(self, root: Path, untrusted: Iterable[files.Checkout] = ()) -> None:
         self.root = files.real(root)
+        checkouts = (files.Checkout(self.root, is_repository=True), files.Checkout.around("."), *untrusted)
+        self._untrusted = [checkout for checkout in checkouts if checkout.is_repository]
 
     def run(self, *arguments: str) -> bytes:
         """Return the output of a git command that has no credentials and no network. Raises `GitError`."""
@@ -69,7 +72,14 @@ class GitRepository:
 
     def download(self, *arguments: str, stdin: bytes = b"", max_bytes: int = _MAX_OUTPUT_BYTES) -> bytes:
         """Return the output of a git command that may fetch, as any read in a partial clone does. Raises `GitError`."""
-        return self._run(arguments, self._online, stdin, max_bytes)
+        try:
+            return self._run(arguments, self._online or self._offline, stdin, max_bytes)
+        except GitError as error:
+            if self._online:
+                raise
+            raise GitError(
+                f"{error}; git may not download, since its configuration includes a file of the checkout"
+            ) from error
 
     def create(self) -> None:
         """Create an empty repository. Raises `GitError`."""
@@ -97,13 +107,9 @@ class GitRepository:
             raise GitError(f"its files are larger than {_MAX_COPY_BYTES} bytes")
         requests = "".join(f"{entry.object_id}\n" for entry in entries).encode()
         stream = io.BytesIO(self.download("cat-file", "--batch", stdin=requests, max_bytes=size))
-        checkout = files.Checkout(directory, is_repository=True)
         for entry in entries:
             content = stream.read(int(stream.readline().split()[2]) + 1)[:-1]
-            target = directory / entry.path
-            if not checkout.contains(target):  # A forged tree can have ".." or a file below a link.
-                raise GitError(f"{entry.path} leads out of the checkout")
-            target.parent.mkdir(parents=True, exist_ok=True)
+            target = files.new_path(directory, entry.path)  # A forged tree can have ".." or a file below a link.
             if entry.mode == LINK_MODE:
                 target.symlink_to(os.fsdecode(content.replace(b"\0", b"?")))
             else:
@@ -115,15 +121,15 @@ class GitRepository:
         return self._without_checkout(variables.for_git()) | {"GIT_ALLOW_PROTOCOL": "none"}
 
     @cached_property
-    def _online(self) -> dict[str, str]:
+    def _online(self) -> dict[str, str] | None:
         """The variables for downloads, with those that the user's configuration names, as in a credential helper.
 
-        The configuration says which programs a download runs. So there is none if it includes a file of the checkout.
+        The configuration says which programs a download runs. So this is None if it includes a file of the checkout.
         """
         fields = os.fsdecode(self.run("config", "--list", "--show-origin", "-z")).split("\0")
         origins = {origin.removeprefix("file:") for origin in fields[::2] if origin.startswith("file:")}
         if any(map(self._is_in_checkout, origins)):
-            return self._offline
+            return None
         return self._without_checkout(variables.for_download(_VARIABLE.findall(" ".join(fields[1::2]))))
 
     def _without_checkout(self, environment: dict[str, str]) -> dict[str, str]:
@@ -135,7 +141,7 @@ class GitRepository:
         }
 
     def _is_in_checkout(self, path: str) -> bool:
-        return files.Checkout(self.root, is_repository=True).contains(self.root / path)
+        return any(checkout.contains(self.root / path) for checkout in self._untrusted)
 
     def _run(self, arguments: Sequence[str], environment: Mapping[str, str], stdin: bytes, max_bytes: int) -> bytes:
         marker = self.root / ".git"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import tempfile
 from collections.abc import Callable, Iterable, Sequence
@@ -92,7 +93,12 @@ def load(
     """
 
     def load_files(paths: Sequence[str], working_directory: Path) -> Manifests:
-        return _render(Tree(paths, options, custom_apis, progress, working_directory))
+        try:
+            return _render(Tree(paths, options, custom_apis, progress, working_directory))
+        except OSError as error:
+            if error.errno != errno.ENAMETOOLONG:
+                raise
+            raise NoInput(f"cannot read {error.filename}: {error.strerror}") from error
 
     parts = []
     local = []

@@ -83,18 +83,19 @@ class Tree:
         return str(path) if self._is_absolute else files.relative_path(str(path))
 
     @cached_property
-    def _checkouts(self) -> set[files.Checkout]:
+    def checkouts(self) -> set[files.Checkout]:
+        """The checkouts that the files are in."""
         return {scope.checkout for scope in self.listing.scopes.values()}
 
     @cached_property
     def is_whole(self) -> bool:
         """Whether the input is not just a part of a git repository."""
-        return all(files.real(checkout.root) in self.named for checkout in self._checkouts if checkout.is_repository)
+        return all(files.real(checkout.root) in self.named for checkout in self.checkouts if checkout.is_repository)
 
     @cached_property
     def cache(self) -> Cache:
         """The cache of renderings and downloads."""
-        return Cache(checkout.root for checkout in self._checkouts)
+        return Cache(checkout.root for checkout in self.checkouts)
 
     def once(self, key: object, compute: Callable[[], _Value]) -> _Value:
         """Return the result of a function, which is called only the first time that its key is used."""

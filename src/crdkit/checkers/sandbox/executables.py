@@ -1,12 +1,14 @@
 """Finds the installed Helm, kustomize or kubectl, also behind the shim of a version manager, and runs it confined.
 
-A shim needs the user's home and variables, which a renderer must not have. So it runs once, without any input, to
-show which program it starts.
+A shim needs the user's home and variables, which a renderer must not have. So it runs once, outside the checkout and
+without any input, to show which program it starts.
 """
 
 from __future__ import annotations
 
 import os
+import re
+import stat
 import tempfile
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
@@ -24,6 +26,7 @@ _SYSTEM_FILES: Final = tuple(map(Path, ("/etc/ld.so.cache", "/dev/urandom", "/us
 _SYSTEM_PROGRAMS: Final = tuple(map(Path, ("/bin", "/usr/bin")))
 _LONG_OUTPUT: Final = ("completion", "bash")
 """The arguments with which each of the programs prints more than a pipe holds, and reads nothing."""
+_PIN_FILES: Final = (".tool-versions", "mise.toml", ".mise.toml", ".mise/config.toml", ".config/mise.toml")
 _MAX_VERSION_BYTES: Final = 1 << 16
 
 
@@ -45,47 +48,62 @@ class Executable(NamedTuple):
             )
 
 
-def find(name: str, checkout: Path, *, is_sandboxed: bool = True) -> Executable | None:
-    """Return a program on the ``PATH`` in a form that runs in the sandbox, or as it is unless it ``is_sandboxed``.
-
-    A version manager may read its settings in the ``checkout``, but may not run a program from there.
-    """
+def find(name: str, *, is_sandboxed: bool = True) -> Executable | None:
+    """Return a program on the ``PATH`` in a form that runs in the sandbox, or as it is unless it ``is_sandboxed``."""
     path = processes.which(name)
     if path is None:
         return None
-    return _find(path, path.stat().st_mtime_ns, checkout, is_sandboxed=is_sandboxed)
+    return _find(path, path.stat().st_mtime_ns, Path.cwd(), is_sandboxed=is_sandboxed)
 
 
 @cache
-def _find(path: Path, _modified: int, checkout: Path, *, is_sandboxed: bool) -> Executable:
+def _find(path: Path, _modified: int, directory: Path, *, is_sandboxed: bool) -> Executable:
     if not is_sandboxed:
         return Executable(path, version=_version(Command([str(path), *_version_arguments(path)], os.environ)))
-    for candidate in _candidates(path, checkout):
+    for candidate in _candidates(path, directory):
         with candidate.command(_version_arguments(path)) as command:
             if version := _version(command):
                 return candidate._replace(version=version)
     return Executable(path, _SYSTEM_PROGRAMS)
 
 
-def _candidates(path: Path, checkout: Path) -> Iterator[Executable]:
+def _candidates(path: Path, directory: Path) -> Iterator[Executable]:
     """Yield the ways to run a program, beginning with those for which it needs the fewest rights to be inspected."""
     is_script = _is_script(path)
     if not is_script and path.resolve().stem == path.stem:
         yield Executable(path)
     arguments = [str(path), *_LONG_OUTPUT]
     environment = os.environ | {"PATH": os.pathsep.join(variables.search_path())}
+    root = Path(path.anchor)
     with temporary_directory() as temporary:
-        runnable = [*_all_but(checkout), *map(Path, variables.search_path())]
-        access = Access([Path("/")], runnable, [temporary, Path(os.devnull)])
-        in_checkout = Command(arguments, environment | {"TMPDIR": str(temporary)}, None, access)
+        pin = _pinned_version(path.stem, directory)
+        (temporary / _PIN_FILES[0]).write_text(f"{path.stem} {pin}\n", encoding="ascii")
+        access = Access(executable=[root], writable=[temporary, Path(os.devnull)])
+        confined = Command(arguments, environment | {"TMPDIR": str(temporary)}, temporary if pin else root, access)
         # A snap needs privileges to start, and some version managers download the program on first use.
-        elsewhere = Command(arguments, environment, Path(path.anchor))
-        for command in (in_checkout, elsewhere):
+        for command in (confined, Command(arguments, environment, root)):
             started = _started_by(command, path.stem)
             if is_script:  # A wrapper may add flags, so it is kept if it works in the sandbox.
                 yield Executable(path, (*_SYSTEM_PROGRAMS, *(started.needs if started else ())))
             if started:
                 yield started
+    yield Executable(path)
+
+
+def _pinned_version(name: str, directory: Path) -> str:
+    """Return the version number of a program that a version manager's file in or above a directory has, if any.
+
+    The manager must not read those files itself, since they can also name a program or a command to run.
+    """
+    pattern = re.compile(rb'^%b(?: ++| *+= *+")(v?[0-9][\w.+-]{0,40})' % name.encode(), re.MULTILINE)
+    for parent in (directory, *directory.parents):
+        for file in (parent / file_name for file_name in _PIN_FILES):
+            with suppress(OSError):  # Most of the files do not exist.
+                if stat.S_ISREG(file.lstat().st_mode):
+                    with file.open("rb") as stream:
+                        if match := pattern.search(stream.read(_MAX_VERSION_BYTES)):
+                            return match[1].decode()
+    return ""
 
 
 def _started_by(command: Command, name: str) -> Executable | None:
@@ -101,13 +119,6 @@ def _started_by(command: Command, name: str) -> Executable | None:
                 libraries = [Path(region.path) for region in mapped if ".so" in Path(region.path).suffixes]
                 return Executable(path, (path, *libraries))
     return None
-
-
-def _all_but(directory: Path) -> Iterator[Path]:
-    """Yield files and directories that together are the whole file system, apart from one directory."""
-    for inner in (directory, *directory.parents[:-1]):
-        with suppress(OSError):  # The rest of a directory that cannot be listed is left out.
-            yield from [entry for entry in inner.parent.iterdir() if entry != inner and not entry.is_symlink()]
 
 
 def _is_script(path: Path) -> bool:

@@ -91,5 +91,5 @@ def test_message_has_no_temporary_path() -> None:
 @pytest.mark.parametrize("name", ["../a", "b/../../a", "/a"])
 def test_workspace_has_no_file_outside_its_directory(name: str, tmp_path: Path) -> None:
     with pytest.raises(OSError, match="leads out"):
-        programs.Workspace(files={name: b""}).write(tmp_path / "workspace")
+        programs.Workspace(files={name: b""}).write(Path.cwd())
     assert not (tmp_path / "a").exists()

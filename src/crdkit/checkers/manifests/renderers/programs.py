@@ -87,12 +87,9 @@ class Workspace:
     def write(self, directory: Path) -> None:
         """Create the files in an empty directory. Raises `OSError`."""
         for name, source in self.copies.items():
-            shutil.copy(source, _new_path(directory, name))
+            shutil.copy(source, files.new_path(directory, name))
         for name, content in (*self.files.items(), *self.scripts.items()):
-            path = _new_path(directory, name)
-            if name in self.copies:  # The copy may be read-only.
-                path.unlink()
-            path.write_bytes(content)
+            files.new_path(directory, name).write_bytes(content)
         for name in self.scripts:
             (directory / name).chmod(0o700)
 
@@ -110,15 +107,6 @@ class Workspace:
             yield self.files[name]
 
 
-def _new_path(directory: Path, name: str) -> Path:
-    """Create the directory of a file in a workspace, and return the file's path. Raises `OSError`."""
-    path = files.absolute(directory / name)
-    if not path.is_relative_to(directory):
-        raise OSError(f"{name} leads out of the checkout")
-    path.parent.mkdir(parents=True, exist_ok=True)
-    return path
-
-
 def find(tree: Tree, name: str) -> Executable | None:
     """Return an installed program that is about to render, and add a notice if the kernel will not confine it.
 
@@ -127,7 +115,7 @@ def find(tree: Tree, name: str) -> Executable | None:
 
     def compute() -> Executable | None:
         is_sandboxed = tree.options.sandbox is not Sandbox.OFF
-        program = executables.find(name, files.Checkout.around(".").root, is_sandboxed=is_sandboxed)
+        program = executables.find(name, is_sandboxed=is_sandboxed)
         if program and (reason := access.why_not_enforced() if is_sandboxed else "--sandbox=off"):
             tree.options.notices.add(f"Rendered without a sandbox ({reason}), so check only input that you trust")
         return program

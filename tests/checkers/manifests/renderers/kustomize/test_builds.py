@@ -365,6 +365,16 @@ def test_no_other_spelling_passes_a_flag_to_helm(changes: dict[str, Any], tmp_pa
     assert not (tmp_path / "written").exists()
 
 
+@needs_kustomize
+@needs_helm
+def test_generators_can_have_different_charts_of_one_name() -> None:
+    for home in "ab":
+        write({f"{home}.yaml": obj("HelmChartInflationGenerator", home, "builtin") | {"name": "c", "chartHome": home}})
+        write(chart(f"{home}/c", json.dumps(config_map(home), indent=1)))
+    write({"kustomization.yaml": {"generators": ["a.yaml", "b.yaml"]}})
+    assert names("kustomization.yaml", kustomize_option=("--enable-helm",)) == ["a", "b"]
+
+
 def test_field_that_go_folds_to_a_known_name_is_checked_too() -> None:
     write({"kustomization.yaml": {"configMapGenerator": [{"name": "a", "file\u017f": ["../token"]}]}})
     commit()

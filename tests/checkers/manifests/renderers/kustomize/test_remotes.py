@@ -149,6 +149,21 @@ def test_a_base_can_have_remote_bases_and_submodules(host: str) -> None:
     assert names(allow_remote=True) == ["app-a", "app-b", "b"]
     publish("top", {".gitmodules": f'[submodule "v"]\npath = vendor\nurl = {Path("../host/shop").resolve()}\n'})
     assert "cannot fetch the submodule vendor" in failure()
+    publish("top", {".gitmodules": '[submodule "v"]\npath = vendor\nurl = ../gone\nupdate = none\n'})
+    publish("top", {"kustomization.yaml": {"resources": [f"{host}/shop/common"]}})
+    assert names(allow_remote=True) == ["b"]
+
+
+@needs_links
+@pytest.mark.parametrize("how", ["include", "home"])
+def test_the_checkout_cannot_configure_a_download(how: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    write({".gitconfig": f'[core]\nsshCommand = "touch {tmp_path}/ran; false"\n'})
+    write({"kustomization.yaml": {"resources": ["ssh://127.0.0.1:1/a/b"]}})
+    write({"../home/.gitconfig": f"[include]\npath = {Path.cwd()}/.gitconfig\n"})
+    commit()
+    monkeypatch.setenv("HOME", str(Path.cwd() if how == "home" else tmp_path / "home"))
+    assert ("includes a file of the checkout" in failure()) == (how == "include")
+    assert not (tmp_path / "ran").exists()
 
 
 @pytest.mark.parametrize(
@@ -203,6 +218,7 @@ def test_the_chart_of_a_generator_is_downloaded_only_if_that_is_allowed(reposito
     settings = {"name": "c", "repo": f"http://{repository.address}", "version": "1.0.0", "releaseName": "web"}
     write({"helm.yaml": obj("HelmChartInflationGenerator", "g", "builtin") | settings, "a.yaml": config_map("a")})
     write({"kustomization.yaml": {"generators": ["helm.yaml"], "resources": ["a.yaml"]}})
-    assert (names(), repository.requests) == (["a"], [])
-    assert "use --allow-remote" in load().warnings[0].message
-    assert names(allow_remote=True) == ["a", "web"]
+    flags = ("--enable-helm",)
+    assert (names(kustomize_option=flags), repository.requests) == (["a"], [])
+    assert "use --allow-remote" in load(kustomize_option=flags).warnings[0].message
+    assert names(kustomize_option=flags, allow_remote=True) == ["a", "web"]

@@ -184,6 +184,9 @@ class Chart:
         for parent, directories, names in os.walk(self.directory, followlinks=True):
             place = Path(parent).relative_to(self.directory)
             directories[:] = [name for name in directories if not self.is_ignored(f"{(place / name).as_posix()}/")]
+            for name in (*directories, *names):
+                if Path(parent, name).is_symlink():  # Behind a link, there may be some that are too deep to list.
+                    self.checkout.check(Path(parent, name))
             for name in names:
                 path = (place / name).as_posix()
                 if not self.is_ignored(path) and files.is_file(Path(parent, name)):

@@ -15,7 +15,7 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.origin import Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import plain
@@ -170,7 +170,9 @@ class Helm(Renderer):
         return values
 
     def _named_file(self, name: str) -> bytes:
-        """Return a file that a flag on the command line names. Raises `NoInput` if it is a link out of a checkout."""
+        """Return a file or URL that the command line names. Raises `NoInput`, also for a link out of a checkout."""
+        if name.startswith(("https://", "http://")):
+            return sources.download(name)
         files.Checkout.around(name).check(name)
         return self.tree.raw_content(Path(name))
 

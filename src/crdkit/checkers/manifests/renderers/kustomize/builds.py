@@ -21,7 +21,7 @@ from crdkit.checkers.manifests.renderers.base import Build, Output, failed_build
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES
 from crdkit.checkers.manifests.renderers.kustomize import helm_charts, tracing
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES, Sources
-from crdkit.checkers.manifests.renderers.kustomize.workspace import Layout
+from crdkit.checkers.manifests.renderers.kustomize.workspace import ENABLE_HELM, Layout
 from crdkit.checkers.manifests.renderers.programs import Workspace
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
@@ -30,7 +30,6 @@ from crdkit.checkers.sandbox.executables import Executable
 
 _WRAPPER: Final = "wrapper"
 """The directory of the kustomization that includes the user's one, to have the origin of each object recorded."""
-_ENABLE_HELM: Final = "--enable-helm"
 _HELM: Final = "helm"
 _NO_LOAD_RESTRICTIONS: Final = "LoadRestrictionsNone"
 _OPTIONS_ADVICE: Final = " (if it needs options, use --kustomize-option)"
@@ -93,9 +92,8 @@ class _Run:
         self._sources = sources
         self._layout = layout
         self._flags = [*tree.options.kustomize_option, *flags]
-        self._uses_helm = bool(layout.charts) or any(flag.startswith(_ENABLE_HELM) for flag in self._flags)
         programs.find(tree, _program()[0])  # Before the builds are divided among processes.
-        self._helm = programs.find(tree, _HELM) if self._uses_helm else None
+        self._helm = programs.find(tree, _HELM) if self._layout.uses_helm else None
 
     def output(self) -> Output:
         """Return the objects, each with the file that it was taken from. Raises `DocumentError` or `NotChecked`."""
@@ -122,7 +120,7 @@ class _Run:
 
     def _workspace(self, apis: Sequence[str]) -> Workspace:
         workspace = self._layout.workspace()
-        if not self._uses_helm:
+        if not self._layout.uses_helm:
             return workspace
         options = self._tree.options
         helm = self._helm or Executable(Path(_HELM))
@@ -149,7 +147,7 @@ class _Run:
 
     def _render(self, workspace: Workspace, directory: str) -> list[Document]:
         def command(root: Path) -> list[str]:
-            helm_flags = [_ENABLE_HELM, f"--helm-command={root / _HELM}"] if self._uses_helm else []
+            helm_flags = [ENABLE_HELM, f"--helm-command={root / _HELM}"] if self._layout.uses_helm else []
             return [*_program(), str(root / directory), *helm_flags, *self._flags]
 
         output = programs.render(self._tree, command, workspace)

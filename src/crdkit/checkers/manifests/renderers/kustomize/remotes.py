@@ -12,7 +12,7 @@ import re
 import shutil
 import tempfile
 import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from functools import cached_property, partial
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -66,13 +66,14 @@ def parse_base(reference: str) -> Base:
 
 def of(tree: Tree) -> Remotes:
     """Return the downloads of one run."""
-    return tree.once(Remotes, Remotes)
+    return tree.once(Remotes, partial(Remotes, tree.checkouts))
 
 
 class Remotes:
     """The downloads of one run. Each is made once, and has a name in ``directory`` that depends on its URL alone."""
 
-    def __init__(self) -> None:
+    def __init__(self, checkouts: Collection[files.Checkout]) -> None:
+        self._checkouts = checkouts
         self.urls: dict[Path, str] = {}
         """The URL of each file and repository that has been downloaded."""
         self._failures: dict[Path, str] = {}
@@ -116,13 +117,30 @@ class Remotes:
         """Return the copy of a directory in a git repository. Raises `NoInput`."""
         try:
             base = parse_base(reference)
-            root = self._once(base._replace(directory=""), base.url, partial(_clone, base, 0))
+            root = self._once(base._replace(directory=""), base.url, partial(self._clone, base, 0))
             directory = root / base.directory
             if not (files.Checkout(root, is_repository=True).contains(directory) and os.path.isdir(directory)):  # noqa: PTH112
                 raise NoInput(f"the repository has no directory {base.directory}")  # noqa: TRY301
         except NoInput as error:
             raise NoInput(f"cannot fetch {reference}: {error}") from error
         return files.real(directory)
+
+    def _clone(self, base: Base, depth: int, directory: Path) -> None:
+        """Write the files of a revision to a new directory. Raises `GitError`, `NoInput` or `OSError`."""
+        if depth > _MAX_SUBMODULE_DEPTH:
+            raise NoInput("its submodules are nested too deeply")
+        with tempfile.TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True) as temporary:
+            repository = GitRepository(Path(temporary), self._checkouts)
+            repository.create()
+            repository.download("fetch", "--quiet", "--depth=1", "--no-tags", "--", base.url, base.ref)
+            entries = repository.entries("FETCH_HEAD")
+            directory.mkdir()
+            repository.write([entry for entry in entries if entry.is_readable], directory)
+            submodules = [entry for entry in entries if entry.is_submodule and base.has_submodules]
+            urls = _submodule_urls(repository) if submodules else {}
+        for entry in submodules:
+            if url := urls.get(str(entry.path)):
+                self._clone(_submodule(base, entry, url), depth + 1, files.new_path(directory, entry.path))
 
     def _once(self, key: object, url: str, download: Callable[[Path], object]) -> Path:
         path = self.directory / hashlib.sha256(ascii(key).encode()).hexdigest()[:24]
@@ -145,35 +163,22 @@ def _has_only_objects(file: Path) -> bool:
     return len(list(documents.objects(inputs))) == len(inputs)
 
 
-def _clone(base: Base, depth: int, directory: Path) -> None:
-    """Write the files of a revision to a new directory. Raises `GitError`, `NoInput` or `OSError`."""
-    with tempfile.TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True) as temporary:
-        repository = GitRepository(Path(temporary))
-        repository.create()
-        repository.download("fetch", "--quiet", "--depth=1", "--no-tags", "--", base.url, base.ref)
-        entries = repository.entries("FETCH_HEAD")
-        directory.mkdir(parents=True)
-        repository.write([entry for entry in entries if entry.is_readable], directory)
-        submodules = [entry for entry in entries if entry.is_submodule and base.has_submodules]
-        urls = _submodule_urls(repository) if submodules else {}
-    for entry in submodules:
-        _clone_submodule(base, entry, urls.get(str(entry.path), ""), depth + 1, directory)
-
-
 def _submodule_urls(repository: GitRepository) -> dict[str, str]:
-    """Return the URL of each submodule by its path. Nothing else in ``.gitmodules`` is used."""
+    """Return the URL of each submodule that git would fetch, by its path."""
     output = repository.run("config", "--blob=FETCH_HEAD:.gitmodules", "--no-includes", "--list", "-z")
     settings = dict(entry.partition("\n")[::2] for entry in os.fsdecode(output).split("\0"))
-    paths = {key.removesuffix(".path"): value for key, value in settings.items() if key.endswith(".path")}
-    return {path: settings.get(f"{section}.url", "") for section, path in paths.items()}
+    urls = {}
+    for key, path in settings.items():
+        section, _, name = key.rpartition(".")
+        if name == "path" and settings.get(f"{section}.update") != "none":
+            urls[path] = settings.get(f"{section}.url", "")
+    return urls
 
 
-def _clone_submodule(parent: Base, entry: Entry, url: str, depth: int, root: Path) -> None:
+def _submodule(parent: Base, entry: Entry, url: str) -> Base:
+    """Return the revision of a submodule, whose URL may be relative to its parent's. Raises `NoInput`."""
     if url.startswith(("./", "../")) and (host := _HOST.match(parent.url)):
         url = host[0] + posixpath.normpath(f"{parent.url[host.end() :]}/{url}")
-    directory = root / entry.path
-    is_inside = files.Checkout(root, is_repository=True).contains(directory)
-    is_remote = _HOST.match(url) and ":" in url.partition("/")[0]
-    if depth > _MAX_SUBMODULE_DEPTH or not (is_inside and is_remote):
+    if not (_HOST.match(url) and ":" in url.partition("/")[0]):
         raise NoInput(f"cannot fetch the submodule {entry.path}; add ?submodules=false if it is not needed")
-    _clone(Base(url, entry.object_id), depth, directory)
+    return Base(url, entry.object_id)

@@ -223,7 +223,7 @@ class Sources:
             if entry.is_listed:
                 self.missing.append(name)
         elif target.is_directory:
-            if target.real != target.named and not Path(name).is_absolute():
+            if entry.field in _DIRECTORY_FIELDS and target.real != target.named and not Path(name).is_absolute():
                 self.redirections[entry.directory, name] = target.real
             self._add_directory(entry, target.path)
         else:

@@ -34,6 +34,7 @@ ROOT: Final = "checkout"
 """The directory of the workspace that stands for the checkout."""
 _REMOTE: Final = "remote"
 """The directory of the workspace that has the remote bases."""
+ENABLE_HELM: Final = "--enable-helm"
 _LEFT_OUT: Final = "built without it"
 _CHART_HOME: Final = ".charts"
 """The directory beside a kustomization in which the workspace has its charts, and nothing else."""
@@ -42,8 +43,9 @@ _CHART_HOME: Final = ".charts"
 class Layout:
     """The inputs of a kustomization, without the remote resources and charts that are not available.
 
-    With ``inflates_charts``, the charts of ``helmCharts`` and of generators are put where kustomize looks for them,
-    so that it downloads nothing. Raises `NoInput` or `DocumentError` if one is wrong.
+    With ``inflates_charts``, the charts of ``helmCharts`` are put where kustomize looks for them,
+    so that it downloads nothing. So are those of generators, if Helm is enabled. Raises `NoInput` or `DocumentError`
+    if one is wrong.
     """
 
     def __init__(self, tree: Tree, sources: Sources, *, inflates_charts: bool) -> None:
@@ -54,17 +56,22 @@ class Layout:
         self.charts: list[charts.Chart] = []
         self._tree = tree
         self._sources = sources
-        self._inflates_charts = inflates_charts
         self._generated: dict[Path, bytes] = {}
         paths = [sources.file.parent, *sources.places, *sources.directories]
         local = [path for path in paths if not sources.remotes.containing(path)]
         self.root = Path(os.path.commonpath([files.real(sources.checkout.root), *local]))
+        self._chart_directories: set[Path] = set()
+        contents = {}
         for file, content in sources.kustomizations.items():
             changed = content if tree.options.allow_remote else self._without_remote_resources(content)
             spelled = helm_charts.spelled(changed, "helmCharts", "helmGlobals")
             if inflates_charts and items_at(spelled, "helmCharts"):
                 changed = self._with_charts(file.parent, spelled)
-            changed = self._redirected(file.parent, changed)
+            contents[file] = changed
+        has_flag = any(flag.startswith(ENABLE_HELM) for flag in tree.options.kustomize_option)
+        self.uses_helm = bool(self.charts) or has_flag
+        for file, content in sources.kustomizations.items():
+            changed = self._redirected(file.parent, contents[file])
             if changed != content or (file == sources.file and sources.is_edited):
                 self._generated[file] = json.encode(changed)
         for place, directory in sources.plugin_files.items():
@@ -100,14 +107,19 @@ class Layout:
         return Workspace(files=placed, copies=self._copies(), names=names)
 
     def _copies(self) -> dict[str, Path]:
-        """Return all regular files of the checkout, if the inputs of a plugin cannot be known."""
-        checkout = self._sources.checkout
+        """Return all regular files of the checkout and of remote bases, if the inputs of a plugin cannot be known."""
+        sources = self._sources
         options = self._tree.options
         may_run_plugins = options.sandbox is Sandbox.OFF and not options.has_only_safe_flags
-        if not ((self._sources.has_built_plugins or may_run_plugins) and checkout.contains(self.root)):
+        if not (sources.has_built_plugins or may_run_plugins):
             return {}
-        paths = [path for path in files.walk(self.root) if files.is_file(path)]
-        return {self.place(path): path for path in paths if not path.is_symlink() or checkout.contains(path)}
+        copies = {}
+        for checkout in {sources.checkout_of(file.parent) for file in sources.kustomizations}:
+            for path in files.walk(files.real(checkout.root)):
+                is_readable = files.is_file(path) and (not path.is_symlink() or checkout.contains(path))
+                if is_readable and self._chart_directories.isdisjoint(path.parents):
+                    copies[self.place(path)] = path
+        return copies
 
     def _redirected(self, directory: Path, value: Json) -> Json:
         """Return a kustomization or a plugin's settings with paths in the workspace for its URLs and links."""
@@ -134,12 +146,8 @@ class Layout:
         changed = []
         for value in settings:
             redirected = self._redirected(directory, value)
-            if self._inflates_charts and value.get("kind") == "HelmChartInflationGenerator":
-                entry = helm_charts.checked(redirected)
-                is_available = self._add_chart(directory, string_at(entry, "chartHome"), entry)
-                changed.append(entry | {"chartHome": _CHART_HOME} if is_available else _without_effect(entry))
-            else:
-                changed.append(redirected)
+            is_chart = self.uses_helm and value.get("kind") == "HelmChartInflationGenerator"
+            changed.append(self._with_chart(directory, redirected) if is_chart else redirected)
         if changed == settings:
             return None
         return b"".join(b"---\n# \n%b\n" % json.encode(value) for value in changed)
@@ -156,22 +164,32 @@ class Layout:
         return result
 
     def _with_charts(self, directory: Path, content: JsonObject) -> JsonObject:
-        home = string_at(content, "helmGlobals", "chartHome")
-        entries = [
-            entry
-            for entry in map(helm_charts.checked, content["helmCharts"])
-            if self._add_chart(directory, home, entry)
-        ]
+        home = files.absolute(directory / (string_at(content, "helmGlobals", "chartHome") or "charts"))
+        entries = []
+        for entry in map(helm_charts.checked, content["helmCharts"]):
+            if self._add_chart(directory, entry, home, directory / _CHART_HOME):
+                entries.append(entry)  # noqa: PERF401 (the condition has an effect)
         changes = {"helmCharts": entries, "helmGlobals": {"chartHome": _CHART_HOME}}
         return content | changes | {"resources": content.get("resources") or []}
 
-    def _add_chart(self, directory: Path, chart_home: str, entry: JsonObject) -> bool:
-        """Add the files of a chart, and return whether it is available. Raises `NoInput` or `DocumentError`."""
+    def _with_chart(self, directory: Path, generator: JsonObject) -> JsonObject:
+        """Add the chart of a generator, and return the generator's settings for the workspace."""
+        entry = helm_charts.checked(generator)
+        name = string_at(entry, "chartHome") or "charts"
+        home = files.absolute(directory / name)
+        new_home = home
+        if Path(name).is_absolute() or not self._sources.checkout_of(directory).contains(home):
+            new_home = directory / _CHART_HOME
+            entry["chartHome"] = _CHART_HOME
+        return entry if self._add_chart(directory, entry, home, new_home) else _without_effect(entry)
+
+    def _add_chart(self, directory: Path, entry: JsonObject, home: Path, new_home: Path) -> bool:
+        """Put a chart below ``new_home``, and return whether it is available. Raises `NoInput` or `DocumentError`."""
         name = string_at(entry, "name")
         repository = string_at(entry, "repo")
         version = string_at(entry, "version")
         place = Path(f"{name}-{version}", name) if repository and version else Path(name)
-        local = files.absolute(directory / (chart_home or "charts") / place)
+        local = home / place
         try:
             if repository and not files.is_file(local / charts.CHART):
                 chart = charts.remote(self._tree, repository, name, version)
@@ -184,11 +202,12 @@ class Layout:
             self.omitted.append(error.record._replace(message=_LEFT_OUT) if is_offline else error.record)
             return False
         self.charts.append(chart)
+        self._chart_directories.add(new_home / place)
         package, unchecked = schemas.prepared(self._tree, chart)
         self.unchecked += [*unchecked, *chart.missing.values(), *chart.substituted]
         for path, data in package.items():
-            self._generated[directory / _CHART_HOME / place / path] = data
-        self._generated.setdefault(directory / _CHART_HOME / place / "values.yaml", b"")
+            self._generated[new_home / place / path] = data
+        self._generated.setdefault(new_home / place / "values.yaml", b"")
         return True
 
 
