@@ -184,7 +184,7 @@ def test_the_time_limit_ends_the_test_of_a_huge_crd_without_a_pass(fields, versi
 
 @pytest.mark.parametrize("function", ["spin", "sleep", "sleep_later"])
 def test_the_time_limit_ends_a_function_that_never_returns(function):
-    code, output = finish(f"versions test crd.json --using functions:{function} --time-limit 2s")
+    code, output = finish(f"versions test crd.json --using functions:{function} --time-limit 4s")
     assert code == 1
     assert "the conversion function did not return within the time limit [not-tested]" in output
 

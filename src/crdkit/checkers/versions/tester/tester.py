@@ -177,13 +177,13 @@ class ConversionTest:
         findings = _findings(self._tests, deadline + _GROUPING_SECONDS)
         if self._gaps is not None:
             findings += self._gaps
+        elif not objects:
+            findings.append(_gap(Rule.NOT_TESTED, "no object came back within the time limit"))
         elif self._has_tried_all_routes:
             findings.append(_gap(Rule.TIME_LIMIT, "the time limit ended the test"))
-        elif objects:
+        else:
             gap = _gap(Rule.TIME_LIMIT, "the time limit ended the test before all random objects were tried")
             findings.append(replace(gap, severity=Severity.ERROR))
-        else:
-            findings.append(_gap(Rule.NOT_TESTED, "no object came back within the time limit"))
         findings.sort(key=lambda finding: finding.severity)
         return ConversionReport(findings, objects, *self._coverage())
 
