@@ -38,7 +38,9 @@ def manager(each_helm: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
 @pytest.mark.parametrize("how", ["exec", ""])
 def test_helm_behind_a_shim_renders(manager: Path, how: str, monkeypatch: pytest.MonkeyPatch) -> None:
     install(manager / "shims", "helm", SHIM.format(how=how), monkeypatch)
-    assert names() == ["release-name"]
+    output = crdkit("validate", ".").output
+    assert output.startswith("1 object checked, 0 errors")
+    assert f"without any flags that {manager}/shims/helm adds" in output
 
 
 @pytest.mark.parametrize("pin", [{".tool-versions": "go 1.0\nhelm 3.9.0"}, {"mise.toml": '[tools]\nhelm = "3.9.0"'}])

@@ -36,6 +36,8 @@ class Executable(NamedTuple):
     path: Path
     needs: tuple[Path, ...] = ()
     version: str = ""
+    bypassed: Path | None = None
+    """The script on the ``PATH`` that starts the program, and that does not work in the sandbox."""
 
     @contextmanager
     def command(self, arguments: Sequence[str], workspace: Path | None = None) -> Iterator[Command]:
@@ -86,7 +88,7 @@ def _candidates(path: Path, directory: Path) -> Iterator[Executable]:
             if is_script:  # A wrapper may add flags, so it is kept if it works in the sandbox.
                 yield Executable(path, (*_SYSTEM_PROGRAMS, *(started.needs if started else ())))
             if started:
-                yield started
+                yield started._replace(bypassed=path if is_script else None)
     yield Executable(path)
 
 

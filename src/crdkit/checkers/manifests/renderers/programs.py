@@ -108,7 +108,7 @@ class Workspace:
 
 
 def find(tree: Tree, name: str) -> Executable | None:
-    """Return an installed program that is about to render, and add a notice if the kernel will not confine it.
+    """Return an installed program that is about to render, and add a notice if it is not confined or is behind a script.
 
     Call this before the builds are divided among processes.
     """
@@ -118,6 +118,10 @@ def find(tree: Tree, name: str) -> Executable | None:
         program = executables.find(name, is_sandboxed=is_sandboxed)
         if program and (reason := access.why_not_enforced() if is_sandboxed else "--sandbox=off"):
             tree.options.notices.add(f"Rendered without a sandbox ({reason}), so check only input that you trust")
+        if program and program.bypassed:
+            tree.options.notices.add(
+                f"Rendered with {program.path}, and without any flags that {program.bypassed} adds"
+            )
         return program
 
     return tree.once((find, name), compute)
