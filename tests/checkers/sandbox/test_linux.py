@@ -16,7 +16,7 @@ from tests.support.checkers.repository import errors, load, write
 from tests.support.checkers.sandbox import install, needs_sandbox
 
 pytestmark = needs_sandbox
-PYTHON = Executable(Path(sys.executable).resolve(), (Path(sys.base_prefix),))
+PYTHON = Executable(Path(sys.executable).resolve(), (Path(sys.base_prefix, "lib"),))
 STAND_IN = """#!/bin/bash
 if [ "$1" = version ]; then echo v4.0.0; fi
 if [ "$1" != template ]; then exit; fi

@@ -6,7 +6,6 @@ import contextlib
 import hashlib
 import marshal
 import os
-import stat
 import sys
 import tempfile
 import time
@@ -131,46 +130,11 @@ def _is_in_checkout(directory: Path, checkouts: Iterable[Path]) -> bool:
 
 
 def _is_shared(directory: Path) -> bool:
-    """Return whether another user could write in a directory, or put another one in its place."""
-    if sys.platform == "win32":  # Its place is in the user's profile, and modes mean nothing there.
+    if sys.platform == "win32":  # The directory is in the user's profile, and modes mean nothing there.
         return False
-    try:
-        for parent in {*directory.absolute().parents, *files.real(directory).parents}:
-            if _others_can_write(parent, tolerates_sticky=True):
-                return True
-        paths = [directory, files.real(directory)]
-        if directory.stat().st_mode & (stat.S_IXGRP | stat.S_IXOTH):
-            paths += directory.rglob("*")
-        return any(map(_others_can_write, paths))
-    except OSError:
-        return True
+    from crdkit.checkers.manifests import unix_permissions  # noqa: PLC0415 (only for Unix)
 
-
-def _others_can_write(path: Path, *, tolerates_sticky: bool = False) -> bool:
-    """Return whether a user other than root can change a file. With the sticky bit, as on /tmp, they can only add."""
-    assert sys.platform != "win32"
-    status = path.lstat()
-    if status.st_uid not in (0, os.geteuid()):
-        return True
-    if stat.S_ISLNK(status.st_mode) or (tolerates_sticky and status.st_mode & stat.S_ISVTX):
-        return False
-    if status.st_mode & stat.S_IWGRP and not _is_private_group(status.st_gid):
-        return True
-    return bool(status.st_mode & stat.S_IWOTH)
-
-
-def _is_private_group(number: int) -> bool:
-    """Return whether a group is the user's own, to which many systems give write access by default."""
-    assert sys.platform != "win32"
-    import grp  # noqa: PLC0415 (only for Unix)
-    import pwd  # noqa: PLC0415
-
-    try:
-        user = pwd.getpwuid(os.geteuid()).pw_name
-        group = grp.getgrgid(number)
-    except KeyError:
-        return False
-    return group.gr_name == user and set(group.gr_mem) <= {user}
+    return unix_permissions.is_shared(directory)
 
 
 def _make_directory(path: Path) -> bool:

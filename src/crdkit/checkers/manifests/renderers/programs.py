@@ -108,7 +108,7 @@ class Workspace:
 
 
 def find(tree: Tree, name: str) -> Executable | None:
-    """Return an installed program that is about to render, and add a notice if it is not confined or is behind a script.
+    """Return an installed program that is about to render, and add a notice if it is unconfined or behind a script.
 
     Call this before the builds are divided among processes.
     """
