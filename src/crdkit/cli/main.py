@@ -5,7 +5,10 @@ from __future__ import annotations
 import importlib
 import io
 import logging
+import os
 import sys
+import threading
+import traceback
 from collections.abc import Mapping
 from typing import Any, Final
 
@@ -15,6 +18,7 @@ from click.shell_completion import CompletionItem
 from crdkit.checkers.report import escaping
 from crdkit.cli import options
 
+_EXIT_SECONDS: Final = 2.0
 SECTIONS: Final = {
     "Run a server": {
         "serve": "Run the API server.",
@@ -71,6 +75,12 @@ class _LogFormatter(logging.Formatter):
         return escaping.terminal(super().format(record), multiline=True)
 
 
+def _print_traceback(_kind: type[BaseException], error: BaseException, _traceback: object) -> None:
+    """Print the traceback of a bug. It is escaped, since the exception can quote a manifest."""
+    text = "".join(traceback.format_exception(error)).rstrip()
+    sys.stderr.write(f"{escaping.terminal(text, multiline=True)}\n")
+
+
 def _configure_output() -> None:
     """Write UTF-8 to files and pipes in every locale, and escape the characters that a terminal cannot encode.
 
@@ -91,6 +101,18 @@ class _LazyGroup(click.Group):
         self._sections, self._package = sections, package
         self._summaries = {name: summary for section in sections.values() for name, summary in section.items()}
 
+    def __call__(self, *args: Any, **kwargs: Any) -> Any:
+        """Run a command as the main program of the process."""
+        sys.excepthook = _print_traceback
+        self._is_interrupted = False
+        try:
+            return super().__call__(*args, **kwargs)
+        finally:
+            if self._is_interrupted:  # Python would wait for the threads that are still computing.
+                timer = threading.Timer(_EXIT_SECONDS, os._exit, [1])
+                timer.daemon = True
+                timer.start()
+
     def main(self, *args: Any, **kwargs: Any) -> Any:
         _configure_output()
         # On Windows, click would expand the wildcards in --exclude patterns and CEL expressions too.
@@ -100,6 +122,9 @@ class _LazyGroup(click.Group):
     def invoke(self, ctx: click.Context) -> Any:
         try:
             return super().invoke(ctx)
+        except KeyboardInterrupt:
+            self._is_interrupted = True
+            raise
         except click.ClickException as error:
             # It can quote the configuration file, or a file name that a shell has expanded to an argument.
             error.message = escaping.terminal(error.message, multiline=True)  # type: ignore[misc]  # declared final

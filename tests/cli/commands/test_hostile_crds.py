@@ -1,6 +1,7 @@
 """The checkers end at their limits and at Ctrl-C, and call no address, whatever a CRD says."""
 
 import os
+import random
 import signal
 import socket
 import subprocess
@@ -179,7 +180,7 @@ def test_the_time_limit_ends_the_test_of_a_huge_crd_without_a_pass(fields, versi
     spec = struct({f"field{number}": string() for number in range(fields)})
     write("crd.json", crd_with(*[spec] * versions))
     code, output = finish("versions test crd.json --time-limit 1s")
-    assert (code, "the time limit" in output) == (1, True), output
+    assert (code != 0, "the time limit" in output) == (True, True), output
 
 
 @pytest.mark.parametrize("function", ["spin", "sleep", "sleep_later"])
@@ -187,6 +188,37 @@ def test_the_time_limit_ends_a_function_that_never_returns(function):
     code, output = finish(f"versions test crd.json --using functions:{function} --time-limit 4s")
     assert code == 1
     assert "the conversion function did not return within the time limit [not-tested]" in output
+
+
+def with_endless_match():
+    """Return a CRD whose default takes minutes to match against its pattern."""
+    text = "".join(random.Random(0).choices("ab", k=1_000_000))
+    spec = struct({"text": string(pattern="a" + "[ab]{1000}" * 50 + "c", default=text)})
+    return crd_with(spec, spec)
+
+
+def test_the_time_limit_ends_a_match_in_the_input():
+    write("crd.json", with_endless_match())
+    setup = "from crdkit.checkers.versions.tester import inputs; inputs._READING_SECONDS = 0"
+    code, output = finish("versions test crd.json --time-limit 1s", setup)
+    assert (code, "reached the time limit" in output) == (2, True), output
+
+
+@pytest.mark.parametrize("command", ["validate", "generate sample"])
+def test_ctrl_c_ends_a_match(command):
+    write("crd.json", with_endless_match())
+    setup = "import pathlib; from crdkit.apimachinery.gocompat import regexp; call = regexp._call_interruptibly\n"
+    setup += "regexp._call_interruptibly = lambda match: call(lambda: pathlib.Path('started').touch() or match())"
+    with start(f"{command} crd.json", setup) as process:
+        wait_until_started()
+        interrupt(process)
+
+
+def test_the_traceback_of_a_bug_is_escaped():
+    setup = "from crdkit.checkers.manifests import loading; loading.load = lambda *_: int('##[error]')"
+    with start("validate crd.json", setup) as process:
+        output, _ = process.communicate(timeout=TIMEOUT)
+    assert ("ValueError" in output, "##[" in output) == (True, False)
 
 
 def test_the_memory_limit_ends_the_test():

@@ -6,6 +6,9 @@ Some very large patterns that Go accepts are rejected, because compiling them wo
 from __future__ import annotations
 
 import re
+import threading
+from collections.abc import Callable
+from functools import partial
 from typing import Any, Final
 
 import re2
@@ -35,6 +38,8 @@ _GO_MESSAGES: Final = {
 }
 _TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?>\[:\^?[a-z]{1,6}:\]|\\.|[^\]\\])*+\]?|[()|]", re.DOTALL)
 """A quoted literal, an escape, a character class, a parenthesis or a bar."""
+_MAX_UNINTERRUPTED_STEPS: Final = 100_000_000
+"""The product of the sizes of a string and a pattern at which a match can take about a second."""
 
 _cache: Final[LRUCache[str, Regexp]] = LRUCache(32 << 20)
 
@@ -67,8 +72,21 @@ class Regexp:
 
     def search(self, encoded: bytes, start: int = 0) -> tuple[int, int] | None:
         """Return the start and end offsets of the first match in UTF-8 bytes from ``start`` on, or None."""
-        match = self._search(encoded, start)
+        if len(encoded) * self.instructions > _MAX_UNINTERRUPTED_STEPS:
+            match = _call_interruptibly(partial(self._search, encoded, start))
+        else:
+            match = self._search(encoded, start)
         return None if match is None else match.span()
+
+
+def _call_interruptibly(function: Callable[[], Any]) -> Any:
+    """Call a function of RE2 in another thread. Python cannot handle Ctrl-C or a timer while the caller is in C."""
+    results = []
+    thread = threading.Thread(target=lambda: results.append(function()), daemon=True)
+    thread.start()
+    while thread.is_alive():
+        thread.join(0.1)  # On Windows, only a wait that ends notices a signal.
+    return results[0]
 
 
 def compile_pattern(pattern: str) -> Regexp:

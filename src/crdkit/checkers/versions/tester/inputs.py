@@ -29,6 +29,8 @@ from crdkit.checkers.versions.tester.tester import ConversionTest, enforce_limit
 from crdkit.checkers.versions.webhooks import GuardedCaller
 
 _LISTED_FIELDS: Final = 10
+_READING_SECONDS: Final = 5.0
+"""How long after the time limit the input may still be validated, so that a short limit gives a report."""
 
 
 class Settings(NamedTuple):
@@ -61,7 +63,11 @@ class Results:
         Raises `NoInput` for a malformed document, an invalid CRD or custom resource, or an unreachable webhook.
         """
         deadline = time.monotonic() + settings.time_limit
-        targets = self._read(inputs, settings.kube_version)
+        try:
+            with enforce_limits(deadline + _READING_SECONDS):
+                targets = self._read(inputs, settings.kube_version)
+        except LimitReached as limit:
+            raise NoInput(f"nothing was checked: reached {limit} while validating the input") from limit
         progress.begin("Testing conversions", sum(target.test.total_steps for target in targets))
         caller = GuardedCaller(settings.services, allow_remote=settings.allow_remote)
         factory = ConverterFactory(caller)

@@ -9,6 +9,7 @@ import click
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests.documents import Document, Input, parsed
@@ -62,13 +63,13 @@ def sample(
         progress.begin("Generating", len(crds))
         for document in crds:
             try:
-                crd = CRD.from_manifest(document.value, kube_version)
-                with reporting.within_limits(crd.name):
+                with reporting.within_limits(string_at(document.value, "metadata", "name")):
+                    crd = CRD.from_manifest(document.value, kube_version)
                     objects.append(sampler.sample(crd, version, full=full))
-                warnings += (
-                    f"warning: {crd.name}: omitted {path}: found no value that keeps the object valid"
-                    for path in (sampler.omitted_fields(crd, objects[-1]) if full else ())
-                )
+                    warnings += (
+                        f"warning: {crd.name}: omitted {path}: found no value that keeps the object valid"
+                        for path in (sampler.omitted_fields(crd, objects[-1]) if full else ())
+                    )
             except (InvalidCRD, sampler.SampleError) as error:
                 errors.append(f"{document.file}:{document.line()}: {error}")
             progress.advance()
