@@ -96,3 +96,12 @@ def test_a_new_file_replaces_a_link() -> None:
     Path("link").symlink_to("../token")
     new_path(Path.cwd(), "link").write_text("new")
     assert Path("../token").read_text() == "s3cret"
+
+
+def test_a_pipe_can_be_named() -> None:
+    reading, writing = os.pipe()
+    try:
+        assert list(Listing([f"/dev/fd/{reading}"]).found.values()) == [f"/dev/fd/{reading}"]
+    finally:
+        os.close(reading)
+        os.close(writing)

@@ -89,3 +89,20 @@ def test_a_committed_configuration_runs_nothing(how: str, tmp_path: Path, monkey
     result = crdkit("validate", "old:.")
     assert not (tmp_path / "ran").exists()
     assert result.exit_code == (2 if how == "include" else 0)
+
+
+def test_a_directory_cannot_take_the_place_of_the_merge_base() -> None:
+    write({"d/a.yaml": config_map("a")})
+    commit()
+    git("branch base", "switch -q --orphan other")
+    write({"d/a.yaml": config_map("a"), "base...:./d/a.yaml": config_map("a")})
+    commit()
+    result = crdkit("validate", "d", "--against", "base")
+    assert (result.exit_code, "both a path and a git revision" in result.stderr) == (2, True)
+
+
+def test_a_helper_of_git_starts_outside_the_checkout(tmp_path: Path) -> None:
+    partial_clone()
+    output_of("config", "remote.origin.uploadpack", f"pwd > {tmp_path}/directory; git upload-pack")
+    assert crdkit("validate", "old:.").exit_code == 0
+    assert (tmp_path / "directory").read_text() == "/\n"

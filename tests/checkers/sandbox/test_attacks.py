@@ -16,7 +16,7 @@ from tests.support.checkers.charts import Repository, block, chart
 from tests.support.checkers.repository import commit, config_map, flux, needs_links, obj, write
 from tests.support.checkers.sandbox import needs_sandbox
 from tests.support.cli.commands import crdkit
-from tests.support.programs import needs_kustomize
+from tests.support.programs import needs_helm, needs_kustomize
 
 pytestmark = [needs_kustomize, needs_links]
 ADVICE = "use --sandbox=off"
@@ -125,6 +125,53 @@ def test_a_link_that_is_too_deep_to_resolve_is_not_followed(how: str, tmp_path: 
     status, output = validate()
     assert (status != 0, "s3cret" in output) == (True, False)
     assert "leads out of the checkout" in output or "File name too long" in output
+
+
+@needs_helm
+@pytest.mark.parametrize("is_repository", [True, False])
+@pytest.mark.parametrize("arguments", ["validate {link}", "lint {link}/c", "test ."])
+def test_a_checkout_behind_a_link_has_the_same_limits(arguments: str, tmp_path: Path, *, is_repository: bool) -> None:
+    link = tmp_path / "workspace"
+    link.symlink_to("project")
+    write(chart(template="{{ fail (.Files.Get `link`) }}"))
+    write({"a.test.yaml": {"crd": f"{link}/c", "cases": [{"name": "a", "object": {}}]}})
+    Path("c/link").symlink_to(tmp_path / "token")
+    if is_repository:
+        commit()
+    output = crdkit(*arguments.format(link=link).split()).output
+    assert ("s3cret" in output, "leads out of the checkout" in output) == (False, True)
+
+
+@needs_helm
+def test_a_pattern_of_value_files_does_not_follow_a_link() -> None:
+    write(chart(template="{{ fail (toJson .Values) }}") | {"../outside/a.yaml": "password: s3cret"})
+    Path("envs").symlink_to("../outside")
+    status, output = validate("--helm-values", "envs/*.yaml")
+    assert (status, "s3cret" in output, "leads out of the checkout" in output) == (2, False, True)
+
+
+def test_a_pattern_of_directories_does_not_follow_a_link() -> None:
+    write({"../outside/app/s3cret.txt": "", "envs/a/app/a.yaml": config_map("a")})
+    Path("envs/b").symlink_to("../../outside")
+    output = crdkit("validate", "envs/*/app", "--verbose").output
+    assert ("s3cret" in output, "leads out of the checkout" in output) == (False, True)
+
+
+@needs_helm
+def test_a_chart_cannot_read_a_nested_git_directory() -> None:
+    write(
+        chart(template='{{ fail (printf "<%s>" (.Files.Get "a\\nb/.git/config")) }}') | {"tools/.git/config": "s3cret"}
+    )
+    Path("c/a\nb").symlink_to("../tools")
+    assert "<>" in validate()[1]
+
+
+def test_links_cannot_multiply_a_file_without_bound(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(workspace, "_MAX_BYTES", 2500)
+    write({"kustomization.yaml": {"configMapGenerator": [{"name": "a", "files": [*"abc"]}]}, "a": "a" * 1000})
+    Path("b").symlink_to("a")
+    Path("c").symlink_to("a")
+    assert "larger than 2500 bytes" in validate()[1]
 
 
 def test_a_directory_of_generators_cannot_use_the_network(repository: Repository) -> None:

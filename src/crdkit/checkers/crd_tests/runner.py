@@ -86,12 +86,16 @@ class Runner:
 
         Each CRD is loaded once, so its rule coverage adds up across test files.
         """
-        source = document.value["crd"]
+        source = document.value["crd"].replace("\0", "?")
         if not sources.is_remote(source):
             source = str(Path(document.file).parent / source)
             checkout = files.Checkout.around(document.file)
-            for path in (source, *glob.glob(source, recursive=True)):  # noqa: PTH207 (the pattern may be absolute)
-                checkout.check(path)
+            checkout.check(source)
+            for match in glob.iglob(source, recursive=True):  # noqa: PTH207 (the pattern may be absolute)
+                try:
+                    checkout.check(match)
+                except NoInput as error:  # Its message would have the name of a file outside.
+                    raise NoInput(f"{source} leads out of the checkout") from error
             if not Path(source).is_absolute() and (":" in source or source == documents.STDIN):
                 source = f"./{source}"  # It must not be taken for a cluster, a git revision or standard input.
         elif source.startswith(sources.CLUSTER):

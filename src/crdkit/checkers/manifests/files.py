@@ -31,23 +31,26 @@ class Checkout(NamedTuple):
         path = absolute(path)
         working_directory = Path.cwd()
         root = None
-        for directory in (*reversed(path.parents), path):
-            is_untrusted = root is not None or directory.is_relative_to(working_directory)
-            is_link = os.path.islink(directory)  # noqa: PTH114 (tolerates long names)
-            if is_link and is_untrusted:  # The link may lead to another repository.
-                break
-            if not is_link and os.path.lexists(directory / ".git"):
+        directory = Path()
+        for part in path.parts:
+            directory /= part
+            if os.path.islink(directory):  # noqa: PTH114 (tolerates long names)
+                if root or directory.is_relative_to(working_directory):  # It may lead to another repository.
+                    break
+                directory = real(directory)  # The user's own link, such as /tmp on macOS, may lead into a checkout.
+                root = next(filter(_has_git, (directory, *directory.parents)), None)
+            elif _has_git(directory):
                 root = directory
         if root:
             return cls(root, is_repository=True)
-        return cls(working_directory if path.is_relative_to(working_directory) else path, is_repository=False)
+        return cls(working_directory if directory.is_relative_to(working_directory) else path, is_repository=False)
 
     def check(self, path: str | Path) -> None:
         """Raise `NoInput` if a path leads out of the checkout.
 
         Without a repository, the extent of the project is unknown, so only links are rejected, and not ``../base``.
         """
-        is_bound = self.is_repository or absolute(path).is_relative_to(self.root)
+        is_bound = self.is_repository or any(map(absolute(path).is_relative_to, (self.root, real(self.root))))
         if is_bound and not self.contains(path):
             raise NoInput(f"{relative_path(str(path))} leads out of the checkout; name its target to read it")
 
@@ -62,6 +65,10 @@ class Checkout(NamedTuple):
         return True
 
 
+def _has_git(directory: Path) -> bool:
+    return os.path.lexists(directory / ".git")
+
+
 def _verified_target(path: Path) -> Path | None:
     """Return a path with all links resolved, or None if the kernel would resolve it differently.
 
@@ -72,6 +79,8 @@ def _verified_target(path: Path) -> Path | None:
     try:
         target = Path(os.path.realpath(path, strict=True))
         return target if target.samefile(path) else None
+    except FileNotFoundError:  # The file is missing, or is a pipe in /dev/fd.
+        return real(path)
     except OSError as error:
         reason = error.errno
     try:
@@ -137,7 +146,7 @@ class Listing:
                 self._add_file(path, scope)
         elif matched := sorted(glob.glob(path, recursive=True)):  # noqa: PTH207 (Path.glob takes no absolute patterns)
             for entry in matched:
-                self._add_entry(Path(entry), self._scope(entry, path))
+                self._add_entry(Path(entry), self._scope(entry, path), is_matched=True)
         else:
             raise NoInput(f"the path {path} does not exist")
 
@@ -156,11 +165,12 @@ class Listing:
                 self.skipped[str(entry)] = Unchecked(Reason.NOT_DEPLOYED, "hidden")
                 self.hidden[locate(entry)] = scope
 
-    def _add_entry(self, entry: Path, scope: Scope) -> None:
+    def _add_entry(self, entry: Path, scope: Scope, *, is_matched: bool = False) -> None:
+        """Add a file or a directory. One that ``is_matched`` by a pattern may be below a link."""
         name = str(entry)
         if self._exclusions.patterns and scope.is_excluded(locate(entry)):
             self.skipped[name] = Unchecked(Reason.EXCLUDED)
-        elif entry.is_dir() and entry.is_symlink():
+        elif entry.is_dir() and (entry.is_symlink() or (is_matched and not scope.checkout.contains(entry))):
             self._links.append((name, scope))
         elif entry.is_dir():
             self._add_directory(name, scope)

@@ -22,7 +22,7 @@ def is_revision_path(source: str) -> bool:
     revision, colon, _ = source.partition(":")
     if not colon or sources.is_remote(source) or Path(source).drive or source.startswith(("/", "./", "../")):
         return False
-    if os.path.lexists(source) and _commit(revision):
+    if os.path.lexists(source) and _commit(revision.removesuffix(_MERGE_BASE)):
         raise _ambiguous(source)
     return not os.path.lexists(source)
 
@@ -75,15 +75,20 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
             raise NoInput(f"{location} is neither a file nor a path in a git revision")
     (directory / ".git").mkdir()  # This marks the extent of the checkout.
     try:
-        content = repository.write([entry for entry in entries if entry in selected], directory)
+        repository.write([entry for entry in entries if entry in selected], directory)
         has_marker = any(entry.mode == LINK_MODE or entry.path.name in MARKER_FILES for entry in selected)
-        if has_marker or any(marker in content for marker in _RELEASE_MARKERS):  # These can refer to any other file.
+        if has_marker or any(_has_release(directory / entry.path) for entry in selected):  # These refer to other files.
             repository.write([entry for entry in entries if entry not in selected], directory)
     except GitError as error:
         raise NoInput(f"cannot copy {source}: {error}") from error
     except OSError as error:
         raise NoInput(f"cannot copy {source}: {error.strerror}") from error
     return places, directory / _path_in(repository, ":.")
+
+
+def _has_release(file: Path) -> bool:
+    content = b"" if file.is_symlink() else file.read_bytes()
+    return any(marker in content for marker in _RELEASE_MARKERS)
 
 
 def exists(source: str) -> bool:

@@ -25,6 +25,7 @@ _SETTINGS: Final = (
 _CONFIGURATION_PATHS: Final = ("HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBAL", "GIT_CONFIG_SYSTEM")
 _VARIABLE: Final = re.compile(r"\$\{?(\w++)")
 _MAX_OUTPUT_BYTES: Final = 128 << 20
+_BATCH_BYTES: Final = 32 << 20
 _MAX_COPY_BYTES: Final = 4 << 30
 _MAX_HEADER_BYTES: Final = 128
 """The length of the line before each object in the output of ``git cat-file``."""
@@ -68,12 +69,17 @@ class GitRepository:
 
     def run(self, *arguments: str) -> bytes:
         """Return the output of a git command that has no credentials and no network. Raises `GitError`."""
-        return self._run(arguments, self._offline, b"", _MAX_OUTPUT_BYTES)
+        marker = self.root / ".git"
+        if not (marker.is_file() or (marker / "HEAD").is_file()):
+            raise GitError("not a git repository")
+        return self._start(["-C", str(self.root), *arguments], self._offline)
 
     def download(self, *arguments: str, stdin: bytes = b"", max_bytes: int = _MAX_OUTPUT_BYTES) -> bytes:
         """Return the output of a git command that may fetch, as any read in a partial clone does. Raises `GitError`."""
+        # With -C, a credential helper would start in the checkout, where a version manager's file could replace it.
+        command = [f"--git-dir={self._git_directory}", *arguments]
         try:
-            return self._run(arguments, self._online or self._offline, stdin, max_bytes)
+            return self._start(command, self._online or self._offline, stdin, max_bytes)
         except GitError as error:
             if self._online:
                 raise
@@ -83,7 +89,7 @@ class GitRepository:
 
     def create(self) -> None:
         """Create an empty repository. Raises `GitError`."""
-        self._start(["init", "--quiet", "--template="], self._offline, b"", _MAX_OUTPUT_BYTES)
+        self._start(["-C", str(self.root), "init", "--quiet", "--template="], self._offline)
 
     def entries(self, tree: str) -> list[Entry]:
         """Return the entries of a tree at any depth, apart from any that is forged to be in ``.git``."""
@@ -97,14 +103,24 @@ class GitRepository:
                 entries.append(Entry(mode, object_id, int(size) if size.isdigit() else None, PurePosixPath(name)))
         return entries
 
-    def write(self, entries: Sequence[Entry], directory: Path) -> bytes:
-        """Write readable entries to a directory, and return their contents. Raises `GitError` or `OSError`.
+    def write(self, entries: Sequence[Entry], directory: Path) -> None:
+        """Write readable entries to a directory. Raises `GitError` or `OSError`.
 
         Unlike ``git checkout``, this applies no filter from a ``.gitattributes`` file.
         """
-        size = sum((entry.size or 0) + _MAX_HEADER_BYTES for entry in entries)
-        if size > _MAX_COPY_BYTES:
+        if sum((entry.size or 0) + _MAX_HEADER_BYTES for entry in entries) > _MAX_COPY_BYTES:
             raise GitError(f"its files are larger than {_MAX_COPY_BYTES} bytes")
+        batch: list[Entry] = []
+        size = 0
+        for number, entry in enumerate(entries, 1):
+            batch.append(entry)
+            size += (entry.size or 0) + _MAX_HEADER_BYTES
+            if size > _BATCH_BYTES or number == len(entries):
+                self._write_batch(batch, size, directory)
+                batch = []
+                size = 0
+
+    def _write_batch(self, entries: Sequence[Entry], size: int, directory: Path) -> None:
         requests = "".join(f"{entry.object_id}\n" for entry in entries).encode()
         stream = io.BytesIO(self.download("cat-file", "--batch", stdin=requests, max_bytes=size))
         for entry in entries:
@@ -114,7 +130,11 @@ class GitRepository:
                 target.symlink_to(os.fsdecode(content.replace(b"\0", b"?")))
             else:
                 target.write_bytes(content)
-        return stream.getvalue()
+
+    @cached_property
+    def _git_directory(self) -> str:
+        """The repository that git finds in the root, which it does only if the user may trust its owner."""
+        return os.fsdecode(self.run("rev-parse", "--absolute-git-dir")).removesuffix("\n")
 
     @cached_property
     def _offline(self) -> dict[str, str]:
@@ -143,20 +163,20 @@ class GitRepository:
     def _is_in_checkout(self, path: str) -> bool:
         return any(checkout.contains(self.root / path) for checkout in self._untrusted)
 
-    def _run(self, arguments: Sequence[str], environment: Mapping[str, str], stdin: bytes, max_bytes: int) -> bytes:
-        marker = self.root / ".git"
-        if not (marker.is_file() or (marker / "HEAD").is_file()):
-            raise GitError("not a git repository")
-        return self._start(arguments, environment, stdin, max_bytes)
-
-    def _start(self, arguments: Sequence[str], environment: Mapping[str, str], stdin: bytes, max_bytes: int) -> bytes:
+    def _start(
+        self,
+        arguments: Sequence[str],
+        environment: Mapping[str, str],
+        stdin: bytes = b"",
+        max_bytes: int = _MAX_OUTPUT_BYTES,
+    ) -> bytes:
         program = processes.which("git")
         if program is None:
             raise GitError("git cannot be run: it is not installed")
         settings = [part for setting in _SETTINGS for part in ("-c", setting)]
         try:
             result = processes.run(
-                Command([str(program), *settings, *arguments], environment, self.root), max_bytes, stdin
+                Command([str(program), *settings, *arguments], environment, Path(self.root.anchor)), max_bytes, stdin
             )
         except ProcessError as error:
             raise GitError(f"git {error}") from error

@@ -104,7 +104,7 @@ def read_config(path: Path) -> dict[str, Any]:
         files.Checkout.around(path).check(path)
         # BaseLoader leaves scalars as strings, so that version 1.40 does not become 1.4.
         config = yaml.load(documents.read_bytes(str(path)), yaml.BaseLoader) or {}  # noqa: S506
-    except (OSError, RecursionError, yaml.YAMLError, documents.NoInput) as error:
+    except (OSError, OverflowError, RecursionError, yaml.YAMLError, documents.NoInput) as error:
         raise ValueError(str(error)) from error
     if not isinstance(config, dict):
         raise ValueError("expected a mapping of options and command names")  # noqa: TRY004 (a fault of the file)

@@ -70,7 +70,7 @@ def download(url: str) -> bytes:
                     raise NoInput(f"cannot read {url}: larger than {documents.MAX_BYTES} bytes")
                 if time.monotonic() > deadline:
                     raise NoInput(f"cannot read {url}: timed out after {_TOTAL_SECONDS} seconds")
-    except (httpx2.HTTPError, httpx2.InvalidURL) as error:
+    except (httpx2.HTTPError, httpx2.InvalidURL, UnicodeError) as error:
         raise NoInput(f"cannot read {url}: {error}") from error
     return bytes(content)
 

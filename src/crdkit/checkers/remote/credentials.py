@@ -10,6 +10,7 @@ import os
 import re
 import sys
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
@@ -71,7 +72,10 @@ def _run(plugin: ExecPlugin, cluster: Cluster) -> bytes:
     if plugin.provide_cluster_info:
         spec["cluster"] = _cluster_info(cluster)
     request = json.encode({"kind": "ExecCredential", "apiVersion": plugin.api_version, "spec": spec})
-    command = Command(plugin.command, os.environ | plugin.env | {"KUBERNETES_EXEC_INFO": request.decode()})
+    environment = os.environ | plugin.env | {"KUBERNETES_EXEC_INFO": request.decode()}
+    # The working directory may be a stranger's checkout, from which a version manager or Python would take code.
+    path = Path(program).absolute() if Path(program).name != program else processes.which(program) or program
+    command = Command([str(path), *plugin.command[1:]], environment, Path(Path.cwd().anchor))
     try:
         result = processes.run_interactively(command, sys.stdin if is_interactive else None)
     except ProcessError as error:

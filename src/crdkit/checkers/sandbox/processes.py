@@ -64,7 +64,12 @@ def which(name: str) -> Path | None:
 def run(command: Command, max_bytes: int, stdin: bytes = b"") -> Result:
     """Run a program that may print ``max_bytes``, and wait for it. Raises `ProcessError`."""
     deadline = time.monotonic() + TIMEOUT_SECONDS
-    with _input(stdin) as source, _started(command, source, subprocess.PIPE, subprocess.PIPE) as process:
+    with (
+        cleanup_before_termination(),
+        _input(stdin) as source,
+        _started(command, source, subprocess.PIPE, subprocess.PIPE) as process,
+    ):
+        _limit_resources(process.pid)
         assert process.stdout
         assert process.stderr
         stdout = _Reader(process.stdout, max_bytes)
@@ -173,8 +178,6 @@ def _started(
     except (OSError, ValueError) as error:
         raise ProcessError(f"failed: {error}") from error
     try:
-        if command.access:
-            _limit_resources(process.pid)
         yield process
     finally:
         if process.poll() is None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import shutil
+import sys
 import tarfile
 import zlib
 from pathlib import Path
@@ -160,3 +161,9 @@ def test_a_local_dependency_must_exist_in_its_version(version: str, directory: s
     write(chart())
     umbrella(f"file://../{directory}", version)
     assert outcome("top").startswith("error: the dependency")
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs a file name that is not UTF-8")
+def test_a_file_can_have_any_name() -> None:
+    write(chart() | {"c/\udcff": "a"})
+    assert not outcome()

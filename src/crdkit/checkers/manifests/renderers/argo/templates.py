@@ -90,10 +90,13 @@ class Templates:
             package[f"templates/_{number}"] = self._for_helm(text, helpers.add).encode()
         package["templates/_helpers"] = b"".join(sorted(helpers))
         try:
-            (output,) = template.Command(package=package).run(self._tree)
+            outputs = template.Command(package=package).run(self._tree)
         except DocumentError as error:
             raise DocumentError(_explained(str(error), texts), 1) from error
-        results: list[list[str]] = json.decode(base64.b64decode(output.value["results"]))
+        try:
+            results: list[list[str]] = json.decode(base64.b64decode(outputs[0].value["results"]))
+        except (LookupError, TypeError, ValueError) as error:
+            raise DocumentError("a template defines another with a reserved name", 1) from error
         return results
 
     def _for_helm(self, text: str, add_helper: Callable[[bytes], None]) -> str:
@@ -148,7 +151,7 @@ def _slugify(length: int, *, by_words: bool) -> tuple[str, bytes]:
 
 def _explained(message: str, texts: Sequence[str]) -> str:
     """Return Helm's message with the text of the template that has failed."""
-    numbers = _POSITION.findall(message)
+    numbers = [number for number in _POSITION.findall(message) if len(number) < 10]
     subject = f"the template {texts[int(numbers[-1])]!r}" if numbers and int(numbers[-1]) < len(texts) else "a template"
     return f"{subject} fails: {_HELM_PREFIX.sub('', message)}"
 

@@ -12,6 +12,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final, TypeAlias
 
+import re2
+
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
@@ -26,8 +28,8 @@ Package: TypeAlias = dict[str, bytes]
 CHART: Final = "Chart.yaml"
 VALUES: Final = "values.yaml"
 _MAX_CHARTS: Final = 200
-_ALWAYS_IGNORED: Final = (".git", "/requirements.yaml", "/requirements.lock")
-"""The templates must not read the credentials in ``.git``. The requirements move to `CHART`."""
+_ALWAYS_IGNORED: Final = ("/requirements.yaml", "/requirements.lock")
+"""The requirements move to `CHART`."""
 
 
 class Chart:
@@ -177,7 +179,16 @@ class Chart:
         text = self._tree.content(ignore_file).decode(errors="replace") if is_readable else ""
         # Helm gets the file too, and applies the patterns whose meaning differs from git's.
         patterns = [line.strip() for line in text.splitlines() if set(line).isdisjoint("!\\[")]
-        return GitIgnoreSpec.from_lines([*patterns, *_ALWAYS_IGNORED]).match_file
+        try:
+            spec = GitIgnoreSpec.from_lines([*patterns, *_ALWAYS_IGNORED])
+        except (ValueError, re2.error) as error:
+            raise NoInput(f"cannot use .helmignore: {error}") from error
+
+        def is_ignored(path: str) -> bool:
+            # The templates must not read the credentials in .git.
+            return files.is_in_git_directory(Path(path)) or spec.match_file(path.encode(errors="replace").decode())
+
+        return is_ignored
 
     def own_files(self, prefix: str) -> Iterator[tuple[str, bytes]]:
         """Yield the files that ``helm package`` would take, with only the available dependencies declared."""
@@ -241,7 +252,7 @@ def _is_packaged_dependency(name: str) -> bool:
 def _unpack(name: str, data: bytes) -> Iterator[tuple[str, bytes]]:
     """Yield the files of a packaged chart, in a directory that takes its place. Raises `NoInput`."""
     try:
-        with tarfile.open(fileobj=io.BytesIO(data)) as archive:
+        with tarfile.open(fileobj=io.BytesIO(data), mode="r:gz") as archive:
             for member in archive:
                 path = posixpath.normpath(member.name.replace("\\", "/").partition("/")[2] or ".")
                 if member.offset_data + member.size > documents.MAX_BYTES or path.startswith(("/", "..")):

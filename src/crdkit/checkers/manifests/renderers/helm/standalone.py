@@ -154,6 +154,8 @@ class Helm(Renderer):
         def matching(pattern: str) -> list[Path]:
             for root in (chart.directory, self.tree.working_directory):
                 if names := glob.glob(pattern, root_dir=root):  # noqa: PTH207
+                    for directory in {(root / name).parent for name in names}:  # Its links are resolved below.
+                        files.Checkout.around(directory).check(directory)
                     return sorted(files.locate(root / name) for name in names)
             return []
 

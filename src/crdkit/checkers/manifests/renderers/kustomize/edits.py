@@ -19,7 +19,7 @@ def edited(content: JsonObject, changes: JsonObject) -> JsonObject:
     result = dict(content)
     for name, change in changes.items():
         old = content.get(name)
-        if name in _MERGED_BY_NAME:
+        if name in _MERGED_BY_NAME and isinstance(change, list):
             names = {string_at(entry, "name") for entry in change}
             result[name] = [entry for entry in items_at(old) if string_at(entry, "name") not in names] + change
         elif isinstance(change, list):

@@ -160,7 +160,7 @@ class Remotes:
 def _has_only_objects(file: Path) -> bool:
     """Return whether a download is a manifest, and not the web page of a repository."""
     inputs = documents.parse(file.read_bytes(), "")
-    return len(list(documents.objects(inputs))) == len(inputs)
+    return sum("kind" in document.value for document in documents.objects(inputs)) == len(inputs)
 
 
 def _submodule_urls(repository: GitRepository) -> dict[str, str]:

@@ -13,7 +13,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.manifests.documents import Input
+from crdkit.checkers.manifests.documents import DocumentError, Input
 from crdkit.checkers.manifests.options import Sandbox
 from crdkit.checkers.manifests.renderers.helm import capabilities, charts, schemas
 from crdkit.checkers.manifests.renderers.kustomize import helm_charts
@@ -35,6 +35,7 @@ ROOT: Final = "checkout"
 _REMOTE: Final = "remote"
 """The directory of the workspace that has the remote bases."""
 ENABLE_HELM: Final = "--enable-helm"
+_MAX_BYTES: Final = 512 << 20
 _LEFT_OUT: Final = "built without it"
 _CHART_HOME: Final = ".charts"
 """The directory beside a kustomization in which the workspace has its charts, and nothing else."""
@@ -95,8 +96,10 @@ class Layout:
         return sorted(known), sorted(possible)
 
     def workspace(self) -> Workspace:
-        """Read the files. Raises `NoInput` if one is unreadable."""
+        """Read the files. Raises `NoInput` if one is unreadable, and `DocumentError` if they are too large."""
         sources = self._sources
+        if sum(path.stat().st_size for path in sources.places.values()) > _MAX_BYTES:
+            raise DocumentError(f"the files of the kustomization are larger than {_MAX_BYTES} bytes", 1)
         contents = {place: self._tree.raw_content(path) for place, path in sources.places.items()}
         placed = {self.place(path): content for path, content in (contents | self._generated).items()}
         for directory in sources.directories:
@@ -178,7 +181,8 @@ class Layout:
         name = string_at(entry, "chartHome") or "charts"
         home = files.absolute(directory / name)
         new_home = home
-        if Path(name).is_absolute() or not self._sources.checkout_of(directory).contains(home):
+        checkout = self._sources.checkout_of(directory)
+        if Path(name).is_absolute() or not (home.is_relative_to(files.real(checkout.root)) and checkout.contains(home)):
             new_home = directory / _CHART_HOME
             entry["chartHome"] = _CHART_HOME
         return entry if self._add_chart(directory, entry, home, new_home) else _without_effect(entry)
