@@ -93,10 +93,9 @@ class GitRepository:
 
     def entries(self, tree: str) -> list[Entry]:
         """Return the entries of a tree at any depth, apart from any that is forged to be in ``.git``."""
+        output = self.download("ls-tree", "-r", "-l", "-z", "--full-tree", tree)
         entries = []
-        for line in filter(
-            None, os.fsdecode(self.download("ls-tree", "-r", "-l", "-z", "--full-tree", tree)).split("\0")
-        ):
+        for line in filter(None, os.fsdecode(output).split("\0")):
             details, _, name = line.partition("\t")
             mode, _, object_id, size = details.split()
             if not files.is_in_git_directory(Path(name)):
@@ -174,10 +173,9 @@ class GitRepository:
         if program is None:
             raise GitError("git cannot be run: it is not installed")
         settings = [part for setting in _SETTINGS for part in ("-c", setting)]
+        command = Command([str(program), *settings, *arguments], environment, Path(self.root.anchor))
         try:
-            result = processes.run(
-                Command([str(program), *settings, *arguments], environment, Path(self.root.anchor)), max_bytes, stdin
-            )
+            result = processes.run(command, max_bytes, stdin)
         except ProcessError as error:
             raise GitError(f"git {error}") from error
         if result.status:

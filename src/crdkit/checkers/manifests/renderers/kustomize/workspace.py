@@ -38,15 +38,14 @@ ENABLE_HELM: Final = "--enable-helm"
 _MAX_BYTES: Final = 512 << 20
 _LEFT_OUT: Final = "built without it"
 _CHART_HOME: Final = ".charts"
-"""The directory beside a kustomization in which the workspace has its charts, and nothing else."""
+"""The directory beside a kustomization in which the workspace has its charts."""
 
 
 class Layout:
     """The inputs of a kustomization, without the remote resources and charts that are not available.
 
-    With ``inflates_charts``, the charts of ``helmCharts`` are put where kustomize looks for them,
-    so that it downloads nothing. So are those of generators, if Helm is enabled. Raises `NoInput` or `DocumentError`
-    if one is wrong.
+    With ``inflates_charts``, the charts of ``helmCharts`` are put where kustomize looks for them, so that it downloads
+    nothing. So are those of generators, if Helm is enabled. Raises `NoInput` or `DocumentError` if one is wrong.
     """
 
     def __init__(self, tree: Tree, sources: Sources, *, inflates_charts: bool) -> None:
