@@ -148,7 +148,8 @@ class BaselineFiles:
         if path is None:
             return [False] * len(findings)
         try:
-            files.Checkout.around(path).check(path)
+            if files.real(path) != files.absolute(path):
+                files.Checkout.around(path).check(path)
             data = baseline.encode(findings) if self.write else documents.read_bytes(str(path))
             if self.write:
                 path.write_bytes(data)

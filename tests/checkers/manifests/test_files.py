@@ -105,3 +105,18 @@ def test_a_pipe_can_be_named() -> None:
     finally:
         os.close(reading)
         os.close(writing)
+
+
+def test_a_path_that_cannot_be_resolved_is_not_in_the_checkout() -> None:
+    Path("loop").symlink_to("loop")
+    Path("self").symlink_to(".")
+    write({"a": ""})
+    checkout = Checkout.around(".")
+    assert not any(map(checkout.contains, ("loop", "a" * 300, "self/" * 100 + "a")))
+    assert checkout.contains("gone/a")
+
+
+def test_a_link_to_a_repository_in_the_working_directory_has_its_limits() -> None:
+    write({"src/repository/.git": ""})
+    Path("link").symlink_to("src/repository")
+    assert Checkout.around("link/a") == (Path("src/repository").absolute(), True)

@@ -78,17 +78,20 @@ def test_a_partial_clone_fetches_what_it_lacks(monkeypatch: pytest.MonkeyPatch) 
     assert crdkit("validate", "old:.").exit_code == 0
 
 
-@pytest.mark.parametrize("how", ["include", "home"])
+@pytest.mark.parametrize("how", ["include", "link", "home"])
 def test_a_committed_configuration_runs_nothing(how: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     partial_clone()
     write({".gitconfig": hostile_config(tmp_path / "ran").replace("url = .\n", "")})
-    if how == "include":
+    if how == "link":
+        Path(".gitconfig").rename("../outside")
+        Path(".gitconfig").symlink_to("../outside")
+    if how != "home":
         git("config include.path ../.gitconfig")
     else:
         monkeypatch.setenv("HOME", str(Path.cwd()))
     result = crdkit("validate", "old:.")
     assert not (tmp_path / "ran").exists()
-    assert result.exit_code == (2 if how == "include" else 0)
+    assert result.exit_code == (0 if how == "home" else 2)
 
 
 def test_a_directory_cannot_take_the_place_of_the_merge_base() -> None:

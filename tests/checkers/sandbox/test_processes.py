@@ -16,9 +16,11 @@ import pytest
 
 import crdkit
 from crdkit.checkers.sandbox import processes
+from crdkit.checkers.sandbox.executables import Executable
 from crdkit.checkers.sandbox.processes import Command, ProcessError
 from tests.support.checkers.charts import chart
 from tests.support.checkers.repository import needs_links, write
+from tests.support.checkers.sandbox import needs_sandbox
 from tests.support.waiting import wait_until
 
 STARTS_PROGRAMS = re.compile(
@@ -66,6 +68,15 @@ def test_endless_output_ends_the_program(stream: str) -> None:
         processes.run(python(f"import sys\nwhile True: sys.{stream}.write('a' * 65536)"), 100)
 
 
+@needs_sandbox
+def test_a_renderer_gets_no_signal_from_the_terminal() -> None:
+    with (
+        Executable(Path("/bin/sh"), (Path("/bin"),)).command(["-c", "echo a; sleep 60"]) as command,
+        processes.paused(command) as pid,
+    ):
+        assert os.getpgid(pid) == pid
+
+
 def test_an_interruption_kills_the_program_and_its_children(monkeypatch: pytest.MonkeyPatch) -> None:
     started: list[psutil.Process] = []
 
@@ -84,7 +95,9 @@ def test_an_interruption_kills_the_program_and_its_children(monkeypatch: pytest.
 
 @pytest.mark.usefixtures("each_helm")
 @pytest.mark.skipif(sys.platform != "linux", reason="needs worker processes")
-@pytest.mark.parametrize(("jobs", "number"), [(1, signal.SIGINT), (2, signal.SIGINT), (1, signal.SIGTERM)])
+@pytest.mark.parametrize(
+    ("jobs", "number"), [(1, signal.SIGINT), (2, signal.SIGINT), (1, signal.SIGTERM), (2, signal.SIGTERM)]
+)
 def test_a_signal_ends_an_endless_template(jobs: int, number: int, tmp_path: Path) -> None:
     endless = "{{ $all := until 9999 }}{{ range $all }}{{ range $all }}{{ range $all }}{{ end }}{{ end }}{{ end }}"
     write(chart("a", endless) | chart("b", endless) | {"../temporary/keep": ""})

@@ -35,8 +35,9 @@ class Checkout(NamedTuple):
         for part in path.parts:
             directory /= part
             if os.path.islink(directory):  # noqa: PTH114 (tolerates long names)
-                if root or directory.is_relative_to(working_directory):  # It may lead to another repository.
-                    break
+                is_local = directory.is_relative_to(working_directory)
+                if root or (is_local and not real(directory).is_relative_to(working_directory)):
+                    break  # A stranger's link may lead to another repository.
                 directory = real(directory)  # The user's own link, such as /tmp on macOS, may lead into a checkout.
                 root = next(filter(_has_git, (directory, *directory.parents)), None)
             elif _has_git(directory):
@@ -70,7 +71,7 @@ def _has_git(directory: Path) -> bool:
 
 
 def _verified_target(path: Path) -> Path | None:
-    """Return a path with all links resolved, or None if the kernel would resolve it differently.
+    """Return a path with all links resolved, or None if the kernel could resolve it differently.
 
     `real` takes a link that it cannot read for a directory, as when the link's own path is too long.
     """
@@ -79,15 +80,12 @@ def _verified_target(path: Path) -> Path | None:
     try:
         target = Path(os.path.realpath(path, strict=True))
         return target if target.samefile(path) else None
-    except FileNotFoundError:  # The file is missing, or is a pipe in /dev/fd.
-        return real(path)
-    except OSError as error:
-        reason = error.errno
-    try:
-        path.stat()
-    except OSError as error:
-        return real(path) if error.errno == reason else None
-    return None
+    except (FileNotFoundError, NotADirectoryError, PermissionError):
+        # Nothing can be opened by this name, or it is a pipe in /dev/fd. But `locate` may give it one that works.
+        located = locate(path)
+        return real(path) if located == path else _verified_target(located)
+    except OSError:
+        return None
 
 
 class Scope(NamedTuple):

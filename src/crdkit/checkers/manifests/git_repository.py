@@ -65,7 +65,7 @@ class GitRepository:
     def __init__(self, root: Path, untrusted: Iterable[files.Checkout] = ()) -> None:
         self.root = files.real(root)
         checkouts = (files.Checkout(self.root, is_repository=True), files.Checkout.around("."), *untrusted)
-        self._untrusted = [checkout for checkout in checkouts if checkout.is_repository]
+        self._untrusted = [files.real(checkout.root) for checkout in checkouts if checkout.is_repository]
 
     def run(self, *arguments: str) -> bytes:
         """Return the output of a git command that has no credentials and no network. Raises `GitError`."""
@@ -145,11 +145,13 @@ class GitRepository:
 
         The configuration says which programs a download runs. So this is None if it includes a file of the checkout.
         """
-        fields = os.fsdecode(self.run("config", "--list", "--show-origin", "-z")).split("\0")
+        command = [f"--git-dir={self._git_directory}", "config", "--list", "--show-origin", "-z"]
+        fields = os.fsdecode(self._start(command, self._offline)).split("\0")
         origins = {origin.removeprefix("file:") for origin in fields[::2] if origin.startswith("file:")}
         if any(map(self._is_in_checkout, origins)):
             return None
-        return self._without_checkout(variables.for_download(_VARIABLE.findall(" ".join(fields[1::2]))))
+        settings = [setting for setting in fields[1::2] if not setting.startswith("remote.")]  # A URL is untrusted.
+        return self._without_checkout(variables.for_download(_VARIABLE.findall(" ".join(settings))))
 
     def _without_checkout(self, environment: dict[str, str]) -> dict[str, str]:
         """Return variables without those that would make git read the user's configuration from the checkout."""
@@ -160,7 +162,15 @@ class GitRepository:
         }
 
     def _is_in_checkout(self, path: str) -> bool:
-        return any(checkout.contains(self.root / path) for checkout in self._untrusted)
+        """Return whether a path, or any link on the way to its target, could have been committed."""
+        file = Path(self.root.anchor, path)
+        places = [files.locate(step) for step in (file, *file.parents) if step.name != ".."]
+        places = [files.real(file), *(place for place in places if os.path.islink(place))]  # noqa: PTH114
+        return any(
+            place.is_relative_to(root) and not files.is_in_git_directory(place.relative_to(root))
+            for place in places
+            for root in self._untrusted
+        )
 
     def _start(
         self,

@@ -29,6 +29,7 @@ _SAFE_FLAGS: Final = {
     "kustomize-option": ("--enable-helm", "--load-restrictor"),
 }
 """The flags that a configuration file may give to the renderers. Others could run programs or read any file."""
+_PROGRAM_FLAGS: Final = ("--enable-alpha-plugins", "--enable-exec", "--helm-command", "--post-renderer")
 
 
 class Sandbox(enum.StrEnum):
@@ -80,10 +81,9 @@ class ReadOptions:
         return dict(setting.partition("=")[::2] for setting in self.substitute)
 
     @property
-    def has_only_safe_flags(self) -> bool:
-        """Whether no flag can ask kustomize or Helm for something that the sandbox denies."""
-        given = {"helm-option": self.helm_option, "kustomize-option": self.kustomize_option}
-        return all(flag.partition("=")[0] in _SAFE_FLAGS[key] for key, flags in given.items() for flag in flags)
+    def names_programs(self) -> bool:
+        """Whether a flag asks kustomize or Helm to run another program, which the sandbox denies."""
+        return any(flag.startswith(_PROGRAM_FLAGS) for flag in (*self.helm_option, *self.kustomize_option))
 
     @classmethod
     def from_config(cls, values: Mapping[str, Any], kube: KubeVersion) -> ReadOptions:

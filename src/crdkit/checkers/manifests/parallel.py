@@ -12,6 +12,7 @@ from contextlib import suppress
 from typing import Any, Final, TypeVar
 
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
+from crdkit.checkers.sandbox import processes
 
 _Result = TypeVar("_Result")
 _BATCHES_PER_JOB: Final = 16
@@ -48,7 +49,8 @@ def run_all(
         left = len(tasks) - done
         is_slow = spent > _SAMPLE_SECONDS and spent * left > _WORTH_FORKING_SECONDS * done
         if (at_once or is_slow) and min(jobs, left) > 1 and can_fork():
-            return results + _run_forked(tasks[done:], jobs, progress)
+            with processes.cleanup_before_termination():
+                return results + _run_forked(tasks[done:], jobs, progress)
         results.append(task())
         progress.advance()
     return results
@@ -75,11 +77,11 @@ def _run_forked(tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Pro
                 results.append(result)
                 progress.advance()
     except KeyboardInterrupt:
-        # Only a terminal sends the signal to the workers too.
+        # Only a terminal sends a signal to the workers too.
         for worker in set(active_children()) - other_children:
             assert worker.pid is not None
             with suppress(ProcessLookupError):
-                os.kill(worker.pid, signal.SIGINT)
+                os.kill(worker.pid, signal.SIGTERM)
         raise
     finally:
         pool.shutdown(cancel_futures=True)
@@ -94,6 +96,7 @@ def _block_interrupts(*, blocked: bool) -> None:
 def _start_worker(tasks: Sequence[Callable[[], Any]]) -> None:
     if signal.getsignal(signal.SIGINT) is not signal.SIG_IGN:  # A background job ignores it.
         signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C ends a worker at once and without a traceback.
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)
     _block_interrupts(blocked=False)
     _inherited[:] = tasks
 

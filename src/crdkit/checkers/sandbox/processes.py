@@ -168,6 +168,8 @@ def _started(
             stderr=stderr,
             cwd=command.directory,
             env=command.environment,
+            # Ctrl-C would end kustomize before its Helm, which could then no longer be found.
+            start_new_session=command.access is not None,
         )
 
     try:

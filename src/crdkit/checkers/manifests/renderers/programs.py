@@ -157,7 +157,7 @@ def render(tree: Tree, command: Callable[[Path], Sequence[str]], workspace: Work
     failure = _failure(name, workspace.renamed(result.output.decode()))
     if is_sandboxed and _DENIED.search(failure.stderr):
         raise SandboxError(f"{failure} ({_DENIED_ADVICE})", 1)
-    if is_sandboxed and not tree.options.has_only_safe_flags:
+    if is_sandboxed and tree.options.names_programs:
         raise ProgramError(f"{failure} (a flag that runs a program needs --sandbox=off)", 1, failure.stderr)
     raise failure
 

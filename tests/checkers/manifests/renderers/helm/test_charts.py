@@ -167,3 +167,8 @@ def test_a_local_dependency_must_exist_in_its_version(version: str, directory: s
 def test_a_file_can_have_any_name() -> None:
     write(chart() | {"c/\udcff": "a"})
     assert not outcome()
+
+
+def test_the_name_of_a_repository_cannot_be_a_local_path(tmp_path: Path) -> None:
+    write(chart(dependencies=[{"name": "d", "version": "1.0.0", "repository": f"@{tmp_path}"}]))
+    assert outcome(allow_remote=True).startswith("not supported")

@@ -193,6 +193,22 @@ def test_a_base_cannot_read_a_local_file(host: str, name: str, tmp_path: Path) -
     assert failure().endswith(f"leads out of {host}/shop")
 
 
+def test_a_base_reads_only_below_its_kustomization_whatever_the_flags(host: str) -> None:
+    publish("shop", BASE | {"app/kustomization.yaml": {"resources": ["../common/b.yaml"]}})
+    write({"kustomization.yaml": {"resources": [f"{host}/shop/app"]}})
+    manifests = load(allow_remote=True, kustomize_option=("--load-restrictor=LoadRestrictionsNone",))
+    assert errors(manifests)["kustomization.yaml"].startswith("security; the file '../common/b.yaml'")
+
+
+@needs_kustomize
+def test_settings_that_depend_on_the_remote_apply(host: str) -> None:
+    publish("shop", BASE)
+    Path("../home/.gitconfig").rename("../home/work")
+    write({"../home/.gitconfig": f'[includeIf "hasconfig:remote.*.url:{host}/**"]\npath = work\n'})
+    write({"kustomization.yaml": {"resources": [f"{host}/shop/common"]}})
+    assert names(allow_remote=True) == ["b"]
+
+
 @needs_kustomize
 def test_remote_files_are_downloaded_for_kustomizations_and_plugins(repository: Repository) -> None:
     url = f"http://{repository.address}"

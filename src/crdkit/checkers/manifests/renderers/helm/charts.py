@@ -5,14 +5,13 @@ from __future__ import annotations
 import io
 import os
 import posixpath
+import re
 import tarfile
 import zlib
 from collections.abc import Callable, Iterator
 from functools import cached_property
 from pathlib import Path
 from typing import Final, TypeAlias
-
-import re2
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
@@ -28,6 +27,8 @@ Package: TypeAlias = dict[str, bytes]
 CHART: Final = "Chart.yaml"
 VALUES: Final = "values.yaml"
 _MAX_CHARTS: Final = 200
+_REPOSITORY: Final = re.compile(r"(?:https?|oci)://|(?:@|alias:)\w[\w.-]*+\Z")
+"""A URL or the name of a repository. Helm would take anything else for a local path, or pass it to a plugin."""
 _ALWAYS_IGNORED: Final = ("/requirements.yaml", "/requirements.lock")
 """The requirements move to `CHART`."""
 
@@ -172,7 +173,8 @@ class Chart:
     @cached_property
     def is_ignored(self) -> Callable[[str], bool]:
         """The function that returns whether ``helm package`` leaves out a path of the chart."""
-        from pathspec import GitIgnoreSpec  # noqa: PLC0415 (most runs have no charts)
+        import re2  # noqa: PLC0415 (most runs have no charts)
+        from pathspec import GitIgnoreSpec  # noqa: PLC0415
 
         ignore_file = self.directory / ".helmignore"
         is_readable = self.checkout.contains(ignore_file) and ignore_file.is_file()
@@ -279,7 +281,7 @@ def remote(tree: Tree, repository: str, name: str, version: str, *, is_insecure:
     reference = downloads.Reference(repository, name, version, is_insecure)
     if "${" in reference.place + version:
         raise NotChecked(Reason.NEEDS_VARIABLE, f"{reference.place} {version}")
-    if not repository.startswith(("https://", "http://", "oci://", "@", "alias:")):  # Others would need a plugin.
+    if not _REPOSITORY.match(repository):
         raise NotChecked(Reason.UNSUPPORTED, f"{reference.place.lstrip('/')} is not in a Helm or OCI repository")
     if not tree.options.allow_remote:
         raise NotChecked(Reason.NEEDS_REMOTE, reference.place)

@@ -174,9 +174,9 @@ class Helm(Renderer):
     def _named_file(self, name: str) -> bytes:
         """Return a file or URL that the command line names. Raises `NoInput`, also for a link out of a checkout."""
         if name.startswith(("https://", "http://")):
-            return sources.download(name)
+            return self.tree.once((Helm, name), lambda: sources.download(name))
         files.Checkout.around(name).check(name)
-        return self.tree.raw_content(Path(name))
+        return self.tree.once((Helm, name), lambda: self.tree.raw_content(Path(name)))  # It may be a pipe.
 
     def _prepare(
         self, chart: Chart, paths: Sequence[Path], *, is_complete: bool = True, others: Sequence[Path] = ()

@@ -132,6 +132,7 @@ class Remotes:
         with tempfile.TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True) as temporary:
             repository = GitRepository(Path(temporary), self._checkouts)
             repository.create()
+            repository.run("remote", "add", "--", "origin", base.url)  # The user's settings may depend on the remote.
             repository.download("fetch", "--quiet", "--depth=1", "--no-tags", "--", base.url, base.ref)
             entries = repository.entries("FETCH_HEAD")
             directory.mkdir()

@@ -151,7 +151,10 @@ class Sources:
         self._seen: set[tuple[Path, str, Path | None]] = set()
         self._pending: list[tuple[Path, Json, Path | None]] = [(file.parent, self.kustomizations[file], None)]
         """Each value with the directory of its references, and the directory that uses its output as plugins."""
-        self._check_link(file.parent, self._locate(file.parent, file.name))
+        own = self._locate(file.parent, file.name)
+        if own.exists and own.problem:
+            self.problems.append(own.problem)
+        self._check_link(file.parent, own)
         for directory, value, user in self._pending:  # The list grows meanwhile.
             is_listed = string_at(value, "kind") in _KINDS
             for field, reference in _references(value):
@@ -226,6 +229,9 @@ class Sources:
             if entry.field in _DIRECTORY_FIELDS and target.real != target.named and not Path(name).is_absolute():
                 self.redirections[entry.directory, name] = target.real
             self._add_directory(entry, target.path)
+        elif self.remotes.containing(entry.directory) and not target.real.is_relative_to(entry.directory):
+            # No flag lifts this restriction in a remote base.
+            self.problems.append(f"security; the file '{name}' of a remote base is not below its kustomization")
         else:
             self._check_link(entry.directory, target)
             self._add_file(entry, target.path, target.named)

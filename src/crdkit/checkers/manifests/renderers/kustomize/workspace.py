@@ -112,7 +112,7 @@ class Layout:
         """Return all regular files of the checkout and of remote bases, if the inputs of a plugin cannot be known."""
         sources = self._sources
         options = self._tree.options
-        may_run_plugins = options.sandbox is Sandbox.OFF and not options.has_only_safe_flags
+        may_run_plugins = options.sandbox is Sandbox.OFF and options.names_programs
         if not (sources.has_built_plugins or may_run_plugins):
             return {}
         copies = {}
