@@ -27,6 +27,7 @@ _SYSTEM_PROGRAMS: Final = tuple(map(Path, ("/bin", "/usr/bin")))
 _LONG_OUTPUT: Final = ("completion", "bash")
 """The arguments with which each of the programs prints more than a pipe holds, and reads nothing."""
 _PIN_FILES: Final = (".tool-versions", "mise.toml", ".mise.toml", ".mise/config.toml", ".config/mise.toml")
+_PIN: Final = re.compile(r'^(\w++) *+(?>= *+")?+(v?[0-9][\w.+-]{0,40}+)', re.MULTILINE | re.ASCII)
 _MAX_VERSION_BYTES: Final = 1 << 16
 
 
@@ -97,14 +98,14 @@ def _pinned_version(name: str, directory: Path) -> str:
 
     The manager must not read those files itself, since they can also name a program or a command to run.
     """
-    pattern = re.compile(rb'^%b(?: ++| *+= *+")(v?[0-9][\w.+-]{0,40})' % name.encode(), re.MULTILINE)
     for parent in (directory, *directory.parents):
         for file in (parent / file_name for file_name in _PIN_FILES):
             with suppress(OSError):  # Most of the files do not exist.
                 if stat.S_ISREG(file.lstat().st_mode):
                     with file.open("rb") as stream:
-                        if match := pattern.search(stream.read(_MAX_VERSION_BYTES)):
-                            return match[1].decode()
+                        pins = dict(_PIN.findall(stream.read(_MAX_VERSION_BYTES).decode(errors="replace")))
+                    if name in pins:
+                        return str(pins[name])
     return ""
 
 
@@ -112,7 +113,7 @@ def _started_by(command: Command, name: str) -> Executable | None:
     """Return the program with a name that a command starts, along with the libraries that it has loaded."""
     import psutil  # noqa: PLC0415 (most programs need no inspection)
 
-    with suppress(ProcessError, psutil.Error), processes.paused(command) as pid:
+    with suppress(OSError, ProcessError, psutil.Error), processes.paused(command) as pid:
         parent = psutil.Process(pid)
         for process in reversed([parent, *parent.children(recursive=True)]):
             path = Path(process.exe())

@@ -24,7 +24,7 @@ from crdkit.checkers.manifests.git_repository import Entry, GitError, GitReposit
 from crdkit.checkers.manifests.tree import Tree
 
 _HOST: Final = re.compile(
-    r"""(?P<url>(?:https?|ssh)://(?:[^/@]*+@)?+[\w\[][^/]*+/)
+    r"""(?P<url>(?:https?|ssh)://(?>[^/@]*+@)?+[\w\[][^/]*+/)
     | (?P<user>[a-z][\w.-]*+@\w[\w.-]*+)[:/]
     | github\.com[:/]""",
     re.VERBOSE | re.IGNORECASE | re.ASCII,
@@ -32,7 +32,7 @@ _HOST: Final = re.compile(
 """The start of the address of a repository on another machine. No form lets it be a local path or a flag."""
 _REPOSITORY_ENDS: Final = tuple(
     re.compile(pattern, re.DOTALL)
-    for pattern in (r"(.*?_git/[^/]*+)(.*+)", r"(.*?)//(.*+)", r"(.*?\.git)(.*+)", r"([^/]*+/[^/]*+)(.*+)")
+    for pattern in (r"\A(.*?_git/[^/]*+)(.*+)", r"\A(.*?)//(.*+)", r"\A(.*?\.git)(.*+)", r"\A([^/]*+/[^/]*+)(.*+)")
 )
 """The ways to divide a path into a repository and a directory, in order of precedence."""
 _FALSE: Final = ("0", "f", "false")
@@ -53,7 +53,7 @@ def parse_base(reference: str) -> Base:
     """Return the parts of a remote base, as kustomize understands it. Raises `NoInput`."""
     address, _, query = re.sub("(?i)^git::", "", reference).partition("?")
     host = _HOST.match(address)
-    matches = [pattern.fullmatch(address, host.end()) for pattern in _REPOSITORY_ENDS] if host else []
+    matches = [pattern.fullmatch(address[host.end() :]) for pattern in _REPOSITORY_ENDS] if host else []
     match = next(filter(None, matches), None)
     if host is None or match is None:
         raise NoInput("it is not the HTTP or SSH address of a git repository")
