@@ -1,4 +1,4 @@
-"""What a hostile repository tries through Helm and kustomize. The file ``../token`` is the secret."""
+"""Tests the attacks of a hostile repository through Helm and kustomize. The file ``../token`` is the secret."""
 
 from __future__ import annotations
 
@@ -111,8 +111,8 @@ def test_a_download_of_a_generator_cannot_write_through_a_link(tmp_path: Path, r
 @pytest.mark.parametrize("how", ["file", "directory"])
 def test_a_link_that_is_too_deep_to_resolve_is_not_followed(how: str, tmp_path: Path) -> None:
     """Python cannot read a link whose absolute path is too long, but the kernel follows it behind a short one."""
-    room = 4090 - len(f"{Path.cwd()}/.hidden/")
-    deep = Path(".hidden", *["a" * 199] * (room // 200), "b" * (room % 200))
+    remaining = 4090 - len(f"{Path.cwd()}/.hidden/")
+    deep = Path(".hidden", *["a" * 199] * (remaining // 200), "b" * (remaining % 200))
     deep.mkdir(parents=True)
     (deep / "a-link-to-outside").symlink_to(tmp_path)
     write(

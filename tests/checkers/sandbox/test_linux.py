@@ -1,4 +1,4 @@
-"""What the kernel lets a confined program do."""
+"""Tests the limits that the kernel puts on a confined program."""
 
 from __future__ import annotations
 

@@ -168,14 +168,14 @@ class MarkdownItem(NamedTuple):
 
 def markdown_report(summary: str, items: Sequence[MarkdownItem]) -> str:
     """Join the parts of a Markdown report. The least important items are left out if it would not fit in a comment."""
-    room = _MAX_MARKDOWN_BYTES - len(summary.encode())
+    free_bytes = _MAX_MARKDOWN_BYTES - len(summary.encode())
     shown = set()
     headings = {""}
     for index, item in sorted(enumerate(items), key=lambda entry: entry[1].rank):
         text = item.text if item.heading in headings else f"\n### {item.heading}\n\n{item.text}"
         size = len(text.encode()) + 1
-        if size <= room:
-            room -= size
+        if size <= free_bytes:
+            free_bytes -= size
             shown.add(index)
             headings.add(item.heading)
     lines = [summary]

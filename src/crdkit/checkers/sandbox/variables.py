@@ -13,7 +13,7 @@ EXTRA: Final = "CRDKIT_DOWNLOAD_VARIABLES"
 """The variable in which the user can list more variables for downloads, separated by commas."""
 CLOSED_PROXY: Final = "127.0.0.1:0"
 _SYSTEM: Final = ("SYSTEMROOT", "SYSTEMDRIVE", "COMSPEC", "PATHEXT")
-"""What programs need to start on Windows."""
+"""The variables that programs need to start on Windows."""
 _TEMPORARY: Final = ("TMPDIR", "TMP", "TEMP")
 _HOME: Final = ("HOME", "USERPROFILE", "APPDATA", "LOCALAPPDATA")
 _USER: Final = (

@@ -73,7 +73,7 @@ class _Entry(NamedTuple):
 
 
 class _Target(NamedTuple):
-    """What a local reference leads to. ``problem`` says why it must not be read.
+    """The file or directory of a local reference. ``problem`` says why it must not be read.
 
     ``named`` is the path as kustomize would join it, ``path`` its identity, and ``real`` is without any link.
     """
