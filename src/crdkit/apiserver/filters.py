@@ -9,7 +9,8 @@ from crdkit.apimachinery.gocompat import duration, json
 from crdkit.apimachinery.gocompat.nesting import MAX_DEPTH
 from crdkit.apimachinery.meta.status import PlainTextError, StatusError, bad_request, failure, internal_error
 from crdkit.apiserver.auth import certificates
-from crdkit.apiserver.auth.authentication import Authenticator
+from crdkit.apiserver.auth.authentication import Authenticator, split_token_subprotocol
+from crdkit.apiserver.auth.user import ANONYMOUS, User
 from crdkit.apiserver.endpoints import negotiation, rendering, warnings
 from crdkit.apiserver.endpoints.messages import TEXT, HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.responses import error_response, text_response
@@ -50,8 +51,33 @@ def authenticate(authenticator: Authenticator, request: HttpRequest) -> None:
     """Set the request's user from its client certificate or bearer token, if any. Raises `StatusError` (401)."""
     user = certificates.user_from_certificate(*request.client_certificate) if request.client_certificate else None
     if user is None:
-        user = authenticator.authenticate(request.headers.get(b"authorization"), request.warnings)
+        user = _bearer_user(authenticator, request)
     request.user = request.authenticated_user = user
+
+
+def _bearer_user(authenticator: Authenticator, request: HttpRequest) -> User:
+    """Return the user of the first valid token: that of the Authorization header, or that of a WebSocket."""
+    try:
+        user = authenticator.authenticate(request.headers.get(b"authorization"), request.warnings)
+    except StatusError:
+        if subprotocol_user := _subprotocol_user(authenticator, request):
+            return subprotocol_user
+        raise
+    if user is ANONYMOUS:
+        return _subprotocol_user(authenticator, request) or ANONYMOUS
+    return user
+
+
+def _subprotocol_user(authenticator: Authenticator, request: HttpRequest) -> User | None:
+    """Return the user of the token among a WebSocket's subprotocols, if any, and remove that subprotocol."""
+    if not request.wants_websocket:
+        return None
+    token, others = split_token_subprotocol(request.headers.tokens(b"sec-websocket-protocol"))
+    if not token:
+        return None
+    user = authenticator.authenticate_token(token)
+    request.headers = request.headers.replaced(b"sec-websocket-protocol", ",".join(others))
+    return user
 
 
 def needs_current_state(request: HttpRequest) -> bool:

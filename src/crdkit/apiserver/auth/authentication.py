@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
+import base64
 import csv
 import os
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from hashlib import blake2b
 from pathlib import Path
+from typing import Final
 
 from crdkit.apimachinery.meta.status import unauthorized
 from crdkit.apiserver.auth.service_accounts.tokens import Authenticated, InvalidToken, ServiceAccountTokens
 from crdkit.apiserver.auth.user import ANONYMOUS, AUTHENTICATED, User
+
+TOKEN_SUBPROTOCOL: Final = "base64url.bearer.authorization.k8s.io."  # noqa: S105
+"""The prefix of a WebSocket subprotocol that carries a bearer token, since a browser cannot set the header."""
+_UNPADDED_BASE64_URL: Final = re.compile(r"[A-Za-z0-9_-]*+")
 
 
 class TokenFileError(ValueError):
@@ -48,6 +55,10 @@ class Authenticator:
                 "the provided Authorization header contains extra space before the bearer token, and is ignored"
             )
             return ANONYMOUS
+        return self.authenticate_token(token)
+
+    def authenticate_token(self, token: str) -> User:
+        """Return the user of a bearer token. Raises `StatusError` (401) if the token is invalid."""
         try:
             return self._users.get(self._digest(token)) or self._review_service_account(token, self.audiences).user
         except InvalidToken as error:
@@ -72,6 +83,23 @@ class Authenticator:
 
     def _digest(self, token: str) -> bytes:
         return blake2b(self._key + token.encode("utf-8", "surrogateescape")).digest()
+
+
+def split_token_subprotocol(subprotocols: Sequence[str]) -> tuple[str, list[str]]:
+    """Return the bearer token among a WebSocket's subprotocols, or an empty string, and the other subprotocols.
+
+    Raises `StatusError` (401) for a malformed token, for several, and for one without another subprotocol.
+    """
+    others = [name for name in subprotocols if not name.startswith(TOKEN_SUBPROTOCOL)]
+    encoded = [name.removeprefix(TOKEN_SUBPROTOCOL) for name in subprotocols if name.startswith(TOKEN_SUBPROTOCOL)]
+    if encoded in ([], [""]):
+        return "", others
+    if len(encoded) > 1 or not others or not _UNPADDED_BASE64_URL.fullmatch(encoded[0]):
+        raise unauthorized()
+    try:
+        return base64.urlsafe_b64decode(encoded[0] + "==").decode(), others
+    except ValueError as error:
+        raise unauthorized() from error
 
 
 def read_token_file(path: Path) -> dict[str, User]:

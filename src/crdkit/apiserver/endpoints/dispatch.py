@@ -58,7 +58,7 @@ class Dispatcher:
                 await self._read_body(request, api_request)
         result = await self._registry.handle(api_request)
         if isinstance(result, WatchResponse):
-            return self._start_watch(result, media)
+            return self._start_watch(request, result, media)
         if is_write:
             request.changed = api_request.changed
             await self._registry.cache.flush_watches()  # Operators expect their informers to have their own writes.
@@ -110,13 +110,22 @@ class Dispatcher:
                 raise
         api_request.body = await request.read_body()
 
-    def _start_watch(self, watch: WatchResponse, media: Media) -> HttpResponse:
+    def _start_watch(self, request: HttpRequest, watch: WatchResponse, media: Media) -> HttpResponse:
         content_type = negotiation.stream_type(media)
+        if not request.wants_websocket:
+            return HttpResponse(self._open_stream(watch, media), content_type=content_type)
+        from crdkit.apiserver.endpoints import websocket  # noqa: PLC0415 (start-up time)
+
+        socket = websocket.negotiate_watch(request)
+        split = rendering.split_protobuf_events if media.type == PROTOBUF else rendering.split_json_events
+        return websocket.stream_response(socket, self._open_stream(watch, media), split)
+
+    def _open_stream(self, watch: WatchResponse, media: Media) -> WatchStream:
         transcode = partial(rendering.render_protobuf_events, self._registry.kube) if media.type == PROTOBUF else None
         stream = WatchStream(watch.events, watch.timeout, self._watches, transcode)
         if self._stopping:
             stream.end()
-        return HttpResponse(stream, content_type=content_type)
+        return stream
 
 
 def _api_request(request: HttpRequest) -> Request:

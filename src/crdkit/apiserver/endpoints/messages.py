@@ -41,6 +41,16 @@ class Headers:
         value = self._first.get(name)
         return value.decode("utf-8", "surrogateescape").strip(" \t") if value else ""
 
+    def tokens(self, name: bytes) -> list[str]:
+        """Return the comma-separated items of all the headers with a name."""
+        values = (value for field_name, value in self.with_prefix(name) if field_name == name.decode())
+        return [token.strip() for value in values for token in value.split(",")]
+
+    def replaced(self, name: bytes, value: str) -> Headers:
+        """Return a copy in which a header has just one value."""
+        others = [header for header in self._fields if header[0] != name]
+        return Headers([*others, (name, value.encode("utf-8", "surrogateescape"))])
+
     def with_prefix(self, prefix: bytes) -> list[tuple[str, str]]:
         """Return the headers whose names start with ``prefix``, in the order they were sent."""
         if prefix not in b" ".join(self._first):
@@ -92,6 +102,13 @@ class HttpRequest:
         """Whether the request is a direct call from this process, such as from the test client, with no connection."""
         return self.abort_connection is None
 
+    @property
+    def wants_websocket(self) -> bool:
+        """Whether the client asks to upgrade its connection to a WebSocket."""
+        if self.headers.get(b"upgrade").lower() != "websocket" or self.in_process:
+            return False
+        return any(option.lower() == "upgrade" for option in self.headers.tokens(b"connection"))
+
     async def read_body(self) -> bytes:
         """Return the body, receiving it on the first call. Raises `StatusError` if it is too large or incomplete."""
         if not isinstance(self.body, bytes):
@@ -131,6 +148,7 @@ class HttpResponse:
     """An HTTP response.
 
     The body of a watch is a `WatchStream`. Code that discards such a response must close the stream, or it leaks.
+    If there is an ``upgrade``, that function sends the whole response, including any such stream.
     """
 
     body: bytes | ChunkedBody | WatchStream

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import zlib
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import Final
 
@@ -21,6 +21,7 @@ _MAX_INLINE_BYTES: Final = 32 * 1024
 _MAX_INLINE_YAML_BYTES: Final = 4 * 1024
 
 _TOKEN: Final = re.compile(rb'"(?>[^"\\]++|\\.)*+"?|[{}\[\],:]|[^\s{}\[\],:"]++')
+_LENGTH_BYTES: Final = 4
 _GZIP_WBITS: Final = 16 + zlib.MAX_WBITS
 
 _recent_protobuf: Final[LRUCache[tuple[KubeVersion, bytes], bytes]] = LRUCache(2 << 20)
@@ -44,6 +45,21 @@ async def render(document: bytes, media_type: str, kube: KubeVersion, *, pretty:
 async def render_protobuf_events(kube: KubeVersion, lines: bytes) -> bytes:
     """Convert watch events from lines of JSON to length-prefixed protobuf frames."""
     return await _convert(partial(_to_frames, kube), lines)
+
+
+def split_json_events(lines: bytes) -> Iterator[str]:
+    """Yield the watch events in lines of JSON, each with its newline."""
+    for line in lines.splitlines(keepends=True):
+        yield line.decode(errors="replace")
+
+
+def split_protobuf_events(frames: bytes) -> Iterator[bytes]:
+    """Yield the watch events in length-prefixed protobuf frames, without their lengths."""
+    end = 0
+    while end < len(frames):
+        start = end + _LENGTH_BYTES
+        end = start + int.from_bytes(frames[end:start], "big")
+        yield frames[start:end]
 
 
 async def _convert(convert: Callable[[bytes], bytes], data: bytes, max_inline: int = _MAX_INLINE_BYTES) -> bytes:

@@ -10,13 +10,16 @@ from typing import Any, Final, TypeAlias
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import bad_request
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.endpoints import websocket
 from crdkit.apiserver.endpoints.messages import HttpRequest, Tunnel, Upgrade
+from crdkit.apiserver.endpoints.websocket import WebSocket
 from crdkit.simulation.kubelet.script import Stream
+from crdkit.simulation.streaming import websocket_channels
 from crdkit.simulation.streaming.channels import CHUNK_BYTES, Channel
 from crdkit.simulation.streaming.spdy import MAX_STREAMS, Session
-from crdkit.simulation.streaming.websocket import WebSocket
+from crdkit.simulation.streaming.websocket_channels import V1, V4, V5
 
-_EXEC_PROTOCOL: Final = "v4.channel.k8s.io"
+_SPDY_EXEC_PROTOCOL: Final = "v4.channel.k8s.io"
 _FORWARD_PROTOCOL: Final = "portforward.k8s.io"
 _TUNNELED_SPDY: Final = f"SPDY/3.1+{_FORWARD_PROTOCOL}"
 _EXEC_CHANNELS: Final = ("stdin", "stdout", "stderr", "error")
@@ -38,8 +41,7 @@ def is_websocket(request: HttpRequest) -> bool:
 
 
 def _spdy_handshake(request: HttpRequest, protocol: str) -> bytes:
-    offered = ",".join(value for _, value in request.headers.with_prefix(b"x-stream-protocol-version"))
-    if protocol not in map(str.strip, offered.split(",")):
+    if protocol not in request.headers.tokens(b"x-stream-protocol-version"):
         raise bad_request(f"X-Stream-Protocol-Version must include {protocol}")
     headers = f"Connection: Upgrade\r\nUpgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: {protocol}"
     return f"HTTP/1.1 101 Switching Protocols\r\n{headers}\r\n\r\n".encode()
@@ -65,15 +67,16 @@ async def _until_either_ends(receiving: Coroutine[Any, Any, None], working: Coro
 def exec_upgrade(request: HttpRequest, wanted: Sequence[str], command: Command) -> Upgrade:
     """Return the function that serves an exec connection. ``wanted`` names those of its channels that are requested."""
     if is_websocket(request):
-        socket = WebSocket(request, ("v5.channel.k8s.io", _EXEC_PROTOCOL))
+        socket = websocket.negotiate(request, (*V1, *V4, V5))
         return lambda tunnel: _exec_over_websocket(socket, tunnel, wanted, command)
-    handshake = _spdy_handshake(request, _EXEC_PROTOCOL)
+    handshake = _spdy_handshake(request, _SPDY_EXEC_PROTOCOL)
     return lambda tunnel: _exec_over_spdy(handshake, tunnel, wanted, command)
 
 
-async def _run(command: Command, channels: Mapping[str, Channel]) -> None:
+async def _run(command: Command, channels: Mapping[str, Channel], protocol: str) -> None:
     try:
-        await channels["error"].write(json.encode(await command(channels)))
+        status = await command(channels)
+        await channels["error"].write(status.get("message", "").encode() if protocol in V1 else json.encode(status))
         for channel in channels.values():
             await channel.close()
     finally:
@@ -83,7 +86,7 @@ async def _run(command: Command, channels: Mapping[str, Channel]) -> None:
 
 async def _exec_over_websocket(socket: WebSocket, tunnel: Tunnel, wanted: Sequence[str], command: Command) -> None:
     await socket.accept(tunnel)
-    channels = socket.channels(len(_EXEC_CHANNELS))
+    channels = websocket_channels.open_channels(socket, len(_EXEC_CHANNELS))
     named = {
         name: channel for name, channel in zip(_EXEC_CHANNELS, channels, strict=True) if name in (*wanted, "error")
     }
@@ -92,10 +95,13 @@ async def _exec_over_websocket(socket: WebSocket, tunnel: Tunnel, wanted: Sequen
             channel.stop_reading()
 
     async def work() -> None:
-        await _run(command, named)
+        # An empty message on the first channel for output shows the client that the command has started.
+        first_output = next(name for name in named if name != "stdin")
+        await websocket_channels.send(socket, _EXEC_CHANNELS.index(first_output), b"")
+        await _run(command, named, socket.protocol)
         await socket.close()
 
-    await _until_either_ends(socket.dispatch(channels), work())
+    await _until_either_ends(websocket_channels.dispatch(socket, channels), work())
 
 
 async def _exec_over_spdy(handshake: bytes, tunnel: Tunnel, wanted: Sequence[str], command: Command) -> None:
@@ -114,7 +120,7 @@ async def _exec_over_spdy(handshake: bytes, tunnel: Tunnel, wanted: Sequence[str
 
     async def work() -> None:
         await complete.wait()
-        await _run(command, channels)
+        await _run(command, channels, _SPDY_EXEC_PROTOCOL)
 
     await _until_either_ends(receive(), work())
 
@@ -132,7 +138,7 @@ def port_forward_upgrade(request: HttpRequest, connect: Connect) -> Upgrade:
             await _forward_streams(tunnel, connect)
 
         return over_spdy
-    socket = WebSocket(request, (_TUNNELED_SPDY, _EXEC_PROTOCOL))
+    socket = websocket.negotiate(request, ("", *V4, _TUNNELED_SPDY))
     ports = [port for value in request.query.all("ports") for port in value.split(",")]
     are_valid = 0 < len(ports) < 128 and all(
         port.isascii() and port.isdecimal() and len(port) < 6 and 0 < int(port) < 2**16 for port in ports
@@ -152,7 +158,7 @@ def port_forward_upgrade(request: HttpRequest, connect: Connect) -> Upgrade:
 
 async def _forward_channels(socket: WebSocket, ports: Sequence[str], connect: Connect) -> None:
     """Forward one connection for each port. Each has a data and an error channel, which begin with the port number."""
-    channels = socket.channels(2 * len(ports))
+    channels = websocket_channels.open_channels(socket, 2 * len(ports))
 
     async def work() -> None:
         for number, channel in enumerate(channels):
@@ -160,7 +166,7 @@ async def _forward_channels(socket: WebSocket, ports: Sequence[str], connect: Co
         await asyncio.gather(*(_forward(port, connect, *channels[2 * n : 2 * n + 2]) for n, port in enumerate(ports)))
         await socket.close()
 
-    await _until_either_ends(socket.dispatch(channels), work())
+    await _until_either_ends(websocket_channels.dispatch(socket, channels), work())
 
 
 async def _forward_streams(transport: Stream, connect: Connect) -> None:

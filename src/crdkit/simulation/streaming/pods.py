@@ -22,7 +22,7 @@ from crdkit.simulation.kubelet.script import ExecSession
 from crdkit.simulation.objects import POD, SERVICE, integer, name_of, namespace_of, uid_of
 from crdkit.simulation.recorder import NOT_SIMULATED
 from crdkit.simulation.simulation import Simulation
-from crdkit.simulation.streaming.logs import Log
+from crdkit.simulation.streaming import logs
 
 if TYPE_CHECKING:
     from crdkit.simulation.streaming.channels import Channel
@@ -91,7 +91,7 @@ class PodStreams:
 
     async def _log(self, request: HttpRequest, pod: JsonObject) -> HttpResponse:
         container = _container(request, pod)
-        log = Log(self._simulation.cluster().kubelet, pod, container, request.query)
+        log = logs.Log(self._simulation.cluster().kubelet, pod, container, request.query)
 
         def is_followed() -> bool:
             current = self._pod(namespace_of(pod), name_of(pod))
@@ -101,6 +101,12 @@ class PodStreams:
             return state.name == "running" and state.restarts == container.state.restarts
 
         chunks = log.follow(is_followed)
+        if request.wants_websocket:
+            from crdkit.apiserver.endpoints import websocket
+
+            socket = websocket.negotiate(request, logs.SUBPROTOCOLS)
+            stream = WatchStream(logs.with_empty_start(chunks), _FOLLOW_SECONDS, self._streams)
+            return websocket.stream_response(socket, stream, partial(logs.split_messages, socket.protocol))
         if request.in_process and not flag(request.query, "follow"):
             return HttpResponse(b"".join([chunk async for chunk in chunks]), content_type="text/plain")
         return HttpResponse(WatchStream(chunks, _FOLLOW_SECONDS, self._streams), content_type="text/plain")
