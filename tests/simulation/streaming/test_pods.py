@@ -125,6 +125,7 @@ def test_reset_closes_open_connections(cluster: Server) -> None:
     with Client(cluster) as client:
         client.request(f"GET {EXEC}&stdin=1", *(f"{name}: {value}" for name, value in WEBSOCKET.items()))
         assert client.read_head()[0] == 101
+        assert client.file.read(3) == b"\x82\x01\x01"  # an empty message on stdout
         cluster.reset()
         assert client.is_closed()
 
