@@ -148,7 +148,7 @@ class BaselineFiles:
         if path is None:
             return [False] * len(findings)
         try:
-            if files.real(path) != files.absolute(path):
+            if files.has_link(path):
                 files.Checkout.around(path).check(path)
             data = baseline.encode(findings) if self.write else documents.read_bytes(str(path))
             if self.write:

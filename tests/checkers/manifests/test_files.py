@@ -116,6 +116,20 @@ def test_a_path_that_cannot_be_resolved_is_not_in_the_checkout() -> None:
     assert checkout.contains("gone/a")
 
 
+@pytest.mark.parametrize(
+    ("links", "path"),
+    [
+        ({"x": "gone/../x/a"}, "x/f.yaml"),
+        ({"loop": "loop", "x": "gone/../loop/../y", "y": "gone/../loop/../x"}, "x/f.yaml"),
+        ({"loop": "loop", "x": "gone/../loop/../out", "out": ".."}, "x"),
+    ],
+)
+def test_a_loop_behind_a_missing_directory_is_not_in_the_checkout(links: dict[str, str], path: str) -> None:
+    for name, target in links.items():
+        Path(name).symlink_to(target)
+    assert not Checkout.around(".").contains(path)
+
+
 def test_a_link_to_a_repository_in_the_working_directory_has_its_limits() -> None:
     write({"src/repository/.git": ""})
     Path("link").symlink_to("src/repository")

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.checkers.manifests.git import export
+from crdkit.checkers.manifests.git_repository import GitRepository
 from tests.support.checkers.charts import application
 from tests.support.checkers.repository import commit, config_map, git, needs_links, write
 from tests.support.cli.commands import crdkit
@@ -92,6 +93,14 @@ def test_a_committed_configuration_runs_nothing(how: str, tmp_path: Path, monkey
     result = crdkit("validate", "old:.")
     assert not (tmp_path / "ran").exists()
     assert result.exit_code == (0 if how == "home" else 2)
+
+
+def test_a_relative_home_does_not_select_the_configuration_of_the_checkout(monkeypatch: pytest.MonkeyPatch) -> None:
+    write({".gitconfig": "[committed]\nkey = value\n"})
+    commit()
+    monkeypatch.setenv("HOME", ".")
+    monkeypatch.delenv("GIT_CONFIG_GLOBAL", raising=False)
+    assert b"committed.key" not in GitRepository(Path.cwd()).run("config", "--list")
 
 
 def test_a_directory_cannot_take_the_place_of_the_merge_base() -> None:

@@ -107,13 +107,35 @@ def test_a_download_of_a_generator_cannot_write_through_a_link(tmp_path: Path, r
     assert not (tmp_path / "c").exists()
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="depends on the longest path of the system")
-@pytest.mark.parametrize("how", ["file", "directory"])
-def test_a_link_that_is_too_deep_to_resolve_is_not_followed(how: str, tmp_path: Path) -> None:
-    """Python cannot read a link whose absolute path is too long, but the kernel follows it behind a short one."""
+def deepest_directory() -> Path:
+    """Create a directory in which Python cannot read a link, although the kernel follows it behind a short one."""
     remaining = 4090 - len(f"{Path.cwd()}/.hidden/")
     deep = Path(".hidden", *["a" * 199] * (remaining // 200), "b" * (remaining % 200))
     deep.mkdir(parents=True)
+    return deep
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="depends on the longest path of the system")
+def test_a_baseline_is_not_written_through_a_link_that_is_too_deep_to_resolve(tmp_path: Path) -> None:
+    deep = deepest_directory()
+    levels = len(deep.parts) + 1
+    target = Path(".other", *["d"] * levels).absolute()
+    target.mkdir(parents=True)
+    (deep / "a-link-to-other").symlink_to(target)
+    Path(".short").symlink_to(deep)
+    Path(".other/baseline.json").symlink_to(tmp_path / "token")
+    # Python takes this for a link to itself, and the kernel ends in .other.
+    Path("baseline.json").symlink_to("/proc/self/cwd/.short/a-link-to-other/" + "../" * levels + "baseline.json")
+    write({"a.yaml": SERVICE})
+    result = crdkit("validate", "a.yaml", "--write-baseline=baseline.json")
+    assert (result.exit_code, "leads out of the checkout" in result.output) == (2, True)
+    assert (tmp_path / "token").read_text() == "s3cret"
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="depends on the longest path of the system")
+@pytest.mark.parametrize("how", ["file", "directory"])
+def test_a_link_that_is_too_deep_to_resolve_is_not_followed(how: str, tmp_path: Path) -> None:
+    deep = deepest_directory()
     (deep / "a-link-to-outside").symlink_to(tmp_path)
     write(
         chart(

@@ -96,14 +96,14 @@ def test_an_interruption_kills_the_program_and_its_children(monkeypatch: pytest.
 @pytest.mark.usefixtures("each_helm")
 @pytest.mark.skipif(sys.platform != "linux", reason="needs worker processes")
 @pytest.mark.parametrize(
-    ("jobs", "number"), [(1, signal.SIGINT), (2, signal.SIGINT), (1, signal.SIGTERM), (2, signal.SIGTERM)]
+    ("jobs", "name"), [(1, "SIGINT"), (2, "SIGINT"), (1, "SIGTERM"), (2, "SIGTERM"), (2, "SIGHUP")]
 )
-def test_a_signal_ends_an_endless_template(jobs: int, number: int, tmp_path: Path) -> None:
+def test_a_signal_ends_an_endless_template(jobs: int, name: str, tmp_path: Path) -> None:
     endless = "{{ $all := until 9999 }}{{ range $all }}{{ range $all }}{{ range $all }}{{ end }}{{ end }}{{ end }}"
     write(chart("a", endless) | chart("b", endless) | {"../temporary/keep": ""})
     code = (
         "import functools, signal; from crdkit.checkers.manifests import parallel; from crdkit.cli.main import main\n"
-        "signal.signal(signal.SIGINT, signal.default_int_handler)\n"
+        "signal.signal(signal.SIGINT, signal.default_int_handler); signal.signal(signal.SIGHUP, signal.SIG_DFL)\n"
         "parallel.run_all = functools.partial(parallel.run_all, at_once=True); main()"
     )
     command = [sys.executable, "-c", code, "validate", ".", f"--jobs={jobs}"]
@@ -120,7 +120,7 @@ def test_a_signal_ends_an_endless_template(jobs: int, number: int, tmp_path: Pat
         try:
             parent = psutil.Process(process.pid)
             started = wait_until(renderers, seconds=90)
-            process.send_signal(number)
+            process.send_signal(signal.Signals[name])
             assert b"Traceback" not in process.communicate(timeout=30)[1]
             assert not any(map(is_running, started))
         finally:

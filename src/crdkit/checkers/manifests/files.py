@@ -83,7 +83,10 @@ def _verified_target(path: Path) -> Path | None:
     except (FileNotFoundError, NotADirectoryError, PermissionError):
         # Nothing can be opened by this name, or it is a pipe in /dev/fd. But `locate` may give it one that works.
         located = locate(path)
-        return real(path) if located == path else _verified_target(located)
+        if located != path:
+            return _verified_target(located) if locate(located) == located else None
+        target = real(path)
+        return None if has_link(target) else target
     except OSError:
         return None
 
@@ -240,6 +243,12 @@ def absolute(path: str | Path) -> Path:
 def real(path: str | Path) -> Path:
     """Return a path with all links resolved. Unlike `Path.resolve`, this tolerates loops."""
     return Path(os.path.realpath(path))
+
+
+def has_link(path: Path) -> bool:
+    """Return whether a path, or any directory on the way to it, is a link."""
+    full_path = path.absolute()
+    return any(map(os.path.islink, (full_path, *full_path.parents)))
 
 
 def is_file(path: Path) -> bool:

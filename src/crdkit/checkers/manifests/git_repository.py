@@ -158,11 +158,11 @@ class GitRepository:
         return {
             name: value
             for name, value in environment.items()
-            if not (name in _CONFIGURATION_PATHS and self._is_in_checkout(value))
+            if name not in _CONFIGURATION_PATHS or (Path(value).is_absolute() and not self._is_in_checkout(value))
         }
 
     def _is_in_checkout(self, path: str) -> bool:
-        """Return whether a path, or any link on the way to its target, could have been committed."""
+        """Return whether the target of a path, or any link that the path names, could have been committed."""
         file = Path(self.root.anchor, path)
         places = [files.locate(step) for step in (file, *file.parents) if step.name != ".."]
         places = [files.real(file), *(place for place in places if os.path.islink(place))]  # noqa: PTH114

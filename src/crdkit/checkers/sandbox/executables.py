@@ -103,9 +103,10 @@ def _pinned_version(name: str, directory: Path) -> str:
             with suppress(OSError):  # Most of the files do not exist.
                 if stat.S_ISREG(file.lstat().st_mode):
                     with file.open("rb") as stream:
-                        pins = dict(_PIN.findall(stream.read(_MAX_VERSION_BYTES).decode(errors="replace")))
-                    if name in pins:
-                        return str(pins[name])
+                        text = stream.read(_MAX_VERSION_BYTES).decode(errors="replace")
+                    for program, version in _PIN.findall(text):
+                        if program == name:
+                            return str(version)
     return ""
 
 

@@ -19,6 +19,8 @@ from crdkit.checkers.sandbox import access, variables
 from crdkit.checkers.sandbox.access import Access
 
 TIMEOUT_SECONDS: Final = 300
+_FATAL_SIGNALS: Final = ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT")
+"""The signals that end a checker, by name because Windows lacks the last two."""
 _MAX_MEMORY_BYTES: Final = 4 << 30
 _MAX_FILE_BYTES: Final = 1 << 30
 _MAX_STDERR_BYTES: Final = 16 << 20
@@ -109,7 +111,7 @@ def paused(command: Command) -> Iterator[int]:
 def cleanup_before_termination() -> Iterator[None]:
     """Let the ``with`` block clean up before a signal ends the process, as SIGTERM does, or Ctrl-C in a worker.
 
-    Helm catches both signals and goes on rendering, so it would otherwise outlive crdkit.
+    A renderer has a session of its own and does not get the signal, so it would otherwise outlive crdkit.
     """
     received: list[int] = []
 
@@ -119,7 +121,7 @@ def cleanup_before_termination() -> Iterator[None]:
             raise KeyboardInterrupt
 
     is_main_thread = threading.current_thread() is threading.main_thread()
-    numbers = (signal.SIGINT, signal.SIGTERM) if is_main_thread else ()
+    numbers = [number for number in signal.Signals if number.name in _FATAL_SIGNALS] if is_main_thread else []
     fatal = [number for number in numbers if signal.getsignal(number) is signal.SIG_DFL]
     try:
         for number in fatal:
