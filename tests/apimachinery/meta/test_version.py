@@ -8,10 +8,12 @@ from crdkit.apimachinery.meta.version import V1_34, KubeVersion
 
 
 @pytest.mark.parametrize(
-    "value", ["1.34", "v1.34", "1.34.0", "v1.34.3", "1.34.x", "v1.34.1-eks-3cfe0ce", "1.34.2+k3s1"]
+    ("value", "patch"),
+    [("1.34", 0), ("v1.34", 0), ("1.34.x", 0), ("v1.34.3", 3), ("v1.34.1-eks-3cfe0ce", 1), ("1.34.2+k3s1", 2)],
 )
-def test_parse_ignores_the_prefix_and_patch_level(value: str) -> None:
-    assert KubeVersion.parse(value) == V1_34
+def test_parse_keeps_the_patch_level_without_a_suffix(value: str, patch: int) -> None:
+    kube = KubeVersion.parse(value)
+    assert (kube._replace(patch=0), kube.git_version) == (V1_34, f"v1.34.{patch}")
 
 
 @pytest.mark.parametrize("value", ["", "1", "1.3", "1.32", "1.38.0", "1.340", "1.34.", "1.34.3.1", "latest"])

@@ -20,9 +20,16 @@ class KubeVersion(NamedTuple):
     """The feature gates that have the opposite of their default value."""
     apis: frozenset[tuple[str, bool]] = frozenset()
     """The resources that ``--runtime-config`` turns on or off, such as ``("batch/v1/jobs", True)``."""
+    patch: int = 0
+    """The patch level that the server reports. It changes no behaviour."""
 
     def __str__(self) -> str:
         return f"{self.major}.{self.minor}"
+
+    @property
+    def git_version(self) -> str:
+        """The version as a server reports it and as charts see it, such as ``v1.34.3``."""
+        return f"v{self}.{self.patch}"
 
     def has(self, feature: Feature) -> bool:
         """Return whether this release, with its feature gates, has the feature."""
@@ -41,11 +48,11 @@ class KubeVersion(NamedTuple):
 
     @classmethod
     def parse(cls, value: str) -> KubeVersion:
-        """Parse ``1.34``, ``v1.34.3`` or ``1.34.x``, ignoring the patch level. Raises `ValueError` if unsupported."""
-        match = re.fullmatch(r"v?([0-9]+\.[0-9]+)(?:\.(?:x|[0-9]+(?:[-+][0-9A-Za-z.+-]+)?))?", value)
+        """Parse ``1.34``, ``v1.34.3`` or ``1.34.x``. Raises `ValueError` if unsupported."""
+        match = re.fullmatch(r"v?([0-9]+\.[0-9]+)(?:\.(?:x|([0-9]{1,9})(?:[-+][0-9A-Za-z.+-]+)?))?", value)
         for version in SUPPORTED:
             if match and match[1] == str(version):
-                return version
+                return version._replace(patch=int(match[2] or 0))
         supported = ", ".join(str(version) for version in SUPPORTED)
         raise ValueError(f"unsupported Kubernetes version {value!r}: supported versions are {supported}")
 

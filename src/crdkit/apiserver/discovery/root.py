@@ -79,7 +79,7 @@ def _version_info(kube: KubeVersion) -> JsonObject:
         "emulationMinor": minor,
         "minCompatibilityMajor": major,
         "minCompatibilityMinor": str(kube.minor - 1),
-        "gitVersion": f"v{kube}.0+crdkit",
+        "gitVersion": kube.git_version,
         "gitCommit": "",
         "gitTreeState": "clean",
         "buildDate": "1970-01-01T00:00:00Z",

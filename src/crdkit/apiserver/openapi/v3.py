@@ -33,7 +33,7 @@ def build_document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion],
 
 def server_info(kube: KubeVersion) -> JsonObject:
     """Return the ``info`` section (title and server version) for an OpenAPI document that covers built-in kinds."""
-    return {"title": "Kubernetes", "version": f"v{kube}.0+crdkit"}
+    return {"title": "Kubernetes", "version": kube.git_version}
 
 
 def _path_item(route: Route) -> JsonObject:

@@ -100,7 +100,7 @@ def _version_options(pinned: str) -> list[str]:
 
         return [OLDER_SUITE, f"--kube-version={_OLDEST}"]
     try:
-        return [f"--kube-version={KubeVersion.parse(pinned)}"]
+        return [f"--kube-version={KubeVersion.parse(pinned).git_version}"]
     except ValueError as error:
         raise click.BadParameter(str(error), param_hint="--kube-version") from error
 

@@ -160,7 +160,7 @@ class NodeKubelet(Machine):
         system = {
             "architecture": labels_of(node).get("kubernetes.io/arch", "amd64"),
             "operatingSystem": labels_of(node).get("kubernetes.io/os", "linux"),
-            "kubeletVersion": f"v{self.registry.kube}.0",
+            "kubeletVersion": self.registry.kube.git_version,
             "containerRuntimeVersion": "crdkit://1",
             "kernelVersion": "6.0.0",
             "osImage": "crdkit",

@@ -104,7 +104,7 @@ class Rendering:
         """Return the inputs as they are known. This runs late, to see the CRDs of the earlier builds."""
         release = self._release
         known, self._possible_apis = capabilities.apis(self._tree, self._chart, is_deployed=bool(release.name))
-        flags = [f"--api-versions={','.join(known)}", f"--kube-version={self._tree.options.kube}.0"]
+        flags = [f"--api-versions={','.join(known)}", f"--kube-version={self._tree.options.kube.git_version}"]
         command = Command(
             package=self._package,
             name=release.name,

@@ -42,7 +42,7 @@ def script(helm: Executable, kube: KubeVersion, apis: Sequence[str], *, may_down
     It rejects other flags and paths than kustomize's own, and describes the cluster to the charts. It claims to be
     Helm 3, since most versions of kustomize reject Helm 4, and has the real version for the sake of the cache key.
     """
-    flags = shlex.join([f"--kube-version={kube}.0", *(f"--api-versions={api}" for api in apis)])
+    flags = shlex.join([f"--kube-version={kube.git_version}", *(f"--api-versions={api}" for api in apis)])
     path = shlex.quote(str(helm.path))
     download = f'exec {path} "$@"' if may_download else _NO_DOWNLOAD
     return _SCRIPT.format(version=helm.version, helm=path, flags=flags, download=download).encode()
