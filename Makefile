@@ -77,7 +77,7 @@ fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="
 
 .PHONY: differential
 differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-apiserver; pass options as DIFFERENTIAL="--seed 1"
-	$(BIN)/pytest -q --require-programs tests/differential/test_version_*.py
+	$(BIN)/pytest -q --require-programs tests/differential
 	$(BIN)/python -m scripts.differential $(DIFFERENTIAL)
 
 .PHONY: differential-gitops
