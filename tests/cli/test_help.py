@@ -24,6 +24,7 @@ def test_help_has_examples_with_valid_arguments(name: str, monkeypatch: pytest.M
     output = CliRunner().invoke(main, [*name.split(), "--help"]).output
     examples = re.findall(rf"^ +crdkit ({name}.*)$", output.partition("Examples:")[2], re.MULTILINE)
     assert examples
+    assert output.partition("Examples:")[0].count("\n") < 60
     for arguments in map(shlex.split, examples):
         root, command = click.Context(main), main
         while isinstance(command, click.Group):

@@ -73,6 +73,13 @@ class Command(click.Command):
             ctx.params["paths"] = tuple(ctx.default_map.get("paths", ()))
         return remaining
 
+    def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write the help, with the examples before the long list of options."""
+        self.format_usage(ctx, formatter)
+        self.format_help_text(ctx, formatter)
+        self.format_epilog(ctx, formatter)
+        self.format_options(ctx, formatter)
+
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the command's own options, then each section, and then the names of the remaining options."""
         sections: dict[str, list[tuple[str, str]]] = {GENERAL: []}
@@ -158,6 +165,7 @@ class _BoundedInteger(click.ParamType):  # type: ignore[type-arg]  # generic onl
 
 COUNT: Final = _BoundedInteger("n", 1)
 PERCENT: Final = _BoundedInteger("percent", 0, 100)
+SECONDS: Final = _BoundedInteger("seconds", 0, 2**31 - 1)
 PORT: Final = _BoundedInteger("port", 0, 65535)
 
 

@@ -79,6 +79,13 @@ _SECTIONS: Final = (
         ),
         options.simulation_rules,
         click.option(
+            "--pod-startup-time",
+            default="500ms",
+            show_default=True,
+            type=options.Duration(allow_zero=True),
+            help="How long a simulated pod takes to start. Tests written for a cluster may expect to see it starting.",
+        ),
+        click.option(
             "--controllers/--no-controllers",
             default=None,
             help="Run controllers such as the garbage collector.  [default: on, except with --etcd-shared]",
@@ -107,6 +114,11 @@ _SECTIONS: Final = (
             show_default=True,
             type=options.Duration(allow_zero=True),
             help="How long to keep an Event after its last write, such as 30m; 0 keeps Events forever.",
+        ),
+        click.option(
+            "--min-request-timeout",
+            type=options.SECONDS,
+            help="End a watch without timeoutSeconds after one to two times this long; 0 never does.  [default: 1800]",
         ),
     ),
     options.section(
@@ -237,6 +249,7 @@ class ServerFlags:
     kube_version: KubeVersion
     simulate: bool
     simulation_rules: Path | None
+    pod_startup_time: float
     controllers: bool | None
     publish_root_ca: bool
     event_ttl: float
@@ -358,7 +371,7 @@ def _simulated_components(flags: ServerFlags, programs: Programs | None) -> Simu
         return None
     from crdkit.simulation.components import SimulatedComponents
 
-    return SimulatedComponents(flags.simulation_rules, programs)
+    return SimulatedComponents(flags.simulation_rules, programs, flags.pod_startup_time)
 
 
 def _try_lock(directory: Path) -> bool:

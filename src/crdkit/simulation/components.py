@@ -28,12 +28,13 @@ from crdkit.simulation.streaming.pods import PodStreams
 class SimulatedComponents(ClusterComponents):
     """A new ``simulation``, in the form that the settings of one server take.
 
-    ``rules`` is a YAML file with rules for pods, and ``programs`` run in place of containers. The constructor raises
-    `OSError` or `ValueError` if the file cannot be read or is invalid.
+    ``rules`` is a YAML file with rules for pods, and ``programs`` run in place of containers. Other pods take
+    ``startup_seconds`` to start. The constructor raises `OSError` or `ValueError` if the file cannot be read or is
+    invalid.
     """
 
-    def __init__(self, rules: Path | None = None, programs: Programs | None = None) -> None:
-        self.simulation = Simulation(programs)
+    def __init__(self, rules: Path | None = None, programs: Programs | None = None, startup_seconds: float = 0) -> None:
+        self.simulation = Simulation(programs, startup_seconds)
         if rules:
             load_rules(self.simulation, rules)
 

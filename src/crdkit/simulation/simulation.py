@@ -88,9 +88,13 @@ class Checkpoint(NamedTuple):
 
 
 class Simulation:
-    """The clock and the rules of a server's simulated cluster. Use it only on the server's event loop."""
+    """The clock and the rules of a server's simulated cluster. Use it only on the server's event loop.
 
-    def __init__(self, programs: Programs | None = None) -> None:
+    A simulated pod takes ``startup_seconds`` to start.
+    """
+
+    def __init__(self, programs: Programs | None = None, startup_seconds: float = 0) -> None:
+        self.startup_seconds = startup_seconds
         self.clock, self.script, self.programs = Clock(), Script(), programs
         if programs:
             for pattern, command in programs.commands:
@@ -256,13 +260,12 @@ class SimulatedCluster(ControllerSet):
 
             self.programs = programs.RunningPrograms(self.environment, script, simulation.programs, self._settle)
         self.kubelet: PodKubelet = self.programs.kubelet if self.programs else PodKubelet(self.environment, script)
-        node_kubelet = NodeKubelet(self.environment, script)
-        node_kubelet.heartbeats = not built_in
+        self.kubelet.startup_seconds = simulation.startup_seconds
         super().__init__(
             *built_in,
             self.environment.recorder,
             self.kubelet,  # first, because it may yield while it starts, and the others look for a new cluster
-            node_kubelet,
+            NodeKubelet(self.environment, script),
             provisioners.VolumeProvisioner(self.environment, script),
             provisioners.VolumeReclaimer(self.environment),
             provisioners.LoadBalancerProvisioner(self.environment, script),

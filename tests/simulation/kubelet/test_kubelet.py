@@ -22,6 +22,22 @@ def test_node_exists_from_the_start(cluster: Server) -> None:
     node = cluster.get("Node", "crdkit")
     assert node["spec"] == {}
     assert node["status"]["nodeInfo"]["architecture"] == node["metadata"]["labels"]["kubernetes.io/arch"]
+    assert node["status"]["daemonEndpoints"] == {"kubeletEndpoint": {"Port": 10250}}
+    cluster.simulation.advance(0)
+    lease = cluster.get("Lease", "crdkit", namespace="kube-node-lease")
+    assert lease["metadata"]["ownerReferences"][0]["uid"] == node["metadata"]["uid"]
+
+
+def test_pod_starts_after_the_startup_time(cluster: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(cluster._backend.simulation.cluster().kubelet, "startup_seconds", 600)
+    for _ in range(2):  # A new pod with the same name takes as long.
+        start(cluster, "Pod/web")
+        cluster.simulation.advance(300)
+        assert container(cluster, "web")["state"] == {"waiting": {"reason": "ContainerCreating"}}
+        cluster.simulation.advance(300)
+        assert container(cluster, "web")["ready"]
+        cluster.delete("Pod", "web")
+        cluster.simulation.advance(0)
 
 
 def test_waiting_reason(cluster: Server) -> None:

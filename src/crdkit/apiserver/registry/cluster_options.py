@@ -1,4 +1,4 @@
-"""The kube-apiserver options that change how built-in kinds behave."""
+"""The kube-apiserver options that change how resources behave."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.records import record
 
 @record(kw_only=True)
 class ClusterOptions:
-    """Server settings that affect built-in kinds, such as the Service IP range and the admission plugins.
+    """Server settings that affect resources, such as the Service IP range and the admission plugins.
 
     Each field has the name and meaning of a kube-apiserver flag.
     """
@@ -19,6 +19,8 @@ class ClusterOptions:
     enable_admission_plugins: tuple[str, ...] = ()
     disable_admission_plugins: tuple[str, ...] = ()
     allow_privileged: bool = True
+    min_request_timeout: int = 1800
+    """A watch without timeoutSeconds ends after one to two times this many seconds, or never if this is 0."""
     service_cluster_ip_range: tuple[IPv4Network | IPv6Network, ...] = (IPv4Network("10.0.0.0/16"),)
     """One network, or one of each IP family with the primary family first."""
     service_node_port_range: range = range(30000, 32768)

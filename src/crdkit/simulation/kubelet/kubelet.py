@@ -51,6 +51,7 @@ _CAPACITY: Final = {"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti", 
 # Operators dial these addresses, so they are in a reserved range (RFC 1112) where no real machine is.
 _NODE_NETWORK: Final = IPv4Network("240.1.0.0/16")
 _POD_NETWORK: Final = IPv4Network("240.128.0.0/9")
+_KUBELET_PORT: Final = 10250
 _LEASE_SECONDS: Final = 40
 _DEFAULT: Final = Behavior()
 _HEALTHY: Final = {
@@ -102,13 +103,9 @@ def _node_user(name: str) -> User:
 
 
 class NodeKubelet(Machine):
-    """Registers the first Node, and reports the status of every Node.
-
-    With ``heartbeats``, it also renews their Leases, which a real kube-controller-manager expects.
-    """
+    """Registers the first Node, reports the status of every Node, and renews their Leases."""
 
     kind, component, field_manager = NODE, "kubelet", "kubelet"
-    heartbeats = False
 
     @override
     def user(self, obj: JsonObject) -> User:
@@ -129,25 +126,29 @@ class NodeKubelet(Machine):
 
     @override
     async def sync_object(self, obj: JsonObject) -> None:
-        outcome, now = self.behavior(obj).outcome, self.clock.now()
-        if self.heartbeats:
-            await self._renew_lease(obj)
-        if outcome == "manual":
-            return
-        status = self._described(obj)
+        outcome = self.behavior(obj).outcome
+        if outcome != "manual":
+            await self._report_status(obj, outcome)
+        await self._renew_lease(obj)
+
+    async def _report_status(self, node: JsonObject, outcome: str) -> None:
+        now = self.clock.now()
+        status = self._described(node)
         is_ready = outcome in ("succeed", "running")
         conditions = {name: (False, reason) for name, reason in _HEALTHY.items() if not condition_of(status, name)}
         if condition_of(status, "Ready").get("status") != str(is_ready):
             conditions["Ready"] = is_ready, "KubeletReady" if is_ready else "KubeletNotReady"
         for name, (value, reason) in conditions.items():
             status = with_condition(status, name, value, now, reason=reason, lastHeartbeatTime=timestamp_of(now))
-        await self.update_status(NODE, obj, status)
+        await self.update_status(NODE, node, status)
 
     def _described(self, node: JsonObject) -> JsonObject:
-        """Return the status of a Node, with its capacity, addresses and system filled in where they are missing."""
+        """Return the status of a Node, with defaults for its capacity, port, addresses and system."""
         status: JsonObject = dict(node["status"])
         status["capacity"] = _CAPACITY | status.get("capacity", {})
         status["allocatable"] = status["capacity"] | status.get("allocatable", {})
+        if not status.get("daemonEndpoints", {}).get("kubeletEndpoint", {}).get("Port"):
+            status["daemonEndpoints"] = {"kubeletEndpoint": {"Port": _KUBELET_PORT}}
         if "addresses" not in status:
             # No two objects share a resourceVersion, so that addresses need no allocator.
             address = str(
@@ -191,11 +192,15 @@ class PodKubelet(Machine):
 
     kind, component, field_manager = POD, "kubelet", "kubelet"
     workers = 16
+    startup_seconds = 0.0
+    """How long a pod without a program takes to start."""
 
     @override
     def setup(self) -> None:
         self._started: dict[str, dict[str, float]] = {}
         """For each running pod's key: more precise start times than its status has, by container name."""
+        self._starting: dict[str, tuple[str, float]] = {}
+        """For each pod's key: its UID, and the time at which its containers may start."""
         self._waiting: dict[str, set[str]] = {}
         """For each waiting pod's key: the storage keys of the objects that it needs."""
         self._addresses = (str(_POD_NETWORK[number % (_POD_NETWORK.num_addresses - 2) + 1]) for number in count())
@@ -220,6 +225,7 @@ class PodKubelet(Machine):
     @override
     async def sync_absent(self, key: str) -> None:
         self._started.pop(key, None)
+        self._starting.pop(key, None)
         self._waiting.pop(key, None)
 
     @override
@@ -239,7 +245,7 @@ class PodKubelet(Machine):
         waiting_reason = None
         if not any(container.state.has_run for container in containers):
             regular = [behaviors[container["name"]] for container in obj["spec"]["containers"]]
-            waiting_reason = self._volume_waiting_reason(obj, decode) or _held_back(regular)
+            waiting_reason = self._volume_waiting_reason(obj, decode) or _held_back(regular) or self._start_up(obj, now)
 
         def run(container: Container) -> State:
             if not container.state.has_run and (cause := self._container_waiting_reason(obj, container.spec, decode)):
@@ -261,6 +267,19 @@ class PodKubelet(Machine):
         for container in containers:
             self._report(obj, container, states[container.name])
 
+    def _start_up(self, pod: JsonObject, now: float) -> WaitingReason | None:
+        """Return a reason to wait until `startup_seconds` have passed since a pod could first be started."""
+        if not self.startup_seconds or self.has_program(pod):
+            return None
+        uid, due = self._starting.get(self.key_of(pod), ("", now))
+        if uid != uid_of(pod):
+            due = now + self.startup_seconds
+            self._starting[self.key_of(pod)] = (uid_of(pod), due)
+        if due <= now:
+            return None
+        self.wake_at(pod, due)
+        return "ContainerCreating", ""
+
     def is_held(self, pod: JsonObject) -> bool:
         """Return whether a rule or an annotation keeps a pod from starting, or leaves its status to the test."""
         regular = [container for container in containers_of(pod) if container.role == "regular"]
@@ -280,6 +299,10 @@ class PodKubelet(Machine):
         return next((rule.value for rule in rules if not rule.matcher.matches(pod)), _DEFAULT)
 
     # Containers. A subclass overrides these methods to run programs.
+
+    def has_program(self, obj: JsonObject) -> bool:
+        """Return whether a built-in object is a pod with a program, or a workload whose pods have one."""
+        return False
 
     async def prepare(self, pod: JsonObject) -> WaitingReason | None:
         """Set up what the containers of a pod need. Return a reason if they have to wait."""

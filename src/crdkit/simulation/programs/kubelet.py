@@ -93,8 +93,8 @@ class ProgramKubelet(PodKubelet):
         """Return the containers in a pod's spec for which a program runs."""
         return [container.spec for container in containers_of(pod) if self.program_for(pod, container.spec)]
 
+    @override
     def has_program(self, obj: JsonObject) -> bool:
-        """Return whether a built-in object is a pod with a program, or a workload whose pods have one."""
         if obj["kind"] == POD.kind:
             return bool(self.program_containers(obj))
         if "template" not in obj.get("spec", ()):

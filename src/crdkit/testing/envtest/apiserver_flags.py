@@ -22,8 +22,9 @@ _DEFAULTS: Final[Flags] = {
 _RENAMED: Final = {"bind-address": "host", "secure-port": "port", "token-auth-file": "token-file"}
 _UNCHANGED: Final = """
     allow-privileged api-audiences audit-log-path audit-policy-file client-ca-file etcd-cafile etcd-certfile
-    etcd-keyfile etcd-prefix event-ttl feature-gates runtime-config service-account-issuer service-account-key-file
-    service-account-signing-key-file service-cluster-ip-range service-node-port-range tls-cert-file tls-private-key-file
+    etcd-keyfile etcd-prefix event-ttl feature-gates min-request-timeout runtime-config service-account-issuer
+    service-account-key-file service-account-signing-key-file service-cluster-ip-range service-node-port-range
+    tls-cert-file tls-private-key-file
 """
 _IGNORED: Final = """
     advertise-address audit-log-maxage audit-log-maxbackup audit-log-maxsize contention-profiling

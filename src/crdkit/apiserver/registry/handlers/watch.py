@@ -32,8 +32,7 @@ ADDED: Final = "ADDED"
 MODIFIED: Final = "MODIFIED"
 DELETED: Final = "DELETED"
 
-MIN_TIMEOUT: Final = 1800
-"""A watch without timeoutSeconds ends after one to two times this many seconds."""
+_NO_TIMEOUT: Final = 2.0**31
 BOOKMARK_INTERVAL: Final = 60.0
 LAST_BOOKMARK: Final = 2.0
 """A final bookmark is sent this many seconds before a watch times out."""
@@ -48,7 +47,8 @@ async def watch(store: Store, resource: Resource, request: Request) -> WatchResp
     """Validate a watch request and return its event stream. Later failures are sent as ERROR events."""
     options = await listing.parse_options(store, resource, request)
     _select_by_name(request, options)
-    timeout = float(options.timeout or MIN_TIMEOUT * (1 + random.random()))  # noqa: S311  # jitter needs no secure randomness
+    jitter = 1 + random.random()  # noqa: S311 (needs no secure randomness)
+    timeout = float(options.timeout or store.cluster.options.min_request_timeout * jitter or _NO_TIMEOUT)
     if request.response_format.kind == "PartialObjectMetadataList":
         return WatchResponse(_no_events(), timeout)
     encoder = EventEncoder(resource.main, request, store.events)
