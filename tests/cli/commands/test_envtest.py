@@ -98,6 +98,26 @@ def test_a_command_that_starts_no_api_server_fails_with_the_remedy(script: str, 
     assert "DownloadBinaryAssets: os.Getenv" in result.output
 
 
+def test_a_downloaded_server_fails_the_command() -> None:
+    download = 'chmod u+w "$KUBE_API_TEST_DIR/k8s" && mkdir "$KUBE_API_TEST_DIR/k8s/1.34.1-linux-amd64"'
+    result = envtest("--allow-unused", "--", "sh", "-c", download)
+    assert (result.exit_code, "Pass --kube-version 1.34.1." in result.output) == (1, True)
+
+
+def test_a_permanent_directory_takes_and_keeps_no_download() -> None:
+    versions = assets() / "k8s"
+    assert not versions.stat().st_mode & 0o222
+    versions.chmod(0o755)
+    (versions / "1.99.0-linux-amd64").mkdir()
+    assert [path.name.partition("-")[0] for path in (assets() / "k8s").iterdir()] == ["1.36.0"]
+
+
+def test_only_variables_that_kube_api_test_can_read_are_set() -> None:
+    """The library casts each of its variables to the type of the setting, which works only for strings."""
+    script = 'test "$(env | grep -o ^KUBE_API_TEST_[A-Z_]*)" = KUBE_API_TEST_DIR'
+    assert envtest("--allow-unused", "--", "sh", "-c", script).exit_code == 0
+
+
 def test_an_unused_server_can_be_allowed() -> None:
     result = envtest("--allow-unused", "--", "true")
     assert (result.exit_code, result.output) == (0, "")

@@ -44,7 +44,7 @@ class ControlPlane:
         self.etcd_port, self.port = free_ports(2)
         self.etcd_url, self.url = f"http://127.0.0.1:{self.etcd_port}", f"https://127.0.0.1:{self.port}"
         self.log.touch()
-        Assets("v1.34.3", ["--kube-version=1.34", "--no-controllers"]).write(self.assets, self.log)
+        Assets("v1.34.3", ["--kube-version=1.34.3", "--no-controllers"]).write(self.assets, self.log)
         self.certs.mkdir()
         loopback = x509.SubjectAlternativeName([x509.IPAddress(ip_address("127.0.0.1"))])
         write_self_signed(self.certs / "apiserver", "CN=localhost", loopback)

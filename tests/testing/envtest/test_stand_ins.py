@@ -43,7 +43,7 @@ def test_envtest_start_sequence(plane: ControlPlane) -> None:
         assert anonymous.get("/healthz").status_code == 200
         assert anonymous.get(CONFIG_MAPS).status_code == 403
     assert plane.admin.get("/api/v1/namespaces/default").status_code == 200
-    assert plane.admin.get("/version").json()["minor"] == "34"
+    assert plane.admin.get("/version").json()["gitVersion"] == "v1.34.3"
     assert plane.messages() == ""
 
 
@@ -111,6 +111,23 @@ def test_unsupported_flags_and_start_up_errors_are_reported(plane: ControlPlane)
     assert flag == "crdkit envtest: kube-apiserver: ignoring unsupported flag --foo=true"
     assert gate.endswith("does not validate their fields: ContainerStopSignals")
     assert "foo/v1 has not been registered" in error
+
+
+def test_watches_end_after_the_min_request_timeout(plane: ControlPlane) -> None:
+    plane.start_etcd()
+    plane.start_apiserver("--min-request-timeout", "1")
+    assert plane.admin.get(f"{CONFIG_MAPS}?watch=true").status_code == 200
+    assert plane.messages() == ""
+
+
+def test_output_has_no_instructions_for_a_terminal(plane: ControlPlane, capfd: pytest.CaptureFixture[str]) -> None:
+    plane.start_etcd()
+    apiserver = plane.start_apiserver()
+    assert plane.admin.get("/readyz").status_code == 200
+    apiserver.terminate()
+    apiserver.wait(TIMEOUT)
+    (line,) = capfd.readouterr().out.strip().splitlines()
+    assert line.startswith("Serving Kubernetes 1.34 on ")
 
 
 def test_direct_use_of_etcd_is_reported(plane: ControlPlane) -> None:

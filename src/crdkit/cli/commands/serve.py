@@ -44,9 +44,13 @@ def serve(*, flags: ServerFlags, ui: bool, ui_port: int | None, output: str, rea
         from crdkit.apiserver.process import run  # noqa: PLC0415 (the certificate is generated meanwhile)
 
         console = serving.create_console(ui_port) if ui else None
+        # Only the stand-in for kube-apiserver gives its context an object. Its output goes to a test's log.
+        describe = serving.introduction if click.get_current_context().obj else _banner
         run(
             settings,
-            lambda address: _announce(address, settings, console, ready_file, as_json=output == "json"),
+            lambda address: _announce(
+                address, console, ready_file, None if output == "json" else describe(address, settings, console)
+            ),
             console.serve if console else None,
         )
 
@@ -70,14 +74,13 @@ def _removing(ready_file: Path | None) -> Iterator[None]:
             ready_file.unlink()
 
 
-def _announce(
-    address: Address, settings: Settings, console: Console | None, ready_file: Path | None, *, as_json: bool
-) -> None:
+def _announce(address: Address, console: Console | None, ready_file: Path | None, text: str | None) -> None:
+    """Print ``text``, or else the server's details as JSON, and write those details to the ``--ready-file``."""
     details = {"url": address.url, "token": address.token, "kubeconfig": str(address.kubeconfig)}
     if console:
         details["console"] = console.sign_in_url()
     line = json.dumps(details, separators=(",", ":"))
-    click.echo(line if as_json else _banner(address, settings, console))
+    click.echo(text or line)
     if ready_file is not None:
         write_private(ready_file, f"{line}\n".encode())
 

@@ -18,6 +18,9 @@ from typing import Final
 from crdkit.apimachinery.meta.records import record
 from crdkit.testing.envtest.stand_in import LOG_VARIABLE, PARENT_VARIABLE
 
+_VERSIONS: Final = "k8s"
+"""The subdirectory in which a suite looks for its version. It is read-only, so that no real server is downloaded."""
+_READ_ONLY: Final = 0o555
 _GO_ARCHITECTURES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
@@ -36,37 +39,52 @@ class Assets:
         For Java tests that use fabric8, the subdirectory ``k8s/VERSION-OS-ARCH`` gets links to the scripts. When the
         scripts run, they append messages for the user to the file ``log``.
         """
-        versioned = directory / "k8s" / self._versioned_name()
+        versioned = directory / _VERSIONS / self._versioned_name()
         versioned.mkdir(parents=True)
         for name, script in self._scripts(log).items():
             (directory / name).write_bytes(os.fsencode(script))
             (directory / name).chmod(0o755)
             (versioned / name).symlink_to(f"../../{name}")
+        (directory / _VERSIONS).chmod(_READ_ONLY)
+
+    def downloaded_versions(self, directory: Path) -> list[str]:
+        """Return the versions of kube-apiserver that a suite has downloaded beside the scripts, as root can."""
+        return [path.name.partition("-")[0] for path in self._downloads(directory)]
+
+    def _downloads(self, directory: Path) -> list[Path]:
+        return sorted(path for path in (directory / _VERSIONS).glob("[0-9]*") if path.name != self._versioned_name())
 
     def install(self, cache: Path) -> Path:
         """Return a permanent directory for ``KUBEBUILDER_ASSETS``, creating it in ``cache`` on first use.
 
         Its name depends on the options and on crdkit's version, so changing either invalidates Go's cached test
-        results. Files that are missing or damaged, for example by a cache cleaner, are written again.
+        results. Files that are missing or damaged, for example by a cache cleaner, are written again, and
+        downloaded servers are removed.
         """
         identity = repr((self._scripts(None), self._versioned_name(), metadata.version("crdkit")))
         directory = cache / hashlib.sha256(identity.encode()).hexdigest()[:16]
         if not self._is_intact(directory):
-            versioned = Path("k8s", self._versioned_name())
-            (directory / versioned).mkdir(parents=True, exist_ok=True)
+            versioned = Path(_VERSIONS, self._versioned_name())
+            if not (directory / versioned).is_dir():
+                (directory / _VERSIONS).mkdir(parents=True, exist_ok=True)
+                (directory / _VERSIONS).chmod(0o755)
+                (directory / versioned).mkdir(exist_ok=True)
             with tempfile.TemporaryDirectory(dir=cache) as temporary:
                 self.write(Path(temporary))
                 # Each file appears atomically, since other processes may be installing or running them.
                 for name in self._scripts(None):
                     for path in (Path(name), versioned / name):
                         Path(temporary, path).replace(directory / path)
+        for download in self._downloads(directory):
+            shutil.rmtree(download)
+        (directory / _VERSIONS).chmod(_READ_ONLY)
         return directory
 
     def _is_intact(self, directory: Path) -> bool:
         return all(
             path.is_file() and os.access(path, os.R_OK | os.X_OK) and path.read_bytes() == os.fsencode(script)
             for name, script in self._scripts(None).items()
-            for path in (directory / name, directory / "k8s" / self._versioned_name() / name)
+            for path in (directory / name, directory / _VERSIONS / self._versioned_name() / name)
         )
 
     def _versioned_name(self) -> str:
@@ -113,5 +131,4 @@ def environment(directory: Path) -> dict[str, str]:
         "ENVTEST_USE_ENV": "true",  # setup-envtest downloads nothing
         "USE_EXISTING_CLUSTER": "false",
         "KUBE_API_TEST_DIR": str(directory),
-        "KUBE_API_TEST_OFFLINE_MODE": "true",
     }

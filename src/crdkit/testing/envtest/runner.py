@@ -27,15 +27,20 @@ _UNUSED: Final = """\
 crdkit envtest: the command did not start crdkit, so no test ran against it.
   - If the suite sets DownloadBinaryAssets, UseExistingCluster or its own program paths, make that conditional:
       DownloadBinaryAssets: os.Getenv("KUBEBUILDER_ASSETS") == "",
+  - If a Java suite pins a version of Kubernetes, pass the same one, such as --kube-version 1.34.1.
   - If the results were cached, pass -count=1 to go test, or --rerun-tasks to Gradle.
   - If these tests need no API server, pass --allow-unused."""
+_DOWNLOADED: Final = """\
+crdkit envtest: the suite downloaded kube-apiserver {version}, so tests ran against that instead of crdkit.
+  Pass --kube-version {version}."""
 
 
 def run(command: Sequence[str], assets: Assets, report: Callable[[str], object], *, allow_unused: bool) -> int:
     """Run a test command with crdkit in place of envtest's kube-apiserver and etcd, and return its exit status.
 
     If signal N killed the command, the status is 128 + N. A command that never starts the API server fails, unless
-    ``allow_unused`` is set. ``report`` is called with each message for the user.
+    ``allow_unused`` is set, and so does one that downloads a real server. ``report`` is called with each message
+    for the user.
     """
     with tempfile.TemporaryDirectory(prefix="crdkit-envtest-") as temporary, contextlib.ExitStack() as stack:
         directory = Path(temporary)
@@ -48,7 +53,11 @@ def run(command: Sequence[str], assets: Assets, report: Callable[[str], object],
             stack.callback(signal.signal, number, signal.signal(number, child.forward))
         log.relay_until(lambda: child.poll() is not None)
         log.finish()
+        downloaded = assets.downloaded_versions(directory)
     status = child.wait()
+    if downloaded:
+        report(_DOWNLOADED.format(version=downloaded[0]))
+        return status or EXIT_UNUSED
     if log.server_started or allow_unused or status >= _FIRST_SHELL_STATUS:
         return status
     report(_UNUSED)
