@@ -19,6 +19,10 @@ _KUBE = KubeVersion.parse("1.34")
     scope="module", params=["crdkit", pytest.param("kube-apiserver", marks=[pytest.mark.slow, _NEEDS_REAL_SERVER])]
 )
 def server(request: pytest.FixtureRequest) -> Iterator[Server]:
-    """Provide each of the two servers, without controllers. The tests of a module share it, so use distinct names."""
-    with crdkit_server(_KUBE) if request.param == "crdkit" else kube_apiserver() as running:
+    """Provide each of the two servers, without controllers. The tests of a module share it, so use distinct names.
+
+    A module can pass more options to crdkit in ``CRDKIT_OPTIONS``.
+    """
+    options = getattr(request.module, "CRDKIT_OPTIONS", ())
+    with crdkit_server(_KUBE, *options) if request.param == "crdkit" else kube_apiserver() as running:
         yield running

@@ -49,7 +49,8 @@ class Dispatcher:
         payload = self._router.route(request, api_request)
         request.routed = True
         is_write = api_request.verb not in ("get", "list", "watch")
-        if api_request.subresource in STREAMING_SUBRESOURCES:
+        # A log is plain text, but kube-apiserver negotiates as for an object, and so rejects Accept: text/plain.
+        if api_request.subresource in STREAMING_SUBRESOURCES and api_request.subresource != "log":
             media = Media()
         else:
             media = self._negotiate(request, api_request, payload)

@@ -81,6 +81,8 @@ class Router:
             raise self.not_found(info.path)
         if not allowed:
             raise method_not_allowed()
+        if info.subresource == "log":
+            negotiation.check_route_produces(request.headers.get(b"accept"), ("text/plain", *negotiation.OBJECT_TYPES))
         if info.subresource in STREAMING_SUBRESOURCES:
             return
 

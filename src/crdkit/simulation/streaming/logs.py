@@ -11,12 +11,11 @@ from typing import Final
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.status import bad_request
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.registry.options import flag
-from crdkit.apiserver.registry.request import Query
+from crdkit.apiserver.resources.builtin.streaming import LogOptions
 from crdkit.simulation.kubelet.kubelet import PodKubelet
 from crdkit.simulation.kubelet.pod_status import Container
 from crdkit.simulation.kubelet.script import LogEntry
-from crdkit.simulation.objects import integer, name_of, seconds_of, timestamp_of
+from crdkit.simulation.objects import name_of, seconds_of, timestamp_of
 
 _BASE64: Final = "base64.binary.k8s.io"
 SUBPROTOCOLS: Final = ("", "binary.k8s.io", _BASE64)
@@ -28,16 +27,15 @@ _CHUNK_BYTES: Final = 16 * 1024
 
 
 class Log:
-    """The log of a container, as the options in ``query`` select it. The constructor raises `StatusError`."""
+    """The log of a container, as ``options`` select it. The constructor raises `StatusError`."""
 
-    def __init__(self, kubelet: PodKubelet, pod: JsonObject, container: Container, query: Query) -> None:
-        self._previous, self._timestamps = flag(query, "previous"), flag(query, "timestamps")
-        self._tail, self._limit = _number(query, "tailLines", 0), _number(query, "limitBytes", 1)
-        seconds = _number(query, "sinceSeconds", 1)
-        try:
-            self._since = seconds_of(query.first("sinceTime")) if seconds is None else kubelet.clock.now() - seconds
-        except ValueError as error:
-            raise bad_request(f"invalid sinceTime: {error}") from error
+    def __init__(self, kubelet: PodKubelet, pod: JsonObject, container: Container, options: LogOptions) -> None:
+        self._previous = options.previous
+        self._timestamps = options.timestamps
+        self._tail = options.tail_lines
+        self._limit = options.limit_bytes
+        seconds = options.since_seconds
+        self._since = seconds_of(options.since_time) if seconds is None else kubelet.clock.now() - seconds
         state, subject = container.state, f"container {fmt.quote(container.name)} in pod {fmt.quote(name_of(pod))}"
         if self._previous and not state.last:
             raise bad_request(f"previous terminated {subject} not found")
@@ -96,11 +94,3 @@ def _last_lines(entries: list[LogEntry], count: int) -> list[LogEntry]:
             return [entry._replace(text=entry.text[start:]), *entries[index + 1 :]]
         line_ends -= found
     return entries
-
-
-def _number(query: Query, name: str, minimum: int) -> int | None:
-    if not (value := query.first(name)):
-        return None
-    if (number := integer(value, -1)) < minimum:
-        raise bad_request(f"{name} must be an integer of at least {minimum}")
-    return number

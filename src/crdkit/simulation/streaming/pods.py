@@ -17,6 +17,7 @@ from crdkit.apiserver.auth.authorization import Authorizer, require
 from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse, Tunnel, Upgrade
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.registry.options import flag
+from crdkit.apiserver.resources.builtin.streaming import log_options
 from crdkit.simulation.kubelet.pod_status import Container, containers_of
 from crdkit.simulation.kubelet.script import ExecSession
 from crdkit.simulation.objects import POD, SERVICE, integer, name_of, namespace_of, uid_of
@@ -91,7 +92,8 @@ class PodStreams:
 
     async def _log(self, request: HttpRequest, pod: JsonObject) -> HttpResponse:
         container = _container(request, pod)
-        log = logs.Log(self._simulation.cluster().kubelet, pod, container, request.query)
+        options = log_options(request.query, name_of(pod), request.kube)
+        log = logs.Log(self._simulation.cluster().kubelet, pod, container, options)
 
         def is_followed() -> bool:
             current = self._pod(namespace_of(pod), name_of(pod))
@@ -116,6 +118,9 @@ class PodStreams:
 
         container, command = _container(request, pod), request.query.all("command")
         wanted = [name for name in ("stdin", "stdout", "stderr") if flag(request.query, name)]
+        has_terminal = flag(request.query, "tty")
+        if has_terminal and "stderr" in wanted:  # A terminal has only one output.
+            wanted.remove("stderr")
         if not wanted or not command:
             raise bad_request("you must specify a command, and at least 1 of stdin, stdout, stderr")
         if container.state.name != "running":
@@ -129,14 +134,13 @@ class PodStreams:
                 message += f", and {limitation}"
             self._report(pod, message)
             raise StatusError(failure(501, "NotImplemented", message))
-        has_terminal = flag(request.query, "tty")
 
         async def run(channels: Mapping[str, Channel]) -> JsonObject:
             stdin, stdout, stderr = map(channels.get, ("stdin", "stdout", "stderr"))
             session = ExecSession(pod, container.name, command, stdin, stdout, stderr, has_terminal)
             return _exit_status(await handler(session))
 
-        return exec_upgrade(request, [name for name in wanted if name != "stderr" or not has_terminal], run)
+        return exec_upgrade(request, wanted, run)
 
     def _port_forward(self, request: HttpRequest, pod: JsonObject) -> Upgrade:
         from crdkit.simulation.streaming.connections import port_forward_upgrade
@@ -161,7 +165,7 @@ def _exit_status(code: int) -> JsonObject:
     return {
         "metadata": {},
         "status": "Failure",
-        "message": f"command terminated with non-zero exit code: exit status {code}",
+        "message": f"command terminated with non-zero exit code: command terminated with exit code {code}",
         "reason": "NonZeroExitCode",
         "details": {"causes": [{"reason": "ExitCode", "message": str(code)}]},
     }

@@ -2,20 +2,68 @@
 
 from __future__ import annotations
 
-from crdkit.apimachinery.meta.status import StatusError, bad_request, failure, not_found
+from typing import NamedTuple
+
+from crdkit.apimachinery.gocompat import rfc3339
+from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.status import GroupResource, StatusError, bad_request, failure, invalid, not_found
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.registry.request import Request, Response
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme import feature_gates
+from crdkit.apiserver.registry.options import flag, integer
+from crdkit.apiserver.registry.request import Query, Request, Response
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.registry.store import Store
+
+
+class LogOptions(NamedTuple):
+    """The fields of PodLogOptions that select and format the lines of a log."""
+
+    previous: bool
+    timestamps: bool
+    tail_lines: int | None
+    limit_bytes: int | None
+    since_seconds: int | None
+    since_time: str | None
+
+
+def log_options(query: Query, pod: str, kube: KubeVersion) -> LogOptions:
+    """Parse and validate the query parameters of a request for a pod's log. Raises `StatusError` (400 or 422)."""
+    since_time = query.first("sinceTime")
+    try:
+        since_time = rfc3339.canonical(since_time) if since_time else None
+    except rfc3339.TimeError as error:
+        raise bad_request(str(error)) from error
+    since_seconds = integer(query, "sinceSeconds")
+    tail_lines = integer(query, "tailLines")
+    limit_bytes = integer(query, "limitBytes")
+    field_errors = []
+    if tail_lines is not None and tail_lines < 0:
+        field_errors.append(errors.invalid("tailLines", tail_lines, "must be greater than or equal to 0"))
+    if limit_bytes is not None and limit_bytes < 1:
+        field_errors.append(errors.invalid("limitBytes", limit_bytes, "must be greater than 0"))
+    if since_seconds is not None and since_time:
+        field_errors.append(errors.forbidden("[]", "at most one of `sinceTime` or `sinceSeconds` may be specified"))
+    elif since_seconds is not None and since_seconds < 1:
+        field_errors.append(errors.invalid("sinceSeconds", since_seconds, "must be greater than 0"))
+    if "stream" in query and not feature_gates.is_enabled("PodLogsQuerySplitStreams", kube):
+        field_errors.append(errors.forbidden("stream", "may not be specified"))
+    if field_errors:
+        raise invalid(GroupResource("", "PodLogOptions"), pod, field_errors, kube)
+    return LogOptions(
+        flag(query, "previous"), flag(query, "timestamps"), tail_lines, limit_bytes, since_seconds, since_time
+    )
 
 
 async def reject_connection(store: Store, endpoint: Endpoint, request: Request) -> Response:
     """Reject an attach, exec, log, portforward or proxy request with `StatusError` (501), since no nodes run.
 
     Cases that kube-apiserver handles without contacting a node get its usual response instead: 404 for a missing
-    object, 400 for an unknown container, or 204 for the log of an unscheduled pod.
+    object, 400 for an unknown container, 422 for invalid log options, or 204 for the log of an unscheduled pod.
     """
     info, name = endpoint.resource.info, request.name
+    if endpoint.subresource == "log":
+        log_options(request.query, name, store.kube)
     if endpoint.subresource == "proxy":
         parts = name.split(":")  # name, name:port or scheme:name:port
         name = parts[-2] if len(parts) > 1 else name
