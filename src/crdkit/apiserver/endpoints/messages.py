@@ -103,11 +103,17 @@ class HttpRequest:
         return self.abort_connection is None
 
     @property
+    def upgrade_protocol(self) -> str:
+        """The protocol to which the client asks to upgrade its connection, in lower case, or the empty string."""
+        protocol = self.headers.get(b"upgrade").lower()
+        if not protocol or self.in_process:
+            return ""
+        return protocol if any(option.lower() == "upgrade" for option in self.headers.tokens(b"connection")) else ""
+
+    @property
     def wants_websocket(self) -> bool:
         """Whether the client asks to upgrade its connection to a WebSocket."""
-        if self.headers.get(b"upgrade").lower() != "websocket" or self.in_process:
-            return False
-        return any(option.lower() == "upgrade" for option in self.headers.tokens(b"connection"))
+        return self.upgrade_protocol == "websocket"
 
     async def read_body(self) -> bytes:
         """Return the body, receiving it on the first call. Raises `StatusError` if it is too large or incomplete."""

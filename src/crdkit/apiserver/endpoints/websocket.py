@@ -32,7 +32,10 @@ _ORIGIN: Final = re.compile(r"(?:[A-Za-z][A-Za-z0-9+.-]*+:|/|\*)\S*+")
 
 
 class Fragment(NamedTuple):
-    """A nonempty piece of a message from the client. Messages have no size limit, so they are never joined."""
+    """A nonempty piece of a message from the client. Messages have no size limit, so they are never joined.
+
+    As in Kubernetes, each frame counts as a message, even if it continues the frame before it.
+    """
 
     data: bytes
     is_first: bool
@@ -111,7 +114,7 @@ class WebSocket:
                         content = event.data.encode() if isinstance(event.data, str) else bytes(event.data)
                         yield Fragment(content, is_first)
                         is_first = False
-                    if event.message_finished:
+                    if event.frame_finished:
                         is_first = True
             await asyncio.sleep(0)  # Reading does not wait while the client keeps sending.
 

@@ -34,10 +34,9 @@ Connect: TypeAlias = Callable[[str], Awaitable[tuple[asyncio.StreamReader, async
 
 def is_websocket(request: HttpRequest) -> bool:
     """Return whether a request asks for a WebSocket or else for SPDY. Raises `StatusError` if it asks for neither."""
-    protocol = request.headers.get(b"upgrade").lower()
-    if protocol not in ("websocket", "spdy/3.1") or request.in_process:
+    if request.upgrade_protocol not in ("websocket", "spdy/3.1"):
         raise bad_request("Upgrade request required")
-    return protocol == "websocket"
+    return request.wants_websocket
 
 
 def _spdy_handshake(request: HttpRequest, protocol: str) -> bytes:
@@ -67,7 +66,8 @@ async def _until_either_ends(receiving: Coroutine[Any, Any, None], working: Coro
 def exec_upgrade(request: HttpRequest, wanted: Sequence[str], command: Command) -> Upgrade:
     """Return the function that serves an exec connection. ``wanted`` names those of its channels that are requested."""
     if is_websocket(request):
-        socket = websocket.negotiate(request, (*V1, *V4, V5))
+        # kube-apiserver serves v5 itself, wherever the client lists it, and passes other requests on to the node.
+        socket = websocket.negotiate(request, [V5] if V5 in websocket.offered_protocols(request) else [*V1, *V4])
         return lambda tunnel: _exec_over_websocket(socket, tunnel, wanted, command)
     handshake = _spdy_handshake(request, _SPDY_EXEC_PROTOCOL)
     return lambda tunnel: _exec_over_spdy(handshake, tunnel, wanted, command)
@@ -93,11 +93,11 @@ async def _exec_over_websocket(socket: WebSocket, tunnel: Tunnel, wanted: Sequen
     for name, channel in zip(_EXEC_CHANNELS, channels, strict=True):
         if name != "stdin" or name not in wanted:
             channel.stop_reading()
+    # An empty message on the first channel for output shows the client that the command has started.
+    first_output = next(name for name in named if name != "stdin")
+    await websocket_channels.send(socket, _EXEC_CHANNELS.index(first_output), b"")
 
     async def work() -> None:
-        # An empty message on the first channel for output shows the client that the command has started.
-        first_output = next(name for name in named if name != "stdin")
-        await websocket_channels.send(socket, _EXEC_CHANNELS.index(first_output), b"")
         await _run(command, named, socket.protocol)
         await socket.close()
 
