@@ -56,12 +56,15 @@ class Backend:
         self.settings = settings
         self.simulation = simulation
         self.webhook_routes: dict[str, Route] = {}
+        self.webhook_hints: set[str] = set()
+        """The remedies for the webhooks that have had no server since the last reset."""
         self.last_applied: dict[str, JsonObject] = {}
         """The last applied configuration by UID. kubectl uses an annotation, which is too small for large CRDs."""
         self.has_new_programs = False
         """Whether workloads or webhooks have been applied since the programs were last waited for."""
         self.in_flight: set[asyncio.Timeout] = set()
-        self.server = Server(settings, filters=[self._track], wrap_caller=partial(WebhookRouter, self.webhook_routes))
+        router = partial(WebhookRouter, self.webhook_routes, self.webhook_hints)
+        self.server = Server(settings, filters=[self._track], wrap_caller=router)
         assert self.server.hooks is not None
         self.injector, self.recorder = self.server.hooks.injector, self.server.hooks.recorder
         started: Future[Address] = Future()
@@ -148,6 +151,7 @@ class Backend:
         await self.server.roll_back(self._checkpoint.snapshot)
         self.webhook_routes.clear()
         self.webhook_routes.update(self._checkpoint.webhook_routes)
+        self.webhook_hints.clear()
         self.last_applied = dict(self._checkpoint.last_applied)
         self.recorder.clear()
         # What the programs write at their first start is in the checkpoint, so no delay has to cover that.

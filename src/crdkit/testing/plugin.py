@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.testing.errors import NotReady, SimulationWarning, UnusedFaultWarning
+from crdkit.testing.errors import NotReady, Rejected, SimulationWarning, UnusedFaultWarning
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -243,4 +243,7 @@ def _install(server: Server, paths: list[Path]) -> str:
             server.checkpoint()
         except NotReady as error:
             return f"the programs in crdkit_crds cannot become ready:\n{error}\n{_OPTION_NAMES}"
+        except Rejected as error:
+            error.add_note(server.request_log())  # No test has this server yet, so no report would show its log.
+            raise
     return ""

@@ -81,12 +81,14 @@ class RecordingClient(Client):
     def request_log(self) -> str:
         """Return a readable list of the last 20 requests and the last 20 rejections, including the test's own writes.
 
-        The pytest plugin adds it to the report of a failed test.
+        It ends with the remedy for each webhook that had no server. The pytest plugin adds it to the report of a
+        failed test.
         """
         recent = self._backend.recorder.recent.copy()  # atomic, and possible even if the server is stuck or stopped
         requests = [request for request in recent if request.info.is_resource or request.code >= 400]
         rejections = [request for request in requests if request.code >= 400]
-        return f"{_section('requests', requests)}\n{_section('rejections', rejections)}"
+        hints = sorted(self._backend.webhook_hints.copy())
+        return "\n".join([_section("requests", requests), _section("rejections", rejections), *hints])
 
 
 def _section(title: str, requests: Sequence[RecordedRequest]) -> str:

@@ -11,8 +11,15 @@ from typing import TypeAlias
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.function import describe_exception
-from crdkit.apiserver.webhooks.caller import Caller, CallFailed, WebhookResponse
-from crdkit.apiserver.webhooks.client_config import ClientConfig
+from crdkit.apiserver.webhooks.caller import (
+    Caller,
+    CallFailed,
+    CallSkipped,
+    ServiceNotFound,
+    UnresolvedService,
+    WebhookResponse,
+)
+from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 
 logger = logging.getLogger(__name__)
 
@@ -25,10 +32,13 @@ class WebhookRouter:
     """Intercepts the test server's webhook calls, to send them to Python functions or local ports.
 
     ``routes`` maps a webhook's host name to its replacement. Calls to other hosts go out through ``network``.
+    If a call fails because its Service has no server, the remedy is added to ``hints``.
     """
 
-    def __init__(self, routes: Mapping[str, Route], network: Caller) -> None:
-        self._routes, self._network = routes, network
+    def __init__(self, routes: Mapping[str, Route], hints: set[str], network: Caller) -> None:
+        self._routes = routes
+        self._hints = hints
+        self._network = network
 
     async def post(self, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
         """Deliver an AdmissionReview or ConversionReview to a webhook and return its response. Raises `CallFailed`.
@@ -37,11 +47,44 @@ class WebhookRouter:
         """
         route = self._routes.get(config.service.host if config.service else config.host, config)
         if isinstance(route, ClientConfig):
-            return await self._network.post(replace(route, path=config.path), body, timeout_seconds=timeout_seconds)
+            return await self._send(replace(route, path=config.path), body, timeout_seconds)
         try:
             return WebhookResponse(await asyncio.wait_for(asyncio.to_thread(_review, route, body), timeout_seconds))
         except TimeoutError as error:
             raise CallFailed("context deadline exceeded") from error
+
+    async def _send(self, config: ClientConfig, body: bytes, timeout_seconds: float) -> WebhookResponse:
+        try:
+            return await self._network.post(config, body, timeout_seconds=timeout_seconds)
+        except (ServiceNotFound, UnresolvedService, CallSkipped) as error:
+            assert config.service is not None
+            review = json.decode(body)
+            if review["kind"] == "ConversionReview":
+                self._hints.add(_conversion_hint(config.service, review["request"]["objects"][0]["kind"]))
+            elif not isinstance(error, CallSkipped):  # Only admission can do without its webhook.
+                self._hints.add(_admission_hint(config.service))
+            raise
+
+
+def _conversion_hint(service: Service, kind: str) -> str:
+    return (
+        f"The conversion webhook of {kind} had no server behind the Service {service.namespace}/{service.name}.\n"
+        f'  To convert with a Python function, call apiserver.webhooks.convert("{kind}", function).\n'
+        f"  {_own_server_hint(service)}"
+    )
+
+
+def _admission_hint(service: Service) -> str:
+    return (
+        f"An admission webhook had no server behind the Service {service.namespace}/{service.name}.\n"
+        "  To skip such webhooks, set the ini option crdkit_skip_unresolved_webhooks = true.\n"
+        f"  {_own_server_hint(service)}"
+    )
+
+
+def _own_server_hint(service: Service) -> str:
+    call = f'apiserver.webhooks.service("{service.name}", namespace="{service.namespace}")'
+    return f"To run your own webhook server, call {call}."
 
 
 def _review(function: ReviewFunction, body: bytes) -> bytes:

@@ -18,6 +18,10 @@ class ConnectFailed(CallFailed):
     """No connection to a webhook could be made, so the failure does not depend on the request."""
 
 
+class ServiceNotFound(CallFailed):
+    """A webhook's Service does not exist."""
+
+
 class UnresolvedService(ConnectFailed):
     """A webhook's Service exists, but has no address because there is no cluster network."""
 

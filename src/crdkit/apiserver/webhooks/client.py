@@ -11,7 +11,7 @@ from urllib.parse import quote, urldefrag, urljoin
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apiserver import http_client
-from crdkit.apiserver.webhooks.caller import CallSkipped, UnresolvedService, WebhookResponse
+from crdkit.apiserver.webhooks.caller import CallSkipped, ServiceNotFound, UnresolvedService, WebhookResponse
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.apiserver.webhooks.network_errors import post_failed
 from crdkit.apiserver.webhooks.services import ServiceResolver
@@ -70,7 +70,7 @@ class HttpCaller:
         if self._services.skip_unresolved:
             raise CallSkipped(advice)
         if not self._exists(service):
-            raise post_failed(url, f'service "{service.name}" not found')
+            raise post_failed(url, f'service "{service.name}" not found', ServiceNotFound)
         raise UnresolvedService(str(post_failed(url, advice)))
 
     async def close(self) -> None:
