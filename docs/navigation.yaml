@@ -5,6 +5,7 @@ subtrees:
   - file: docs/installation
   - file: docs/concepts
   - file: docs/quick-starts/go
+  - file: docs/quick-starts/java
   - file: docs/quick-starts/python
   - file: docs/quick-starts/operator
   - file: docs/quick-starts/explore

@@ -23,7 +23,7 @@ pytestmark = pytest.mark.skipif(os.name != "posix" or not shutil.which("bash"), 
 
 INSTALL = bool(os.environ.get("CRDKIT_DOCS_INSTALL"))
 """Whether to run the installation steps, instead of using the crdkit that runs the tests."""
-PROGRAMS = {"go": Requirement.GO, "kubectl": Requirement.KUBECTL, "helm": Requirement.HELM}
+PROGRAMS = {"go": Requirement.GO, "kubectl": Requirement.KUBECTL, "helm": Requirement.HELM, "mvn": Requirement.MAVEN}
 PIP_DIRECTORIES = (".pip", ".config/pip", ".cache/pip")
 
 
@@ -65,7 +65,7 @@ def terminal(tmp_path: Path) -> Iterator[Terminal]:
 def test_page(page: str, terminal: Terminal) -> None:
     blocks = runnable_blocks(page)
     commands = "".join(block.source for block in blocks if not block.filename)
-    for program in re.findall(r"\b(go|kubectl|helm) ", commands):
+    for program in re.findall(r"\b(go|kubectl|helm|mvn) ", commands):
         if terminal.run(f"command -v {program}")[0]:
             PROGRAMS[program].skip()
     if "this page need Linux with [user namespaces]" in (ROOT / page).read_text(encoding="utf-8"):
@@ -74,6 +74,10 @@ def test_page(page: str, terminal: Terminal) -> None:
         status, _ = terminal.run("(cd && go list -m sigs.k8s.io/controller-runtime@latest)")
         if status:
             Requirement.GO.skip()
+    if "mvn " in commands:
+        status, _ = terminal.run("(cd && mvn --batch-mode --quiet help:system)")  # downloads a plugin
+        if status:
+            Requirement.MAVEN.skip()
     terminal.follow(blocks)
 
 

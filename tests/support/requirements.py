@@ -15,7 +15,9 @@ class Requirement(StrEnum):
     CHROMIUM = "Chromium"
     CONTROL_PLANE = "Kubernetes' controllers"
     ETCD = "etcd"
+    FABRIC8 = "fabric8"
     HELM = "Helm"
+    JDK = "a JDK"
     KUBECTL = "kubectl"
     LANGUAGE_SERVER = "yaml-language-server"
     STRACE = "strace"
@@ -23,6 +25,7 @@ class Requirement(StrEnum):
     GO = "Go and its module proxy"
     LANDLOCK = "Landlock"
     LOOP_DEVICES = "root and loop devices"
+    MAVEN = "Maven and its repository"
     REAL_CLUSTER = "a real cluster"
     ROOT = "root"
     SHARED_DATA = "the public CRDs"
@@ -48,7 +51,9 @@ INSTALLABLE: Final = frozenset(
         Requirement.CHROMIUM,
         Requirement.CONTROL_PLANE,
         Requirement.ETCD,
+        Requirement.FABRIC8,
         Requirement.HELM,
+        Requirement.JDK,
         Requirement.KUBECTL,
         Requirement.LANGUAGE_SERVER,
         Requirement.STRACE,
