@@ -93,6 +93,15 @@ async def test_pod_is_left_to_its_kubelet(cluster):
     assert (await cluster.settled("Pod"))["metadata"]["deletionGracePeriodSeconds"] == 30
 
 
+@pytest.mark.parametrize("year", [2020, 2200])
+async def test_pod_is_deleted_if_its_kubelet_has_no_recent_heartbeat(cluster, year):
+    spec = {"renewTime": f"{year}-01-01T00:00:00.000000Z", "leaseDurationSeconds": 40}
+    await Objects(cluster.api.registry, "kube-node-lease").create("Lease", "node", spec=spec)
+    await cluster.create("Pod", spec=POD_WITH_CLAIM)
+    await cluster.delete("Pod")
+    await cluster.wait_until_gone("Pod")
+
+
 async def test_job_and_namespace_deletions_complete(cluster):
     for name in "ab":
         await cluster.create("Job", name, spec={"template": {"spec": pod_spec(restartPolicy="Never")}})

@@ -28,6 +28,13 @@ def test_node_exists_from_the_start(cluster: Server) -> None:
     assert lease["metadata"]["ownerReferences"][0]["uid"] == node["metadata"]["uid"]
 
 
+def test_manual_node_gets_no_lease(cluster: Server) -> None:
+    metadata = {"name": "own", "annotations": {"crdkit/simulate": "manual"}}
+    cluster.apply({"apiVersion": "v1", "kind": "Node", "metadata": metadata})
+    cluster.simulation.advance(0)
+    assert [lease["metadata"]["name"] for lease in cluster.list("Lease", namespace="kube-node-lease")] == ["crdkit"]
+
+
 def test_pod_starts_after_the_startup_time(cluster: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(cluster._backend.simulation.cluster().kubelet, "startup_seconds", 600)
     for _ in range(2):  # A new pod with the same name takes as long.

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import time
+from datetime import datetime
 from typing import Final
 
 from typing_extensions import override
@@ -20,7 +22,7 @@ _RECHECK_SECONDS: Final = 5.0
 class PodTerminationController(Controller):
     """Stands in for the kubelet by removing terminating pods at once, without waiting for their grace period.
 
-    A pod whose node has a heartbeat Lease is left to that node's kubelet.
+    A pod whose node has a heartbeat Lease that has not expired is left to that node's kubelet.
     """
 
     prefix = _POD.prefix
@@ -36,9 +38,20 @@ class PodTerminationController(Controller):
         entry = self.cache.get(key)
         if entry is None or not (pod := json.decode(entry.value))["metadata"].get("deletionGracePeriodSeconds"):
             return
-        if self.cache.get(f"{LEASE.prefix}kube-node-lease/{pod['spec'].get('nodeName')}"):
+        if self._has_heartbeat(pod["spec"].get("nodeName", "")):
             self.queue.add_after(key, _RECHECK_SECONDS)  # A node with a heartbeat has a kubelet to do this.
             return
         options = {"gracePeriodSeconds": 0, "preconditions": {"uid": pod["metadata"]["uid"]}}
         with ignore_concurrent_changes():
             await self.client.delete(self.registry.resource_of(_POD), key, options, _USER)
+
+    def _has_heartbeat(self, node: str) -> bool:
+        entry = self.cache.get(f"{LEASE.prefix}kube-node-lease/{node}")
+        if entry is None:
+            return False
+        spec = json.decode(entry.value).get("spec", {})
+        if not spec.get("renewTime") or not spec.get("leaseDurationSeconds"):
+            return True
+        # An earlier server with a simulation leaves its Leases behind, possibly with a clock that was advanced.
+        age = time.time() - datetime.fromisoformat(spec["renewTime"]).timestamp()
+        return abs(age) < int(spec["leaseDurationSeconds"])

@@ -129,7 +129,7 @@ class NodeKubelet(Machine):
         outcome = self.behavior(obj).outcome
         if outcome != "manual":
             await self._report_status(obj, outcome)
-        await self._renew_lease(obj)
+            await self._renew_lease(obj)
 
     async def _report_status(self, node: JsonObject, outcome: str) -> None:
         now = self.clock.now()
