@@ -35,3 +35,9 @@ def test_objects_are_matched_by_name_and_position() -> None:
         {"no objects": 1},
     )
     assert (combined.files, combined.hints) == ({"x": None, "y": None, "z": WHY}, ["one", "two"])
+
+
+def test_patch_levels_have_different_names() -> None:
+    subject = Subject("f", 0, "a")
+    reports = {V1_34._replace(patch=1): Report([error(subject, "old")], [subject]), V1_34: Report([], [subject])}
+    assert [finding.message for finding in versions.combine(reports).findings] == ["old (Kubernetes 1.34.1)"]

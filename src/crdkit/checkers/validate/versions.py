@@ -33,8 +33,9 @@ def combine(reports: Mapping[KubeVersion, Report]) -> Report:
             # A file that one version has used does not count as skipped.
             if file not in combined.files or combined.files[file]:
                 combined.files[file] = reason
+        name = f"{kube}.{kube.patch}" if kube.patch else str(kube)
         for finding in dict.fromkeys(report.findings):
-            versions_of.setdefault(replace(finding, subject=same[finding.subject]), []).append(str(kube))
+            versions_of.setdefault(replace(finding, subject=same[finding.subject]), []).append(name)
     for finding, versions in versions_of.items():
         message = finding.message
         if len(versions) != len(reports):
