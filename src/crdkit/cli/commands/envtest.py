@@ -32,10 +32,16 @@ _SERVER_OPTIONS: Final = [
         "envtest -- go test ./...",
         "envtest --kube-version 1.34 --controllers -- make test",
         "envtest --simulate -- go test ./...",
+        "envtest --kube-version 1.34.1 -- mvn test",
         "envtest --path",
     ),
 )
-@click.option("--path", "print_path", is_flag=True, help="Print a directory for KUBEBUILDER_ASSETS and exit.")
+@click.option(
+    "--path",
+    "print_path",
+    is_flag=True,
+    help="Print a directory for KUBEBUILDER_ASSETS or KUBE_API_TEST_DIR, and exit.",
+)
 @click.option("--allow-unused", is_flag=True, help="Do not fail if COMMAND never starts an API server.")
 @options.section(
     options.CLUSTER,
@@ -44,7 +50,8 @@ _SERVER_OPTIONS: Final = [
         default=str(DEFAULT),
         show_default=True,
         metavar="VERSION",
-        help=f"Kubernetes version to emulate, such as 1.34 or v1.34.3. Versions before {_OLDEST} run as {_OLDEST}.",
+        help=f"Kubernetes version to emulate, such as 1.34, or in full if the suite pins one. "
+        f"Versions before {_OLDEST} run as {_OLDEST}.",
     ),
     click.option(
         "--controllers/--no-controllers",
