@@ -33,7 +33,8 @@ def combine(reports: Mapping[KubeVersion, Report]) -> Report:
             # A file that one version has used does not count as skipped.
             if file not in combined.files or combined.files[file]:
                 combined.files[file] = reason
-        name = f"{kube}.{kube.patch}" if kube.patch else str(kube)
+        is_ambiguous = [str(other) for other in reports].count(str(kube)) > 1
+        name = f"{kube}.{kube.patch}" if is_ambiguous else str(kube)
         for finding in dict.fromkeys(report.findings):
             versions_of.setdefault(replace(finding, subject=same[finding.subject]), []).append(name)
     for finding, versions in versions_of.items():
