@@ -5,7 +5,7 @@ import pytest
 import crdkit
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.fields import locate, subfields, whole
+from crdkit.checkers.versions.fields import locate, subfields, whole
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator
 from crdkit.checkers.versions.tester.routes import write_errors
 from tests.support.checkers.widgets import array, boolean, integer, manifest, mapping, string, struct, version, widget

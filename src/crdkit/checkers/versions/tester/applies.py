@@ -18,7 +18,7 @@ from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.managedfields import kinds
 from crdkit.apiserver.managedfields.manager import FieldManager
 from crdkit.checkers.samples.nodes import Node, SchemaPath, format_schema_path
-from crdkit.checkers.versions.tester.fields import replaced, subfields, whole
+from crdkit.checkers.versions.fields import replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
 from crdkit.checkers.versions.tester.routes import Route

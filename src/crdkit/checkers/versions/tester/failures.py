@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.versions.tester.fields import Part, replaced, subfields, whole
+from crdkit.checkers.versions.fields import Part, replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, show
 from crdkit.checkers.versions.tester.routes import Failure, Route

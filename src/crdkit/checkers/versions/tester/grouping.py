@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.samples.nodes import SchemaPath
-from crdkit.checkers.versions.tester.fields import is_within
+from crdkit.checkers.versions.fields import is_within
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.route_test import RouteTest
 

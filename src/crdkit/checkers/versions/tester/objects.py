@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.nodes import MAX_SIZE, Node, SchemaPath, size_of
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.fields import Part, Path, all_fields, is_within, replaced, subfields, whole
+from crdkit.checkers.versions.fields import Part, Path, all_fields, is_within, replaced, subfields, whole
 from crdkit.checkers.versions.tester.values import Syntax, Values, ValueSource, is_arbitrary, is_free_form
 
 _SEVERAL: Final = 2

@@ -10,7 +10,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.samples.nodes import SchemaPath
-from crdkit.checkers.versions.tester.fields import Path
+from crdkit.checkers.versions.fields import Path
 
 
 class Rule(enum.Enum):

@@ -10,11 +10,11 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.samples.nodes import Node, SchemaPath
+from crdkit.checkers.versions.comparison import Outcome
+from crdkit.checkers.versions.fields import all_fields, is_within
 from crdkit.checkers.versions.tester.applies import Applies
-from crdkit.checkers.versions.tester.comparison import Outcome
 from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.failures import Diagnosis
-from crdkit.checkers.versions.tester.fields import all_fields, is_within
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.routes import Failure, Route, Trip

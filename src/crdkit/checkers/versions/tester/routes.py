@@ -19,9 +19,9 @@ from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.checkers.samples.built_in_types import has_built_in_default
 from crdkit.checkers.samples.nodes import SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.comparison import Difference, Outcome, compare, is_blank
+from crdkit.checkers.versions.comparison import Difference, Outcome, compare, is_blank
+from crdkit.checkers.versions.fields import Part, Path, locate, whole
 from crdkit.checkers.versions.tester.conversions import TimedConverter
-from crdkit.checkers.versions.tester.fields import Part, Path, locate, whole
 from crdkit.checkers.versions.tester.problems import Problem, Rule, Step, Verb, show
 
 _DIFFERENCES: Final = {

@@ -7,7 +7,7 @@ from typing import TypeAlias
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.samples.nodes import Node
-from crdkit.checkers.versions.tester.fields import Part, Path, replaced, whole
+from crdkit.checkers.versions.fields import Part, Path, replaced, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 
 Condition: TypeAlias = Callable[[JsonObject], Awaitable[bool]]

@@ -22,8 +22,8 @@ from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.samples.nodes import SchemaPath, format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
+from crdkit.checkers.versions.fields import all_fields, subfields
 from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreachable
-from crdkit.checkers.versions.tester.fields import all_fields, subfields
 from crdkit.checkers.versions.tester.grouping import group_by_cause
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, Proof, Rule
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport

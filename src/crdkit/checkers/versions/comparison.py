@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta.quantity import Quantity, parse_quantity
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import fingerprint
 from crdkit.checkers.samples.nodes import Node
-from crdkit.checkers.versions.tester.fields import Part, whole
+from crdkit.checkers.versions.fields import Part, whole
 
 _USER_METADATA: Final = ("labels", "annotations")
 """The only metadata that a conversion can change."""

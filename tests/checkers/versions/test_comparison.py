@@ -6,7 +6,7 @@ import crdkit
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.checkers.samples.nodes import format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.comparison import compare
+from crdkit.checkers.versions.comparison import compare
 from tests.support.checkers.conversions import QUANTITY
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
