@@ -6,37 +6,29 @@ import copy
 import itertools
 import json
 from collections.abc import Callable, Iterator
-from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 import pytest
 from click.testing import CliRunner, Result
 
-from crdkit.checkers.remote.client import ApiError, Client, Unreachable
-from crdkit.checkers.remote.kubeconfig import load_context
+from crdkit.checkers.remote.client import Client, Unreachable
 from crdkit.cli.main import main
 from scripts.differential.servers import Server
-from tests.support.conversion_webhook import conversion_webhook
-from tests.support.crds import CRDS, MERGE, build_crd
-from tests.support.kubeconfigs import write_kubeconfig
-from tests.support.waiting import wait_until
+from tests.support.checkers.migration import (
+    APPLY,
+    BOOLEAN,
+    INTEGER,
+    STRING,
+    Apps,
+    error_of,
+    installed_apps,
+    keyed,
+    struct,
+)
+from tests.support.crds import CRDS, MERGE
 
 Json = Any
-APPLY = "application/apply-patch+yaml"
-STRING, INTEGER, BOOLEAN = {"type": "string"}, {"type": "integer"}, {"type": "boolean"}
-_numbers = itertools.count()
-
-
-def struct(**properties: Json) -> Json:
-    return {"type": "object", "properties": properties}
-
-
-def keyed(key: str, **properties: Json) -> Json:
-    items = struct(**{key: STRING}, **properties) | {"required": [key]}
-    return {"type": "array", "items": items, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": [key]}
-
-
 STRINGS = {"type": "array", "items": STRING}
 SET = STRINGS | {"x-kubernetes-list-type": "set"}
 IMMUTABLE = STRING | {"x-kubernetes-validations": [{"rule": "self == oldSelf"}]}
@@ -122,102 +114,22 @@ def convert(obj: Json, api_version: str) -> Json:
     return obj | {"apiVersion": api_version, "spec": spec}
 
 
-class Apps:
-    """A CRD whose webhook moves fields from v1 to v2. A test can replace ``function``, the webhook's code."""
-
-    def __init__(self, client: Client, kubeconfig: Path) -> None:
-        self.client, self.kubeconfig = client, kubeconfig
-        self.singular = f"app{next(_numbers)}"
-        self.name = f"{self.singular}s.example.com"
-        self.function: Callable[[Json, str], Json] = convert
-        self.conversion: Json = None
-        self.schemas = {"v1": V1, "v2": V2}
-
-    def manifest(self, storage: str, served: dict[str, bool]) -> Json:
-        crd = build_crd(self.singular, {}, versions=tuple(served), storage=storage)
-        for version in crd["spec"]["versions"]:
-            version["schema"] = {"openAPIV3Schema": struct(**self.schemas[version["name"]])}
-            version |= {"served": served[version["name"]], "subresources": {"status": {}}}
-        crd["spec"]["conversion"] = self.conversion
-        return crd
-
-    def release(self, storage: str, **served: bool) -> None:
-        """Install the CRD, and wait until a real server has switched to it."""
-        marker = f"release{next(_numbers)}"
-        crd = self.manifest(storage, served)
-        for version in crd["spec"]["versions"]:
-            version["schema"]["openAPIV3Schema"]["properties"]["release"] = STRING | {"enum": [marker]}
-        self.client.call("PATCH", f"{CRDS}/{self.name}?fieldManager=test", crd, content_type=APPLY)
-        body = self.body(storage, "probe", release=marker)
-        wait_until(lambda: not error_of(self.client.call, "POST", f"{self.path(storage, '')[:-1]}?dryRun=All", body))
-
-    def path(self, version: str, name: str = "a") -> str:
-        return f"/apis/example.com/{version}/namespaces/default/{self.singular}s/{name}"
-
-    def body(self, version: str, name: str, **content: Json) -> Json:
-        metadata = content.pop("metadata", {}) | {"name": name}
-        return {"apiVersion": f"example.com/{version}", "kind": self.singular.title(), "metadata": metadata, **content}
-
-    def apply(self, manager: str, version: str, name: str = "a", **content: Json) -> Json:
-        path = self.path(version, name) + ("/status" if "status" in content else "")
-        body = self.body(version, name, **content)
-        return self.client.call("PATCH", f"{path}?fieldManager={manager}", body, content_type=APPLY)
-
-    def update(self, manager: str, version: str, **content: Json) -> Json:
-        path = self.path(version) + ("/status" if "status" in content else "")
-        return self.client.call("PATCH", f"{path}?fieldManager={manager}", content, content_type=MERGE)
-
-    def get(self, name: str = "a") -> Json:
-        return self.client.call("GET", self.path("v2", name))
-
-    def owners(self, name: str = "a") -> Json:
-        """Return the fields of each manager, whose entries must all be of v2."""
-        entries = self.get(name)["metadata"]["managedFields"]
-        assert {entry["apiVersion"] for entry in entries} == {"example.com/v2"}
-        return {entry["manager"]: entry["fieldsV1"] for entry in entries}
-
-    def stored_versions(self) -> list[str]:
-        return self.client.call("GET", f"{CRDS}/{self.name}")["status"]["storedVersions"]
-
-    def migrate(self, *options: str) -> Result:
-        arguments = ["versions", "migrate-storage", f"--kubeconfig={self.kubeconfig}", self.name, *options]
-        return CliRunner().invoke(main, arguments, catch_exceptions=False)
-
-    def assert_migrates(self) -> None:
-        result = self.migrate()
-        assert (result.exit_code, result.stderr) == (0, "")
-
-    def assert_blocked(self, message: str) -> None:
-        """Check that the dry run and the migration both report a problem, and write nothing."""
-        before = self.get()
-        for result in (self.migrate("--dry-run"), self.migrate()):
-            assert result.exit_code == 1
-            assert f"{self.name}: {message}" in result.stderr
-        assert "nothing was written" in result.stderr
-        assert self.get() == before
-
-
-def error_of(function: Callable[..., Json], *arguments: Json, **keywords: Json) -> str:
-    try:
-        function(*arguments, **keywords)
-    except ApiError as error:
-        return str(error)
-    return ""
-
-
 def spec_fields(*names: str) -> Json:
     return {"f:spec": {f"f:{name}": {} for name in names}}
 
 
 @pytest.fixture
 def apps(server: Server, tmp_path: Path) -> Iterator[Apps]:
-    cluster = {"server": server.url, "insecure-skip-tls-verify": True}
-    kubeconfig = write_kubeconfig(tmp_path, cluster, {"token": "admintoken"})
-    with closing(Client(load_context([kubeconfig]))) as client:
-        apps = Apps(client, kubeconfig)
-        with conversion_webhook(lambda obj, version: apps.function(obj, version)) as apps.conversion:  # noqa: PLW0108
-            apps.release("v1", v1=True, v2=True)
-            yield apps
+    with installed_apps(server.url, tmp_path, {"v1": V1, "v2": V2}, convert) as installed:
+        yield installed
+
+
+def assert_keeps_managers(apps: Apps) -> None:
+    """Check that only the values of the unserved v1 are in doubt, and migrate nevertheless."""
+    result = apps.migrate("--force")
+    (message,) = result.stderr.splitlines()
+    assert "cannot check which values the webhook would lose, because v1 is not served" in message
+    assert result.exit_code == 0
 
 
 CONFIGURATIONS = {
@@ -254,7 +166,10 @@ def test_each_manager_owns_what_it_would_have_applied_in_the_new_version(apps: A
     for manager, content in CONFIGURATIONS.items():
         converted = convert(copy.deepcopy({"metadata": {}} | content), "example.com/v2")
         apps.apply(manager, "v2", "b", **{name: value for name, value in converted.items() if value})
-    apps.assert_migrates()
+    if is_served:
+        apps.assert_migrates()
+    else:
+        assert_keeps_managers(apps)
     assert apps.owners("a") == apps.owners("b")
     assert apps.get("a")["spec"] == apps.get("b")["spec"]
 
@@ -264,7 +179,7 @@ def test_manager_can_change_and_delete_moved_fields_after_the_old_version_is_rem
     apps.apply("deployer", "v1", spec={"size": 3, "hostPort": "a:1", "ports": ports})
     apps.apply("other", "v1", spec={"image": "web"})
     apps.release("v2", v1=False, v2=True)
-    apps.assert_migrates()
+    assert_keeps_managers(apps)
     apps.release("v2", v2=True)
     changed = {"replicas": 4, "host": "b", "port": "2", "endpoints": [{"id": "http", "port": 81}]}
     assert apps.apply("deployer", "v2", spec=changed)["spec"] == changed | {"template": {"image": "web"}}
@@ -285,7 +200,7 @@ def test_field_without_a_manager_gets_none(apps: Apps) -> None:
     entries[0]["fieldsV1"] = spec_fields("left")
     apps.update("editor", "v1", metadata={"managedFields": entries})
     apps.release("v2", v1=False, v2=True)
-    apps.assert_migrates()
+    assert_keeps_managers(apps)
     assert apps.owners() == {"deployer": spec_fields("right")}
 
 
@@ -293,7 +208,7 @@ def test_manager_of_one_field_does_not_get_the_item_around_it(apps: Apps) -> Non
     apps.apply("deployer", "v2", spec={"endpoints": [{"id": "http"}]})
     apps.update("editor", "v1", spec={"ports": [{"name": "http", "number": 80}]})
     apps.release("v2", v1=False, v2=True)
-    apps.assert_migrates()
+    assert_keeps_managers(apps)
     assert apps.owners()["editor"] == {"f:spec": {"f:endpoints": {'k:{"id":"http"}': {"f:port": {}}}}}
 
 
@@ -307,7 +222,7 @@ def test_manager_does_not_get_a_field_that_only_enables_its_own(apps: Apps) -> N
     apps.apply("deployer", "v1", spec={"size": 3})
     apps.release("v2", v1=False, v2=True)
     apps.function = require_mode
-    apps.assert_migrates()
+    assert_keeps_managers(apps)
     assert apps.owners() == {"switch": spec_fields("mode"), "deployer": spec_fields("replicas")}
 
 
@@ -317,7 +232,7 @@ def test_update_entries_are_converted_and_merged(apps: Apps) -> None:
     apps.update("operator", "v1", status={"ready": 1})
     apps.release("v2", v1=False, v2=True)
     apps.update("editor", "v2", spec={"same": "x"})
-    apps.assert_migrates()
+    assert_keeps_managers(apps)
     endpoints = {'k:{"id":"http"}': {"f:port": {}}, 'k:{"id":"new"}': {".": {}, "f:id": {}}}
     assert apps.owners() == {
         "deployer": {"f:spec": {"f:endpoints": {'k:{"id":"http"}': {".": {}, "f:id": {}}}}},
@@ -388,7 +303,9 @@ def test_webhook_may_omit_zero_values_that_can_still_be_read(apps: Apps) -> None
     apps.release("v2", v1=False, v2=True)
     apps.assert_blocked('default/a: cannot find spec.size of field manager "deployer"')
     apps.release("v2", v1=True, v2=True)
-    apps.assert_migrates()
+    result = apps.migrate()
+    assert result.exit_code == 0
+    assert "warning: default/a: spec.size may change its meaning: 0 comes back as no value" in result.stderr
     assert apps.owners() == {"deployer": spec_fields("right")}
 
 
@@ -405,7 +322,7 @@ def test_webhook_may_add_zero_values_of_other_types(apps: Apps) -> None:
     apps.apply("deployer", "v1", spec=spec, metadata={"labels": {}})
     apps.function = add_zero_values
     apps.release("v2", v1=True, v2=True)
-    apps.assert_migrates()
+    assert apps.migrate().exit_code == 0
     assert apps.owners() == {"deployer": {"f:spec": {"f:endpoints": {'k:{"id":"http"}': {".": {}, "f:id": {}}}}}}
 
 
@@ -416,30 +333,6 @@ def test_owned_field_that_the_webhook_drops_is_lost_only_when_forced(apps: Apps)
     assert apps.migrate("--force").exit_code == 0
     apps.release("v2", v1=True, v2=True)
     assert apps.client.call("GET", apps.path("v1"))["spec"] == {"size": 3}
-
-
-@pytest.mark.parametrize(
-    ("spec", "path", "result"),
-    [
-        ({"steps": [{"run": "make"}]}, "spec.steps[*].run", {"steps": [{}]}),
-        ({"paused": False}, "spec.paused", {"paused": True}),
-    ],
-)
-def test_lost_value_of_a_served_version_is_reported(apps: Apps, spec: Json, path: str, result: Json) -> None:
-    def lose_values(obj: Json, api_version: str) -> Json:
-        obj["spec"] = {name: value for name, value in obj.get("spec", {}).items() if value}
-        if "steps" in obj["spec"]:
-            obj["spec"]["steps"] = [{} for _ in obj["spec"]["steps"]]
-        return obj | {"apiVersion": api_version}
-
-    apps.apply("deployer", "v1", spec=spec | {"same": "x"})
-    apps.function = lose_values
-    paused = BOOLEAN | {"default": True} if "paused" in spec else BOOLEAN
-    apps.schemas["v2"] = {"spec": struct(same=STRING, paused=paused, steps={"type": "array", "items": struct()})}
-    apps.release("v2", v1=True, v2=True)
-    apps.assert_blocked(f"default/a: {path} would be lost")
-    assert apps.migrate("--force").exit_code == 0
-    assert apps.client.call("GET", apps.path("v1"))["spec"] == result | {"same": "x"}
 
 
 def test_unchanged_fields_that_are_hard_to_observe_keep_their_managers(apps: Apps) -> None:
@@ -454,7 +347,7 @@ def test_unchanged_fields_that_are_hard_to_observe_keep_their_managers(apps: App
     apps.apply("deployer", "v1", spec={"fixed": [{"name": "a"}], "filled": {}})
     entries = apps.update("editor", "v1", spec={"free": {"a": {"b": 1}}})["metadata"]["managedFields"]
     apps.release("v2", v1=False, v2=True)
-    apps.assert_migrates()
+    assert_keeps_managers(apps)
     assert apps.owners() == {entry["manager"]: entry["fieldsV1"] for entry in entries}
 
 
@@ -543,7 +436,7 @@ def test_list_of_two_managers_that_becomes_atomic_without_a_webhook_is_reported(
 
 def test_diff_reports_managers_that_need_a_removed_webhook(apps: Apps, tmp_path: Path) -> None:
     apps.apply("deployer", "v1", spec={"size": 3})
-    apps.release("v2", v1=False, v2=True)
+    apps.release("v2", v1=True, v2=True)
     crd = apps.manifest("v2", {"v1": False, "v2": True})
     crd["spec"]["conversion"] = {"strategy": "None"}
     (tmp_path / "new.json").write_text(json.dumps(crd))
@@ -574,7 +467,7 @@ def for_each_request(apps: Apps, monkeypatch: pytest.MonkeyPatch, action: Callab
     for number in itertools.count(1):
         apps.release("v1", v1=True, v2=True)
         apps.apply("deployer", "v1", spec={"size": 3, "steps": [{"run": "make"}]})
-        apps.release("v2", v1=False, v2=True)
+        apps.release("v2", v1=True, v2=True)
         with monkeypatch.context() as patch:
             requests = intercept(patch, number, action)
             result = apps.migrate()
@@ -623,6 +516,6 @@ def test_similar_objects_share_their_dry_runs(apps: Apps, monkeypatch: pytest.Mo
         apps.apply("deployer", "v1", name, spec={"size": size})
     apps.release("v2", v1=False, v2=True)
     requests = intercept(monkeypatch, 0, pytest.fail)
-    apps.assert_migrates()
+    assert_keeps_managers(apps)
     assert {request.partition("?")[0] for request in requests if "dryRun" in request} == {f"PATCH {apps.path('v2')}"}
     assert apps.owners("c") == {"deployer": spec_fields("replicas")}

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.patterns import compile_pattern
 from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS
-from crdkit.apimachinery.gocompat import duration, rfc3339
+from crdkit.apimachinery.gocompat import duration, json, rfc3339
 from crdkit.apimachinery.meta.quantity import Quantity, parse_quantity
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import fingerprint
@@ -145,9 +145,9 @@ def _identity(part: Part, item: Json) -> bytes:
 def _outcome(node: Node, before: Json, after: Json) -> Outcome:
     """Return what it means that a value came back as another, if the two cannot be compared part by part."""
     if _is_empty(after):
-        return Outcome.AMBIGUOUS if _is_zero(before) else Outcome.LOST
+        return Outcome.AMBIGUOUS if is_zero(before) else Outcome.LOST
     if _is_empty(before):
-        return Outcome.AMBIGUOUS if _is_zero(after) else Outcome.ADDED
+        return Outcome.AMBIGUOUS if is_zero(after) else Outcome.ADDED
     if type(before) in (int, float) and type(after) in (int, float):
         return Outcome.EQUIVALENT if before == after else Outcome.CHANGED
     if _parse_alike(duration.parse, before, after) or _parse_alike(_instant, before, after):
@@ -161,16 +161,29 @@ def _outcome(node: Node, before: Json, after: Json) -> Outcome:
     return Outcome.EQUIVALENT if has_units or _holds_quantity(node) else Outcome.AMBIGUOUS
 
 
+def describe(part: Part, after: Json) -> str:
+    """Return a text with the value of a ``part`` before and ``after`` a round trip."""
+    result = f"{show(part.value)} comes back as {show(after)}"
+    if after is ABSENT and part.node.schema.has_default:
+        return f"{result}, and the default is {show(part.node.schema.default)}"
+    return result
+
+
+def show(value: Json) -> str:
+    """Return a value as JSON with sorted keys, as kubectl shows it, or ``no value`` for `ABSENT`."""
+    return "no value" if value is ABSENT else json.encode(value, sort=True).decode()
+
+
 def is_blank(value: Json) -> bool:
     """Return whether a value is present, but empty or zero."""
-    return value is not ABSENT and (_is_empty(value) or _is_zero(value))
+    return value is not ABSENT and (_is_empty(value) or is_zero(value))
 
 
 def _is_empty(value: Json) -> bool:
     return value is ABSENT or value in (None, "", [], {})
 
 
-def _is_zero(value: Json) -> bool:
+def is_zero(value: Json) -> bool:
     """Return whether a value is one that Go writes for a field that is not set, or leaves out although it is set."""
     if not isinstance(value, str):
         return bool(value == 0)

@@ -131,6 +131,7 @@ def test_loses_fields_only_when_forced(server, api):
     server.apply({"apiVersion": "example.com/v1beta1", "kind": "Kiln", "metadata": {"name": "a"}, "color": "blue"})
     server.apply(renaming_crd("v1"))
     loss = f"{NAME}: color would be lost: it is in v1beta1 but not in v1\n"
+    loss += f'{NAME}: default/a: color would be lost: "blue" comes back as no value\n'
     assert run(server, "--dry-run")[::2] == (1, loss)
     assert run(server) == (
         1,

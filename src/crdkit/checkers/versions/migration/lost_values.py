@@ -1,4 +1,4 @@
-"""Finds the values that a conversion webhook loses when an object is saved in the storage version.
+"""Finds the values of an object that would change if it were saved in the storage version.
 
 A server converts the response to a dry-run write to the storage version and back. A request in the version in which the
 object is stored therefore shows what would be left of it.
@@ -6,49 +6,87 @@ object is stored therefore shows what would be left of it.
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apiextensions.schema.defaulting import Defaulter
+from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, mapping_at
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
 from crdkit.checkers.remote.client import Client
-from crdkit.checkers.versions.migration.object_fields import is_zero
+from crdkit.checkers.samples.nodes import Node, format_schema_path
+from crdkit.checkers.versions.comparison import Difference, Outcome, compare, describe, is_zero
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER
 
+_EFFECTS: Final = {
+    Outcome.LOST: "would be lost",
+    Outcome.CHANGED: "would be changed",
+    Outcome.ADDED: "would be added",
+    Outcome.AMBIGUOUS: "may change its meaning",
+}
+_MAX_DETAIL_LENGTH: Final = 300
 
-class _Scalar(NamedTuple):
-    """What is compared of a value. A webhook may reorder lists, and write ``60s`` as ``1m0s``."""
 
-    path: str
-    is_zero: bool
+class Problem(NamedTuple):
+    """A reason not to migrate an object. ``message`` is the same for all objects with it, and ``detail`` is not."""
+
+    message: str
+    detail: str = ""
+    is_warning: bool = False
+    """Whether the object is migrated nevertheless."""
 
 
-def find_lost_values(client: Client, path: str) -> list[str]:
-    """Return the fields that the object at the URL path ``path`` would lose, with ``[*]`` for any list item.
+class DryRun(NamedTuple):
+    """An object in the API version with the schema ``root``, as it is read now and after it has been written."""
 
-    A zero value is lost only if another value, such as a default, takes its place. Raises `ApiError`.
+    root: Node
+    before: JsonObject
+    after: JsonObject
+
+    @property
+    def defaulted(self) -> JsonObject:
+        """The object before the write, with the defaults that it lacks if it is stored in another version."""
+        obj: JsonObject = deep_copy(self.before)
+        Defaulter(self.root.schema).apply(obj)
+        return obj
+
+
+def write_dry_run(client: Client, path: str, root: Node) -> DryRun:
+    """Save the object at the URL path ``path`` unchanged, in a dry run. Raises `ApiError`."""
+    before = client.call("GET", path)
+    patch = {"metadata": {"resourceVersion": before["metadata"]["resourceVersion"]}}
+    after = client.call("PATCH", f"{path}?dryRun=All&fieldManager={FIELD_MANAGER}", patch, content_type=MERGE_PATCH)
+    return DryRun(root, before, after)
+
+
+def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
+    """Yield a problem for each value to which a ``dry_run`` may have given another meaning.
+
+    ``written`` is the dry run in the version that the migration writes.
     """
-    stored = client.call("GET", path)
-    patch = {"metadata": {"resourceVersion": stored["metadata"]["resourceVersion"]}}
-    saved = client.call("PATCH", f"{path}?dryRun=All&fieldManager={FIELD_MANAGER}", patch, content_type=MERGE_PATCH)
-    before = _count_scalars(stored)
-    after = _count_scalars(saved)
-    added = {scalar.path for scalar in after - before}
-    return sorted({scalar.path for scalar in before - after if not scalar.is_zero or scalar.path in added})
+    defaults = [difference.after for difference in compare(written.root, written.before, written.defaulted)]
+    for difference in compare(dry_run.root, dry_run.defaulted, dry_run.after):
+        if difference.outcome is Outcome.EQUIVALENT or _is_conversion_data(difference, written.before):
+            continue
+        is_default = difference.part.value is ABSENT and difference.after in defaults
+        message = f"{format_schema_path(difference.part.field)} {_EFFECTS[difference.outcome]}"
+        detail = describe(difference.part, difference.after)
+        if len(detail) > _MAX_DETAIL_LENGTH:
+            detail = f"{detail[:_MAX_DETAIL_LENGTH]}..."
+        yield Problem(message, detail, is_warning=is_default or _is_usually_harmless(difference))
 
 
-def _count_scalars(obj: JsonObject) -> Counter[_Scalar]:
-    return Counter(_scalars({name: value for name, value in obj.items() if name != "metadata"}, ROOT))
+def _is_conversion_data(difference: Difference, converted: JsonObject) -> bool:
+    """Return whether an annotation has changed that the webhook consumes in one direction, and writes in the other."""
+    path = difference.part.path
+    if path[:2] != ("metadata", "annotations") or difference.outcome is not Outcome.CHANGED:
+        return False
+    return path[2] not in mapping_at(converted, "metadata", "annotations")
 
 
-def _scalars(value: Json, path: FieldPath) -> Iterator[_Scalar]:
-    if isinstance(value, dict):
-        for name, child in value.items():
-            yield from _scalars(child, path / name)
-    elif isinstance(value, list):
-        for item in value:
-            yield from _scalars(item, path.key("*"))
-    elif value is not None:
-        yield _Scalar(str(path), is_zero(value))
+def _is_usually_harmless(difference: Difference) -> bool:
+    """Return whether a zero value is omitted or added, as every Go client does, or a list with keys is reordered."""
+    if difference.outcome is not Outcome.AMBIGUOUS:
+        return False
+    return is_zero(difference.part.value) or is_zero(difference.after) or isinstance(difference.after, list)

@@ -10,21 +10,25 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import field
+from dataclasses import field, replace
+from functools import cached_property
 from http import HTTPStatus
 from typing import Final, NamedTuple, TypeVar
 
 from crdkit.apiextensions.crd import versions
 from crdkit.apiextensions.crd.schemas import version_schema
 from crdkit.apiextensions.schema import structural
+from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
 from crdkit.checkers.remote.client import ApiError, Client
+from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter, uses_webhook
-from crdkit.checkers.versions.migration.lost_values import find_lost_values
+from crdkit.checkers.versions.migration.lost_values import Problem, find_changed_values, write_dry_run
 from crdkit.checkers.versions.migration.managed_fields import entry_versions
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, apply_configuration
 
@@ -98,15 +102,21 @@ def has_stale_entries(crd: JsonObject, objects: Sequence[ObjectReference]) -> bo
 
 
 def predict_losses(crd: JsonObject) -> list[str]:
-    """Return a warning for each field that a CRD's objects could lose when migrated to the storage version.
+    """Return a message for each loss that a migration of a CRD may cause, and that reading its objects cannot show.
 
-    This compares the versions' schemas. Reading the objects would not help, because the server already prunes those
-    fields from its responses. A CRD with a conversion webhook gets no warnings, since the webhook may move fields.
+    Without a webhook, these are the fields that the storage version lacks, which the server prunes from its responses
+    too. With one, they are the old versions whose values cannot be read.
     """
-    spec = crd["spec"]
-    if spec.get("preserveUnknownFields") or uses_webhook(crd):
+    if uses_webhook(crd):
+        unserved = set(_stored_versions(crd)) - {storage_version(crd), *_served_versions(crd)}
+        return [
+            f"cannot check which values the webhook would lose, because {version} is not served;"
+            " serve it until the migration has finished"
+            for version in sorted(unserved)
+        ]
+    if crd["spec"].get("preserveUnknownFields"):
         return []
-    schemas = {version["name"]: structural.build(version_schema(version) or {}) for version in spec["versions"]}
+    schemas = _schemas(crd)
     targets = dict.fromkeys(filter(None, (storage_version(crd), _write_version(crd))))
     return [
         f"{path} would be lost: it is in {source} but not in {target}"
@@ -148,15 +158,25 @@ class Migration:
         self._version = _write_version(crd) or storage_version(crd)
         self._converter = EntryConverter(client, crd, self._version, kept=(self._version, storage_version(crd)))
 
-    def check(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[str, list[str]]:
-        """Return the reasons why values or field managers could be lost, each with the objects that it applies to."""
-        affected: dict[str, list[str]] = {}
+    @cached_property
+    def _roots(self) -> dict[str, Node]:
+        schemas = _schemas(self.crd)
+        return {name: Node(replace(schema, embedded_resource=True), DEFAULT) for name, schema in schemas.items()}
+
+    def check(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[Problem, list[str]]:
+        """Return the reasons why values or field managers could be lost, each with the objects that it applies to.
+
+        The detail of a problem is that of the first object.
+        """
+        first: dict[Problem, Problem] = {}
+        affected: dict[Problem, dict[str, None]] = {}
         with _in_parallel(self._check_object, objects) as results:
             for reference, problems in results:
                 for problem in problems:
-                    affected.setdefault(problem, []).append(str(reference))
+                    example = first.setdefault(problem._replace(detail=""), problem)
+                    affected.setdefault(example, {})[str(reference)] = None
                 advance()
-        return affected
+        return {problem: list(names) for problem, names in affected.items()}
 
     def run(self, objects: Sequence[ObjectReference], advance: Callable[[], None], *, force: bool) -> MigrationResult:
         """Save the objects again in the storage version, then drop the other versions from ``storedVersions``.
@@ -180,23 +200,24 @@ class Migration:
     def _path(self, reference: ObjectReference, version: str) -> str:
         return f"{_collection_path(self.crd, version, reference.namespace)}/{reference.name}"
 
-    def _check_object(self, reference: ObjectReference) -> list[str]:
-        return [*self._check_values(reference), *self._check_managers(reference)]
+    def _check_object(self, reference: ObjectReference) -> list[Problem]:
+        return [*self._check_values(reference), *map(Problem, self._check_managers(reference))]
 
-    def _check_values(self, reference: ObjectReference) -> Iterator[str]:
-        if not uses_webhook(self.crd):  # predict_losses covers such a CRD.
+    def _check_values(self, reference: ObjectReference) -> Iterator[Problem]:
+        """Save an object in dry runs: in the version to write, and in each one in which it may be stored."""
+        readable = [version for version in _served_versions(self.crd) if version in _stored_versions(self.crd)]
+        try:
+            dry_runs = {
+                version: write_dry_run(self._client, self._path(reference, version), self._roots[version])
+                for version in dict.fromkeys([*readable, self._version])
+            }
+        except ApiError as error:
+            # After a conflict, another client has already saved the object in the storage version.
+            if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT):
+                yield Problem(f"cannot check which values would be lost: {error}")
             return
-        target = storage_version(self.crd)
-        for version in _served_versions(self.crd):
-            if version == target or version not in _stored_versions(self.crd):
-                continue
-            try:
-                for path in find_lost_values(self._client, self._path(reference, version)):
-                    yield f"{path} would be lost: the webhook does not convert it from {version} to {target} and back"
-            except ApiError as error:
-                # After a conflict, another client has already saved the object in the storage version.
-                if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT):
-                    yield f"cannot check which values would be lost: {error}"
+        for dry_run in dry_runs.values():
+            yield from find_changed_values(dry_run, dry_runs[self._version])
 
     def _check_managers(self, reference: ObjectReference) -> Sequence[str]:
         if not reference.other_versions:
@@ -266,6 +287,10 @@ def _in_parallel(
 def _reference(crd: JsonObject, obj: JsonObject) -> ObjectReference:
     meta, others = obj["metadata"], frozenset(entry_versions(obj) - {storage_version(crd), _write_version(crd)})
     return ObjectReference(meta.get("namespace", ""), meta["name"], meta["resourceVersion"], others)
+
+
+def _schemas(crd: JsonObject) -> dict[str, Structural]:
+    return {version["name"]: structural.build(version_schema(version) or {}) for version in crd["spec"]["versions"]}
 
 
 def _stored_versions(crd: JsonObject) -> list[str]:

@@ -11,9 +11,10 @@ from typing import NamedTuple
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.samples.nodes import SchemaPath, format_schema_path
+from crdkit.checkers.versions.comparison import show
 from crdkit.checkers.versions.fields import Part, replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb, show
+from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
 from crdkit.checkers.versions.tester.routes import Route, Trip
 from crdkit.checkers.versions.tester.shrinking import shrink
 

@@ -12,9 +12,10 @@ from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.versions.comparison import show
 from crdkit.checkers.versions.fields import Part, replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path
-from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, show
+from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule
 from crdkit.checkers.versions.tester.routes import Failure, Route
 from crdkit.checkers.versions.tester.shrinking import shrink
 from crdkit.checkers.versions.tester.values import SYNTAXES, Syntax, Values, is_free_form

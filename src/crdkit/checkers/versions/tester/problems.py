@@ -5,9 +5,7 @@ from __future__ import annotations
 import enum
 from typing import Final, NamedTuple, TypeAlias
 
-from crdkit.apiextensions.schema.structural import ABSENT
-from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.samples.nodes import SchemaPath
 from crdkit.checkers.versions.fields import Path
@@ -179,8 +177,3 @@ class Proof(NamedTuple):
     steps: tuple[Step, ...]
     others: frozenset[Key] = frozenset()
     """The keys of all problems that the example has."""
-
-
-def show(value: Json) -> str:
-    """Return a value as JSON with sorted keys, as kubectl shows it, or ``no value`` for `ABSENT`."""
-    return "no value" if value is ABSENT else json.encode(value, sort=True).decode()

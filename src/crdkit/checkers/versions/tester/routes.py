@@ -19,10 +19,10 @@ from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.checkers.samples.built_in_types import has_built_in_default
 from crdkit.checkers.samples.nodes import SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.comparison import Difference, Outcome, compare, is_blank
+from crdkit.checkers.versions.comparison import Difference, Outcome, compare, describe, is_blank
 from crdkit.checkers.versions.fields import Part, Path, locate, whole
 from crdkit.checkers.versions.tester.conversions import TimedConverter
-from crdkit.checkers.versions.tester.problems import Problem, Rule, Step, Verb, show
+from crdkit.checkers.versions.tester.problems import Problem, Rule, Step, Verb
 
 _DIFFERENCES: Final = {
     Outcome.LOST: (Rule.VALUE_LOST, "lost in {}"),
@@ -136,7 +136,7 @@ class Route:
             elif is_generated and part.path[0] != "metadata" and len(part.path) > len(part.field):
                 rule = Rule.UNUSUAL_VALUE
                 message = "made-up fields in it do not survive {}"
-            problems.append(Problem(rule, part.field, message.format(self.name), _describe(part, after), part.path))
+            problems.append(Problem(rule, part.field, message.format(self.name), describe(part, after), part.path))
         return problems
 
     def _is_unset_in_kubernetes(self, part: Part, after: Json) -> bool:
@@ -224,13 +224,6 @@ class Route:
         if any(version.storage for version in self.versions):
             return []
         return [Step(Verb.STORE, self.other.version.name)]
-
-
-def _describe(part: Part, after: Json) -> str:
-    result = f"{show(part.value)} comes back as {show(after)}"
-    if after is ABSENT and part.node.schema.has_default:
-        return f"{result}, and the default is {show(part.node.schema.default)}"
-    return result
 
 
 def _is_passed_on(part: Part, arbitrary: list[Json]) -> bool:

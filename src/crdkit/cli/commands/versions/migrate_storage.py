@@ -25,7 +25,7 @@ from crdkit.cli import options, reporting
 )
 @click.option("--context", metavar="NAME", help="The kubeconfig context to use.")
 @click.option("--dry-run", is_flag=True, help="Only report which CRDs have objects to migrate, and what would be lost.")
-@click.option("--force", is_flag=True, help="Migrate even if fields or their managers would be lost.")
+@click.option("--force", is_flag=True, help="Migrate even if values or their managers would be lost.")
 def migrate_storage(
     *, names: tuple[str, ...], kubeconfig: Path | None, context: str | None, dry_run: bool, force: bool
 ) -> None:
@@ -38,8 +38,8 @@ def migrate_storage(
     Name each CRD in full, such as crontabs.stable.example.com. Without names, the command lists the objects of all
     CRDs, and migrates each CRD that has an old version in status.storedVersions, or entries for an unserved version.
 
-    Nothing is written without --force if a field would be lost, or if its manager cannot be determined. The check of
-    a conversion webhook is more thorough while the old version is still served, so use --dry-run before that ends.
+    Nothing is written without --force if a value would be lost or changed, or if its manager cannot be determined.
+    With a conversion webhook, migrate while the old version is still served: its values cannot be checked later.
 
     Exits with 0 on success, 1 if objects remain to be migrated, and 2 if the cluster could not be accessed.
     """
@@ -73,12 +73,15 @@ def _report_losses(client: Client, migration: Migration) -> bool:
             return True
         progress.begin(f"Checking the objects of {name}", len(objects))
         problems = migration.check(objects, progress.advance)
-        losses += [f"{_describe_objects(affected)}: {problem}" for problem, affected in problems.items()]
     if not objects:
         return False
     for loss in losses:
         reporting.warn(f"{name}: {loss}")
-    return bool(losses)
+    for problem, affected in problems.items():
+        severity = "warning" if problem.is_warning else ""
+        texts = (name, severity, _describe_objects(affected), problem.message, problem.detail)
+        reporting.warn(": ".join(filter(None, texts)))
+    return bool(losses) or not all(problem.is_warning for problem in problems)
 
 
 def _describe_objects(names: list[str]) -> str:

@@ -1,0 +1,214 @@
+"""``crdkit versions test`` and ``migrate-storage`` agree on what a conversion loses, and a server confirms it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import pytest
+
+import crdkit
+from scripts.differential.servers import Server
+from tests.support.checkers.migration import BOOLEAN, INTEGER, STRING, Apps, installed_apps, keyed, struct
+from tests.support.crds import MERGE
+
+Json = Any
+GONE = object()
+STRINGS = {"type": "array", "items": STRING}
+MAP = {"type": "object", "additionalProperties": STRING}
+PORTS = keyed("name", port=INTEGER)
+STEPS = {"type": "array", "items": struct(run=STRING, shell=STRING)}
+FREE = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+A = {"name": "a", "port": 1}
+B = {"name": "b", "port": 2}
+LOSS_RULES = {"value-lost", "value-changed", "value-added", "zero-value-lost"}
+
+
+class Case(NamedTuple):
+    """A webhook that turns ``before`` in ``spec.x`` into ``converted``, which a client then reads as ``after``."""
+
+    schema: Json
+    before: Json
+    converted: Json
+    field: str = "spec.x"
+    new_default: Json = GONE
+
+    @property
+    def after(self) -> Json:
+        if self.converted is not GONE:
+            return self.converted
+        return self.schema.get("default", self.new_default)
+
+    @property
+    def schemas(self) -> Json:
+        new = self.schema if self.new_default is GONE else self.schema | {"default": self.new_default}
+        return {"v1": {"spec": struct(x=self.schema, name=STRING)}, "v2": {"spec": struct(x=new, name=STRING)}}
+
+    def convert(self, obj: Json, api_version: str) -> Json:
+        value = obj.get("spec", {}).get("x", GONE)
+        if api_version.endswith("v2") and "spec" in obj and value == self.before:
+            obj["spec"] = spec_with(self.converted, obj["spec"])
+        return obj | {"apiVersion": api_version}
+
+
+def spec_with(value: Json, spec: Json = None) -> Json:
+    others = {"name": "n"} if spec is None else {name: item for name, item in spec.items() if name != "x"}
+    return others if value is GONE else others | {"x": value}
+
+
+LOSSES = {
+    "default-replaces-number": Case(INTEGER | {"default": 7}, 365, GONE),
+    "new-default-replaces-number": Case(INTEGER, 365, GONE, new_default=7),
+    "default-replaces-string": Case(STRING | {"default": "daily"}, "weekly", GONE),
+    "default-replaces-false": Case(BOOLEAN | {"default": True}, before=False, converted=GONE),
+    "default-replaces-zero": Case(INTEGER, 0, GONE, new_default=3),
+    "default-replaces-empty-string": Case(STRING, "", GONE, new_default="auto"),
+    "string-dropped": Case(STRING, "kept", GONE),
+    "number-clamped": Case(INTEGER, 365, 30),
+    "number-zeroed": Case(INTEGER, 5, 0),
+    "fraction-rounded": Case({"type": "number"}, 1.5, 1),
+    "boolean-inverted": Case(BOOLEAN, before=True, converted=False),
+    "case-changed": Case(STRING, "Web", "web"),
+    "duration-truncated": Case(STRING, "90s", "1m0s"),
+    "unit-changed": Case(STRING, "1Gi", "1G"),
+    "time-zone-dropped": Case(STRING, "2025-01-01T01:00:00+01:00", "2025-01-01T01:00:00Z"),
+    "value-invented": Case(STRING, GONE, "invented"),
+    "item-dropped": Case(STRINGS, ["a", "b"], ["a"]),
+    "item-repeated": Case(STRINGS, ["a", "b"], ["a", "a"], "spec.x[*]"),
+    "atomic-list-sorted": Case(STRINGS, ["b", "a"], ["a", "b"]),
+    "field-of-item-dropped": Case(STEPS, [{"run": "a", "shell": "sh"}], [{"run": "a"}], "spec.x[*].shell"),
+    "values-of-items-swapped": Case(PORTS, [A, B], [A | {"port": 2}, B | {"port": 1}], "spec.x[*].port"),
+    "map-value-changed": Case(MAP, {"a": "1"}, {"a": "2"}, "spec.x.*"),
+    "map-key-dropped": Case(MAP, {"example.com/a": "", "b": "1"}, {"b": "1"}),
+    "unknown-field-changed": Case(FREE, {"a": {"b": 1}}, {"a": {"b": 2}}),
+}
+HARMLESS = {
+    "duration": Case(STRING, "60s", "1m0s"),
+    "quantity": Case(STRING, "1024Mi", "1Gi"),
+    "time-zone": Case(STRING, "2025-01-01T01:00:00+01:00", "2025-01-01T00:00:00Z"),
+    "empty-string-omitted": Case(STRING, "", GONE),
+    "empty-list-added": Case(STRINGS, GONE, []),
+    "set-sorted": Case(STRINGS | {"x-kubernetes-list-type": "set"}, ["b", "a"], ["a", "b"]),
+}
+WARNINGS = {
+    "zero-omitted": Case(INTEGER, 0, GONE),
+    "false-added": Case(BOOLEAN, GONE, converted=False),
+    "new-default-added": Case(INTEGER, GONE, GONE, new_default=7),
+    "map-list-sorted": Case(PORTS, [B, A], [A, B]),
+}
+UNCERTAIN = {
+    "number-in-string": Case(STRING, "1.10", "1.1"),
+    "object-without-fields-omitted": Case(struct(), {}, GONE),
+}
+
+
+def cases(table: dict[str, Case]) -> pytest.MarkDecorator:
+    return pytest.mark.parametrize("case", table.values(), ids=table.keys())
+
+
+@contextmanager
+def stored_in_v1(
+    url: str, directory: Path, case: Case, convert: Callable[[Json, str], Json] | None = None, **metadata: Json
+) -> Iterator[Apps]:
+    """Provide a CRD that has switched to v2. Its object ``a`` has a field manager, and ``b`` has none."""
+    with installed_apps(url, directory, case.schemas, convert or case.convert) as apps:
+        for name in "ab":
+            apps.apply("deployer", "v1", name, spec=spec_with(case.before), metadata=metadata)
+        apps.client.call("PATCH", apps.path("v1", "b"), {"metadata": {"managedFields": [{}]}}, content_type=MERGE)
+        assert "managedFields" not in read(apps, "b")["metadata"]
+        apps.release("v2", v1=True, v2=True)
+        yield apps
+
+
+def read(apps: Apps, name: str) -> Json:
+    return apps.client.call("GET", apps.path("v1", name))
+
+
+def values(apps: Apps) -> list[Json]:
+    return [read(apps, name)["spec"].get("x", GONE) for name in "ab"]
+
+
+def conversion_findings(apps: Apps, case: Case) -> set[tuple[str, str]]:
+    """Return the severity and the field of each value that the conversion test finds changed, starting in v1."""
+    crd = crdkit.load(apps.manifest("v2", {"v1": True, "v2": True}))
+    report = crdkit.check_conversion(crd, case.convert, objects=[apps.body("v1", "a", spec=spec_with(case.before))])
+    rules = LOSS_RULES | {"ambiguous-value", "default-added"}
+    return {(found.severity, found.field) for found in report.findings if found.rule in rules and found.version == "v1"}
+
+
+@cases(LOSSES)
+def test_loss_is_reported_by_both_and_written_only_when_forced(server: Server, tmp_path: Path, case: Case) -> None:
+    with stored_in_v1(server.url, tmp_path, case) as apps:
+        assert ("error", case.field) in conversion_findings(apps, case)
+        result = apps.migrate()
+        assert result.exit_code == 1
+        assert f"{apps.name}: default/a and 1 other object: {case.field}" in result.stderr
+        assert values(apps) == [case.before] * 2
+        assert apps.migrate("--force").exit_code == 0
+        assert values(apps) == [case.after] * 2
+
+
+@cases(HARMLESS)
+def test_other_form_of_a_value_is_reported_by_neither(server: Server, tmp_path: Path, case: Case) -> None:
+    with stored_in_v1(server.url, tmp_path, case) as apps:
+        assert not conversion_findings(apps, case)
+        apps.assert_migrates()
+        assert values(apps) == [case.after] * 2
+
+
+@cases(WARNINGS)
+def test_change_that_clients_also_make_is_a_warning_of_both(server: Server, tmp_path: Path, case: Case) -> None:
+    with stored_in_v1(server.url, tmp_path, case) as apps:
+        assert conversion_findings(apps, case) == {("warning", case.field)}
+        result = apps.migrate()
+        assert result.exit_code == 0
+        assert f"{apps.name}: warning: default/a and 1 other object: {case.field}" in result.stderr
+        assert values(apps) == [case.after] * 2
+
+
+@cases(UNCERTAIN)
+def test_value_that_may_change_its_meaning_is_not_written(server: Server, tmp_path: Path, case: Case) -> None:
+    with stored_in_v1(server.url, tmp_path, case) as apps:
+        assert conversion_findings(apps, case) == {("warning", case.field)}
+        apps.assert_blocked("default/a and 1 other object: spec.x may change its meaning")
+
+
+def test_report_has_the_value_before_and_after(server: Server, tmp_path: Path) -> None:
+    with stored_in_v1(server.url, tmp_path, LOSSES["default-replaces-number"]) as apps:
+        apps.assert_blocked("default/a and 1 other object: spec.x would be lost: 365 comes back as 7\n")
+
+
+def test_values_of_an_unserved_version_are_not_written_unchecked(server: Server, tmp_path: Path) -> None:
+    case = LOSSES["number-clamped"]
+    with stored_in_v1(server.url, tmp_path, case) as apps:
+        apps.release("v2", v1=False, v2=True)
+        apps.assert_blocked("cannot check which values the webhook would lose, because v1 is not served")
+        apps.release("v2", v1=True, v2=True)
+        assert values(apps) == [case.before] * 2
+
+
+def test_dropped_label_is_a_loss(server: Server, tmp_path: Path) -> None:
+    def drop_labels(obj: Json, api_version: str) -> Json:
+        obj.get("metadata", {}).pop("labels", None)
+        return obj | {"apiVersion": api_version}
+
+    labels = {"example.com/tier": "web"}
+    with stored_in_v1(server.url, tmp_path, HARMLESS["duration"], drop_labels, labels=labels) as apps:
+        apps.assert_blocked("default/a and 1 other object: metadata.labels")
+
+
+def test_webhook_may_rewrite_the_annotation_in_which_it_keeps_data(server: Server, tmp_path: Path) -> None:
+    def keep_data(obj: Json, api_version: str) -> Json:
+        annotations = obj.setdefault("metadata", {}).setdefault("annotations", {})
+        annotations.pop("example.com/data", None)
+        if api_version.endswith("v1"):
+            annotations["example.com/data"] = "new"
+        return obj | {"apiVersion": api_version}
+
+    annotations = {"example.com/data": "old"}
+    with stored_in_v1(server.url, tmp_path, HARMLESS["duration"], keep_data, annotations=annotations) as apps:
+        result = apps.migrate("--dry-run")
+        assert "would be" not in result.stderr
+        assert "2 objects" in result.stdout
