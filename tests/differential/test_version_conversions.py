@@ -5,7 +5,7 @@ from contextlib import closing
 import pytest
 
 import crdkit
-from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.versions.tester.problems import Rule, Verb, show
 from tests.support.checkers.conversions import BROKEN, QUESTIONABLE, by_spec
 from tests.support.conversion_webhook import conversion_webhook

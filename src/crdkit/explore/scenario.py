@@ -8,9 +8,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.gocompat import duration, json, yaml
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents, fields

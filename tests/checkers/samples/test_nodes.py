@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.apiextensions.schema.structural import ABSENT, build
+from crdkit.apiextensions.schema.structural import build
+from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import Element, Node, value_at

@@ -3,7 +3,7 @@
 import pytest
 
 import crdkit
-from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.samples.nodes import format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.comparison import compare

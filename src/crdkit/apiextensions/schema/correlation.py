@@ -8,8 +8,8 @@ from __future__ import annotations
 from itertools import repeat
 from typing import Final
 
-from crdkit.apiextensions.schema.structural import ABSENT, Structural
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 
 _KEY_TYPES: Final = frozenset((str, int, float, bool))

@@ -10,8 +10,8 @@ from typing import TypeAlias
 
 from crdkit.apiextensions.schema.embedded import EmbeddedResources
 from crdkit.apiextensions.schema.pruning import prune
-from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS, Structural
-from crdkit.apimachinery.meta.types import Json
+from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, Structural
+from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import KubeVersion
 

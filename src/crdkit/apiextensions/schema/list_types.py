@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from crdkit.apiextensions.schema.structural import ABSENT, Structural
+from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apiextensions.schema.traversal import NodeFilter
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
-from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.types import ABSENT, Json
 
 
 class UniqueLists:

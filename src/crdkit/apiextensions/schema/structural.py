@@ -3,23 +3,13 @@
 from __future__ import annotations
 
 import builtins
-import enum
 from collections.abc import Mapping
 from dataclasses import field
 from functools import lru_cache
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.apimachinery.meta.types import Json, JsonObject
-
-
-class Absent(enum.Enum):
-    """The type of `ABSENT`, which distinguishes a missing value from null."""
-
-    ABSENT = enum.auto()
-
-
-ABSENT: Final = Absent.ABSENT
+from crdkit.apimachinery.meta.types import ABSENT, Absent, Json, JsonObject
 
 TYPE_FIELDS: Final = ("apiVersion", "kind")
 RESOURCE_FIELDS: Final = frozenset((*TYPE_FIELDS, "metadata"))

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import chain, cycle, islice, takewhile
 from typing import Final
 
-from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS, TYPE_FIELDS
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, TYPE_FIELDS
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.samples import scalars
 from crdkit.checkers.samples.hints import Hints

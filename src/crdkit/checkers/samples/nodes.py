@@ -11,12 +11,12 @@ from crdkit.apiextensions.schema import pruning
 from crdkit.apiextensions.schema.defaulting import Defaulter
 from crdkit.apiextensions.schema.list_types import UniqueLists
 from crdkit.apiextensions.schema.rules.rule_set import SchemaRules
-from crdkit.apiextensions.schema.structural import ABSENT, TYPE_FIELDS, Structural
+from crdkit.apiextensions.schema.structural import TYPE_FIELDS, Structural
 from crdkit.apiextensions.schema.validation.validator import Validator
 from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import StatusError
-from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.samples.hints import Hints, junctor_branches

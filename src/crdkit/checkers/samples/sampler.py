@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.dry_run.result import ValidationResult

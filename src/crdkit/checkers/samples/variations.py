@@ -7,9 +7,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
-from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.samples.nodes import ANY, Element, Node, SchemaPath, format_schema_path
 from crdkit.checkers.samples.sampler import Sampler

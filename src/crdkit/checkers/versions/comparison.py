@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.patterns import compile_pattern
-from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS
+from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS
 from crdkit.apimachinery.gocompat import duration, json, rfc3339
 from crdkit.apimachinery.meta.quantity import Quantity, parse_quantity
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import fingerprint
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.fields import Part, whole

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple, TypeAlias
 
-from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, Step
 from crdkit.checkers.samples.variations import Variation
 

@@ -3,7 +3,7 @@
 import pytest
 
 import crdkit
-from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.fields import locate, subfields, whole
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator

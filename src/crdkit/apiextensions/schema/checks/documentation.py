@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import dataclasses
 
-from crdkit.apiextensions.schema.structural import ABSENT, Structural
+from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.apimachinery.meta.version import KubeVersion
 
 

@@ -7,9 +7,10 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apiextensions.schema.checks.documentation import without_ignored_documentation
-from crdkit.apiextensions.schema.structural import ABSENT, Structural
+from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta.errors import FieldError, forbidden, invalid
 from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.apimachinery.meta.version import KubeVersion
 
 _RESTRICTABLE: Final = frozenset(("name", "generateName"))

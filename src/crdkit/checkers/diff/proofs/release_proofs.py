@@ -9,10 +9,9 @@ from itertools import islice
 from typing import Final
 
 from crdkit.apiextensions.crd.model import CRDVersion
-from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.offload import run_sync
 from crdkit.apimachinery.meta.status import StatusError
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, deep_equal
 from crdkit.apiserver.conversion.losses import find_losses
 from crdkit.apiserver.managedfields import kinds

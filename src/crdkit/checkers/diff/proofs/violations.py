@@ -10,8 +10,7 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Final, TypeAlias
 
-from crdkit.apiextensions.schema.structural import ABSENT
-from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.checkers.diff.expressions.terms import COMPARISONS, OLD_SELF, SELF, Term, selection, subterms
 from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.hints import Hints

@@ -6,8 +6,7 @@ from collections.abc import Callable, Iterator
 from itertools import chain, islice, product
 from typing import Final
 
-from crdkit.apiextensions.schema.structural import ABSENT
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.diff.changes import Probe, Proof
 from crdkit.checkers.diff.proofs.violations import violating_values
 from crdkit.checkers.dry_run.result import ValidationResult

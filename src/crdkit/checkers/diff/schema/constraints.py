@@ -10,8 +10,8 @@ from dataclasses import replace
 from typing import Final
 
 from crdkit.apiextensions.schema.formats.recognized import is_recognized
-from crdkit.apiextensions.schema.structural import ABSENT, Structural
-from crdkit.apimachinery.meta.types import Json
+from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_if
 from crdkit.checkers.diff.expressions.patterns import check_inclusion

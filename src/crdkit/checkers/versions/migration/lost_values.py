@@ -10,8 +10,7 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.defaulting import Defaulter
-from crdkit.apiextensions.schema.structural import ABSENT
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, mapping_at
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
 from crdkit.checkers.remote.client import Client

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apiserver.managedfields import entries
 from crdkit.apiserver.managedfields.entries import ManagedFields, ManagerId, VersionedSet
 from crdkit.apiserver.managedfields.fieldpath import sets

@@ -11,9 +11,8 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
-from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.status import StatusError
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.managedfields import kinds
 from crdkit.apiserver.managedfields.manager import FieldManager

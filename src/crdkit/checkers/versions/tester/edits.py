@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
-from crdkit.apiextensions.schema.structural import ABSENT
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.samples.nodes import SchemaPath, format_schema_path
 from crdkit.checkers.versions.comparison import show
 from crdkit.checkers.versions.fields import Part, replaced, subfields, whole

@@ -10,8 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from crdkit.apiextensions.schema.structural import ABSENT
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.checkers.versions.comparison import show
 from crdkit.checkers.versions.fields import Part, replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path

@@ -10,8 +10,8 @@ from typing import Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.nodes import MAX_SIZE, Node, SchemaPath, size_of
 from crdkit.checkers.samples.sampler import Sampler

@@ -8,10 +8,9 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd.model import CRDVersion
-from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.status import StatusError
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.conversion.converter import convert_and_prune
 from crdkit.checkers.dry_run.result import ValidationError

@@ -10,8 +10,7 @@ from itertools import islice
 from random import Random
 from typing import Final, NamedTuple
 
-from crdkit.apiextensions.schema.structural import ABSENT
-from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.checkers.samples import scalars
 from crdkit.checkers.samples.nodes import Node
 
