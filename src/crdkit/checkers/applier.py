@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster, without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
@@ -65,16 +66,18 @@ class Applier:
         plan = Plan(orphaned, (), CRDLibrary(), self._settings.kube)
         report = await validator.apply_plan(self._cluster, plan, self._settings)
 
-        def warn(subject: Subject, path: str, message: str) -> None:
+        def warn(subject: Subject, path: FieldPath, message: str) -> None:
             document = inputs[subject.number].document
             assert isinstance(document, Document)
-            report.findings.append(Finding(subject, document.line(path), Severity.WARNING, path, message))
+            report.findings.append(Finding(subject, document.line(path), Severity.WARNING, str(path), message))
 
         for subject, reason in report.skip_reasons.items():
-            warn(subject, "", f"not applied: {reason}")
+            warn(subject, ROOT, f"not applied: {reason}")
         for subject in report.objects:
             if orphaned[subject.number].document is not inputs[subject.number].document:
-                warn(subject, "metadata.ownerReferences", "removed, because the owners' UIDs are from another cluster")
+                warn(
+                    subject, METADATA / "ownerReferences", "removed, because the owners' UIDs are from another cluster"
+                )
         return report
 
 

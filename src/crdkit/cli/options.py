@@ -12,6 +12,8 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
 import click
 from click.shell_completion import CompletionItem
 
+from crdkit.apimachinery.meta.paths import FieldPath, MalformedPath
+from crdkit.apimachinery.meta.paths import parse as parse_path
 from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
 from crdkit.apiserver.directories import STORE, default_data_directory
 from crdkit.checkers.report import escaping
@@ -150,6 +152,21 @@ class Duration(click.ParamType):  # type: ignore[type-arg]  # generic only since
             if (nanoseconds := duration.parse(str(value))) >= self._least_nanoseconds:
                 return nanoseconds / duration.SECOND
         raise click.BadParameter(f"expected a duration such as 90s, 30m or 1h, got {value!r}", ctx, param)
+
+
+class _FieldPath(click.ParamType):  # type: ignore[type-arg]  # generic only since click 8.4
+    name = "field"
+
+    def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> FieldPath:
+        if isinstance(value, FieldPath):
+            return value
+        try:
+            return parse_path(str(value))
+        except MalformedPath as error:
+            raise click.BadParameter(str(error), ctx, param) from error
+
+
+FIELD_PATH: Final = _FieldPath()
 
 
 class _BoundedInteger(click.ParamType):  # type: ignore[type-arg]  # generic only since click 8.4

@@ -7,6 +7,7 @@ from functools import lru_cache
 from typing import Final
 
 from crdkit.apiextensions.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -68,7 +69,9 @@ def analyze(source: str, kube: KubeVersion) -> Analysis:
     """Validate one CRD given as YAML or JSON, run every lint rule on it, and estimate the cost of its CEL rules."""
     document = parse_one(source, _CRD.file)
     if isinstance(document, Document) and not is_crd(document.value):
-        document = DocumentError("expected a CustomResourceDefinition of apiextensions.k8s.io", document.line("kind"))
+        document = DocumentError(
+            "expected a CustomResourceDefinition of apiextensions.k8s.io", document.line(ROOT / "kind")
+        )
     if isinstance(document, DocumentError):
         return Analysis(None, [parse_finding(_CRD, document)], [])
     inputs = [Input(_CRD.file, document)]

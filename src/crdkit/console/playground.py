@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, STATUS, FieldPath, format_path
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
+from crdkit.checkers.comparison import compare, removed_fields
 from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document, DocumentError
-from crdkit.checkers.manifests.fields import Steps, field_path
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 from crdkit.checkers.report.formats import finding_json
 from crdkit.checkers.validate.results import parse_finding, result_findings
@@ -72,7 +74,7 @@ def _ignored_changes(crd: CRD, document: Document, old: Document, subresource: s
     for field, value in document.value.items():
         is_ignored = field not in ("apiVersion", "kind", "metadata", "status") if subresource else field == "status"
         if is_ignored and value != old.value.get(field):
-            yield Finding(_OBJECT, document.line(field), Severity.WARNING, field, f"ignored, because {reason}")
+            yield Finding(_OBJECT, document.line(ROOT / field), Severity.WARNING, field, f"ignored, because {reason}")
 
 
 def _outcome(findings: Sequence[Finding]) -> JsonObject:
@@ -92,45 +94,28 @@ def _mutations(crd: CRD, document: Document, result: ValidationResult, subresour
     """
     decoded = crd.default(crd.prune(document.value))
     final = result.object or decoded
-    submitted, kept = dict(_walk(document.value)), dict(_walk(final))
     defaulted = [
-        {"path": list(path), "field": field_path(path), "value": value}
-        for path, value in _walk(decoded)
-        if submitted.get(path) is None and submitted.get(path[:-1]) is not None
-        if value is not None and kept.get(path) == value
+        {"path": list(difference.path), "field": format_path(difference.path), "value": difference.after}
+        for difference in compare(document.value, decoded)
+        if difference.before in (ABSENT, None) and difference.after not in (ABSENT, None)
+        if paths.get(final, difference.path) == difference.after
     ]
-    pruned = {field_path(path): value for path, value in submitted.items() if path not in kept and path[:-1] in kept}
-    unknown = set(result.unknown_fields)
-    return {
-        "object": final,
-        "defaulted": defaulted,
-        "pruned": [
-            {"field": field, "line": document.line(field), "reason": _reason(field, value, unknown, subresource)}
-            for field, value in pruned.items()
-        ],
-    }
+    pruned = []
+    for path in removed_fields(document.value, final):
+        reason = _reason(path, document, result, subresource)
+        pruned.append({"field": format_path(path), "line": document.line(path), "reason": reason})
+    return {"object": final, "defaulted": defaulted, "pruned": pruned}
 
 
-def _reason(field: str, value: Json, unknown_fields: set[str], subresource: str) -> str:
+def _reason(path: FieldPath, document: Document, result: ValidationResult, subresource: str) -> str:
     """Explain why the server dropped a field."""
-    if field in unknown_fields:
+    if path in result.unknown_paths:
         return "not in the schema"
-    is_status = field.partition(".")[0] == "status"
+    is_status = path.is_within(STATUS)
     if subresource and not is_status:
         return "ignored by this write"
-    if field.startswith("metadata."):
+    if path.parent.is_within(METADATA):
         return "empty, or set by the server"
-    if value is None:
+    if paths.get(document.value, path) is None:
         return "not nullable"
     return "ignored by this write" if is_status and not subresource else "not in the storage version"
-
-
-def _walk(value: Json, path: Steps = ()) -> Iterator[tuple[Steps, Json]]:
-    """Yield a value and all values inside it, each with its path."""
-    yield path, value
-    if isinstance(value, dict):
-        for name, child in value.items():
-            yield from _walk(child, (*path, name))
-    elif isinstance(value, list):
-        for index, child in enumerate(value):
-            yield from _walk(child, (*path, index))

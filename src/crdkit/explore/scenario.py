@@ -9,11 +9,13 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import duration, json, yaml
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests import documents, fields
+from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
+from crdkit.checkers.manifests.lines import line_of
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
 from crdkit.explore.traces import pointers
@@ -315,7 +317,7 @@ def _parse(file: str, content: JsonObject, source: documents.Source, reading: Re
         if isinstance(parsed, Condition):
             scenario.steps[-1].conditions.append(parsed)
         else:
-            parsed.line = 1 + fields.line_of(source.node, f"steps[{index}]")
+            parsed.line = 1 + line_of(source.node, (ROOT / "steps").index(index))
             scenario.steps.append(parsed)
     return scenario
 

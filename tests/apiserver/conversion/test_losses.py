@@ -32,5 +32,5 @@ def fields(**properties: JsonObject) -> JsonObject:
 )
 def test_pruned_fields(source, target, paths):
     root = build(fields(spec=source, metadata=fields()))
-    assert list(find_pruned_fields(root, build(fields(spec=target)))) == paths
+    assert list(map(str, find_pruned_fields(root, build(fields(spec=target))))) == paths
     assert list(find_pruned_fields(root, root)) == []

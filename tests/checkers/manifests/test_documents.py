@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from crdkit.apimachinery.meta import paths
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import Document, DocumentError, NoInput
 
@@ -25,8 +26,13 @@ def errors(text: str, file: str = "a.yaml") -> list[tuple[str, int]]:
 def test_yaml_line_numbers() -> None:
     first, second = scanned("# one\nkind: A\nspec:\n  a: 1\n--- # two\n\nkind: B\nspec:\n  - b\n  - c: 1\n")
     assert [first.value["kind"], second.value["kind"]] == ["A", "B"]
-    assert [first.line(), first.line("kind"), first.line("spec.a"), first.line("spec.gone.deep")] == [2, 2, 4, 3]
-    assert [second.line(), second.line("spec[1].c"), second.line("spec[7]")] == [7, 10, 8]
+    assert [
+        first.line(),
+        first.line(paths.parse("kind")),
+        first.line(paths.parse("spec.a")),
+        first.line(paths.parse("spec.gone.deep")),
+    ] == [2, 2, 4, 3]
+    assert [second.line(), second.line(paths.parse("spec[1].c")), second.line(paths.parse("spec[7]"))] == [7, 10, 8]
 
 
 def test_skips_empty_documents() -> None:
@@ -41,7 +47,12 @@ def test_expands_lists() -> None:
     text = "kind: List\napiVersion: v1\nitems:\n- kind: A\n  spec: {a: 1}\n- kind: B\n  spec:\n    b: 1\n"
     first, second = scanned(text)
     assert [first.value["kind"], second.value["kind"]] == ["A", "B"]
-    assert [first.line(), first.line("spec.a"), second.line(), second.line("spec.b")] == [4, 5, 6, 8]
+    assert [first.line(), first.line(paths.parse("spec.a")), second.line(), second.line(paths.parse("spec.b"))] == [
+        4,
+        5,
+        6,
+        8,
+    ]
 
 
 def test_items_inherit_the_kind_of_a_typed_list() -> None:
@@ -52,12 +63,16 @@ def test_items_inherit_the_kind_of_a_typed_list() -> None:
 def test_json_line_numbers() -> None:
     text = '{\n  "kind": "List",\n  "items": [\n    {"kind": "A"},\n    {\n      "kind": "B",\n      "spec": {"a.b": 1}\n    }\n  ]\n}'
     first, second = scanned(text, "a.json")
-    assert [first.line("kind"), second.line("kind"), second.line("spec.a.b")] == [4, 6, 7]
+    assert [
+        first.line(paths.parse("kind")),
+        second.line(paths.parse("kind")),
+        second.line(paths.parse("spec.a.b")),
+    ] == [4, 6, 7]
 
 
 def test_reads_a_json_stream() -> None:
     first, second = scanned('{"kind": "A"}\n{"kind": "B",\n "spec": {}}\n', "a.json")
-    assert [first.value["kind"], second.value["kind"], second.line("spec")] == ["A", "B", 3]
+    assert [first.value["kind"], second.value["kind"], second.line(paths.parse("spec"))] == ["A", "B", 3]
 
 
 def test_yaml_that_begins_like_json_is_yaml() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.rules.expressions import (
     CompiledExpression,
@@ -23,7 +24,7 @@ CRD = manifest(version(integer(), "v2"), version(SPEC))
 
 def selected(path):
     obj = widget({"list": [1, 2], "map": {"a.b": "c"}, "pruned": 1})
-    return field_value(obj, find_field(CRD, path), is_resource=True)
+    return field_value(obj, find_field(CRD, paths.parse(path)), is_resource=True)
 
 
 @pytest.mark.parametrize(
@@ -54,20 +55,24 @@ def test_path_that_selects_nothing(path, message):
 
 
 def test_version_defaults_to_the_storage_version():
-    assert [find_field(CRD, "spec", name).node.type for name in (None, "v1", "v2")] == ["object", "object", "integer"]
+    assert [find_field(CRD, paths.parse("spec"), name).node.type for name in (None, "v1", "v2")] == [
+        "object",
+        "object",
+        "integer",
+    ]
     with pytest.raises(FieldPathError, match="has no version v3"):
-        find_field(CRD, "spec", "v3")
+        find_field(CRD, paths.parse("spec"), "v3")
     with pytest.raises(FieldPathError, match="has no storage version"):
-        find_field({}, "spec")
+        find_field({}, paths.parse("spec"))
 
 
 def test_field_without_a_type_is_not_accessible():
     with pytest.raises(FieldPathError, match="not accessible from CEL"):
-        CompiledExpression("true", Variables({}, find_field(CRD, "spec.any")), DEFAULT)
+        CompiledExpression("true", Variables({}, find_field(CRD, paths.parse("spec.any"))), DEFAULT)
 
 
 def test_only_self_and_old_self_have_the_type_of_the_field():
-    inputs = Variables(dict.fromkeys(("self", "oldSelf", "other"), "1m"), find_field(CRD, "spec.period"))
+    inputs = Variables(dict.fromkeys(("self", "oldSelf", "other"), "1m"), find_field(CRD, paths.parse("spec.period")))
     expression = CompiledExpression("[dyn(self), dyn(oldSelf), other]", inputs, DEFAULT)
     assert format_value(expression.evaluate()[0]) == '[duration("60s"), duration("60s"), "1m"]'
     assert expression.estimate is None

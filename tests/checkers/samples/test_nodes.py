@@ -5,10 +5,12 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apiextensions.schema.structural import build
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import Element, Node, value_at
+from crdkit.checkers.samples.nodes import Node
 from tests.support.checkers.widgets import PRESERVE, SET, array, integer, mapping, string, struct
 
 A = {"a": integer()}
@@ -21,16 +23,16 @@ def node(schema):
 @pytest.mark.parametrize(
     ("value", "path", "expected"),
     [
-        ({"a": [{"b": 1, "c": 2}, {}]}, ("a", Element.ITEM, Element.VALUE), 1),
+        ({"a": [{"b": 1, "c": 2}, {}]}, ("a", ANY_ITEM, ANY_KEY), 1),
         ({"a": None}, ("a",), None),
         ({"a": 1}, ("b",), ABSENT),
-        ({"a": 1}, (Element.ITEM,), ABSENT),
+        ({"a": 1}, (ANY_ITEM,), ABSENT),
         ([1], ("a",), ABSENT),
-        ([], (Element.ITEM,), ABSENT),
+        ([], (ANY_ITEM,), ABSENT),
     ],
 )
 def test_value_at(value, path, expected):
-    assert value_at(value, path) == expected
+    assert paths.get(value, path) == expected
 
 
 @pytest.mark.parametrize(
@@ -42,8 +44,8 @@ def test_value_at(value, path, expected):
         (mapping(True), ("b", "c"), False),
         (mapping(False, **PRESERVE), ("b",), False),
         (string(**PRESERVE), ("b",), False),
-        (array(struct(A)), (Element.ITEM, "b"), False),
-        (array(struct(A), **PRESERVE), (Element.ITEM, "b"), True),
+        (array(struct(A)), (ANY_ITEM, "b"), False),
+        (array(struct(A), **PRESERVE), (ANY_ITEM, "b"), True),
         (struct(A, **{"x-kubernetes-embedded-resource": True}), ("metadata", "labels"), True),
     ],
 )

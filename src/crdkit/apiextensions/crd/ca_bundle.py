@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 
@@ -17,7 +17,7 @@ def has_valid_ca_bundle(conversion: JsonObject | None) -> bool:
         return True
     from crdkit.apimachinery.meta.validation.webhook_client import check_ca_bundle  # noqa: PLC0415 (few CRDs have a webhook)
 
-    return not any(check_ca_bundle(bundle, FieldPath()))
+    return not any(check_ca_bundle(bundle, ROOT))
 
 
 def has_usable_ca_bundle(conversion: JsonObject | None, kube: KubeVersion) -> bool:

@@ -9,7 +9,7 @@ from crdkit.apiextensions.crd.schemas import version_schema
 from crdkit.apiextensions.schema.structural import NotStructural, build
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 
@@ -23,7 +23,7 @@ def non_structural_condition(crd: JsonObject, kube: KubeVersion) -> Condition | 
     """
     if not crd["spec"].get("preserveUnknownFields"):
         return None  # Every API version has required structural schemas in order to enable pruning.
-    violations = [errors.invalid("spec.preserveUnknownFields", True, "must be false")]
+    violations = [errors.invalid(SPEC / "preserveUnknownFields", True, "must be false")]
     try:
         violations += _structure_errors(crd, kube)
     except NotStructural as error:

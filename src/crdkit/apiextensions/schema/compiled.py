@@ -18,7 +18,7 @@ from crdkit.apiextensions.schema.metadata import decode_metadata
 from crdkit.apiextensions.schema.structural import NotStructural, Structural, build
 from crdkit.apiextensions.schema.validation.validator import Validator
 from crdkit.apimachinery.meta.errors import ErrorKind, FieldError
-from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 
@@ -57,7 +57,7 @@ class CompiledSchema:
 
     # Pruning and defaulting
 
-    def prune_and_default(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[str]:
+    def prune_and_default(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[FieldPath]:
         """Prune a custom resource and apply its defaults, in place. Return the paths of the unknown fields removed.
 
         A metadata field of the wrong type raises `ValueError`, or is dropped if ``drop_invalid`` is set.
@@ -66,7 +66,7 @@ class CompiledSchema:
         self.apply_defaults(obj)
         return unknown
 
-    def coerce(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[str]:
+    def coerce(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[FieldPath]:
         """Remove unknown fields, disallowed nulls and empty metadata fields from a custom resource, in place.
 
         Returns the paths of the unknown fields. A metadata field of the wrong type raises `ValueError` with a
@@ -74,12 +74,12 @@ class CompiledSchema:
         """
         unknown = self.coerce_metadata(obj, drop_invalid=drop_invalid)
         if not self.preserve_unknown_fields:
-            unknown += sorted(pruning.prune(self.structural, obj, is_resource=True, nulls=True))
+            unknown += sorted(pruning.prune(self.structural, obj, is_resource=True, nulls=True), key=str)
         if self.has_embedded:
-            unknown += sorted(self._embedded.coerce(obj, drop_invalid=drop_invalid))
+            unknown += sorted(self._embedded.coerce(obj, drop_invalid=drop_invalid), key=str)
         return unknown
 
-    def coerce_metadata(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[str]:
+    def coerce_metadata(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[FieldPath]:
         """Remove unknown and empty fields from the top-level metadata, and return the paths of the unknown ones.
 
         A field of the wrong type raises `ValueError`, or is dropped if ``drop_invalid`` is set.
@@ -87,7 +87,7 @@ class CompiledSchema:
         if "metadata" not in obj:
             return []
         obj["metadata"], unknown = decode_metadata(obj["metadata"], self.kube, drop_invalid=drop_invalid)
-        return [f"metadata.{path}" for path in unknown]
+        return [METADATA.join(path) for path in unknown]
 
     def coerce_applied(self, obj: JsonObject) -> None:
         """Remove unknown and empty metadata fields in place, after a server-side apply or mutating admission.
@@ -99,7 +99,7 @@ class CompiledSchema:
             with contextlib.suppress(CoercionError):  # Validation reports malformed embedded resources.
                 self._embedded.coerce(obj)
 
-    def prune(self, obj: JsonObject) -> list[str]:
+    def prune(self, obj: JsonObject) -> list[FieldPath]:
         """Remove the fields that the schema does not specify and return their paths."""
         return [] if self.preserve_unknown_fields else pruning.prune(self.structural, obj, is_resource=True)
 

@@ -6,57 +6,38 @@ This is needed because CRD validation lets such fields through under additionalP
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TypeAlias
 
 from crdkit.apiextensions.schema.embedded import EmbeddedResources
 from crdkit.apiextensions.schema.pruning import prune
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, Structural
-from crdkit.apimachinery.meta.types import ABSENT, Json
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath
+from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import KubeVersion
-
-Steps: TypeAlias = tuple[str | int, ...]
-"""The path from a resource to one of its values: field names, and 0 for a list item."""
-
-
-def wrap(value: Json, steps: Steps) -> Json:
-    """Nest a copy of ``value`` under a path. The steps ``("ports", 0)`` give ``{"ports": [value]}``."""
-    value = deep_copy(value)
-    for step in reversed(steps):
-        value = {step: value} if isinstance(step, str) else [value]
-    return value
 
 
 def prune_defaults(root: Structural, kube: KubeVersion) -> None:
     """Remove unknown fields and malformed metadata from every default value in a schema, in place."""
-    candidates = list(_prunable_defaults(root, ()))
+    candidates = list(_prunable_defaults(root, ROOT))
     if not candidates:
         return
     embedded = EmbeddedResources(root, kube)
-    for node, steps in candidates:
-        value = wrap(node.default, steps)
+    for node, path in candidates:
+        value = paths.replace(ABSENT, path, deep_copy(node.default))
         embedded.coerce(value, drop_invalid=True)
         prune(root, value, is_resource=True)
-        node.default = _unwrap(value, steps)
+        pruned = paths.get(value, path)
+        node.default = ABSENT if pruned is None else pruned
 
 
-def _prunable_defaults(node: Structural, steps: Steps) -> Iterator[tuple[Structural, Steps]]:
-    if isinstance(node.default, dict | list) or (node.has_default and not RESOURCE_FIELDS.isdisjoint(steps)):
-        yield node, steps
+def _prunable_defaults(node: Structural, path: FieldPath) -> Iterator[tuple[Structural, FieldPath]]:
+    if isinstance(node.default, dict | list) or (node.has_default and not RESOURCE_FIELDS.isdisjoint(path)):
+        yield node, path
     for name, child in node.properties.items():
         if child.contains_defaults:
-            yield from _prunable_defaults(child, (*steps, name))
+            yield from _prunable_defaults(child, path / name)
     if node.items is not None:
-        yield from _prunable_defaults(node.items, (*steps, 0))
+        yield from _prunable_defaults(node.items, path / ANY_ITEM)
     if node.values is not None:
-        yield from _prunable_defaults(node.values, (*steps, "*"))
-
-
-def _unwrap(value: Json, steps: Steps) -> Json:
-    """Follow a path of field names and list indexes into ``value``. Return `ABSENT` if nothing, or null, is there."""
-    for step in steps:
-        try:
-            value = value[step]
-        except (LookupError, TypeError):
-            return ABSENT
-    return ABSENT if value is None else value
+        yield from _prunable_defaults(node.values, path / ANY_KEY)

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
-from crdkit.apiextensions.schema.error_limits import format_paths
+from crdkit.apiextensions.schema.error_limits import limit_paths
 from crdkit.apiextensions.schema.metadata import decode_metadata
 from crdkit.apiextensions.schema.structural import TYPE_FIELDS, Structural
 from crdkit.apiextensions.schema.traversal import NodeFilter
@@ -18,6 +19,7 @@ from crdkit.apimachinery.meta.validation import names, objectmeta
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decode_errors import DecodeError
 
+_STRING: Final = Structural(type="string")
 _PLACEHOLDER_NAME: Final = "fakename"
 """Used during validation, because an embedded resource need not have a name."""
 
@@ -40,7 +42,7 @@ class EmbeddedResources:
     def _find(self, value: Json, at: FieldPath) -> Iterator[tuple[JsonObject, FieldPath]]:
         return ((resource, path) for _, resource, path in self._nodes.find(value, at) if isinstance(resource, dict))
 
-    def coerce(self, value: Json, at: FieldPath = ROOT, *, drop_invalid: bool = False) -> list[str]:
+    def coerce(self, value: Json, at: FieldPath = ROOT, *, drop_invalid: bool = False) -> list[FieldPath]:
         """Normalize the metadata of each embedded resource in place, and return the paths of its unknown fields.
 
         A field of the wrong type, such as ``kind: 5``, raises `CoercionError`, or is dropped if ``drop_invalid`` is
@@ -57,7 +59,7 @@ class EmbeddedResources:
                     del resource[field]
             if "metadata" in resource:
                 unknown += self._coerce_metadata(resource, path / "metadata", drop_invalid=drop_invalid)
-        return format_paths(unknown)
+        return limit_paths(unknown)
 
     def _coerce_metadata(self, resource: JsonObject, at: FieldPath, *, drop_invalid: bool) -> list[FieldPath]:
         try:
@@ -66,7 +68,7 @@ class EmbeddedResources:
             if drop_invalid:
                 return []
             raise CoercionError(errors.invalid(at, resource["metadata"], str(error)), self._kube) from error
-        return [at / path for path in unknown]
+        return [at.join(path) for path in unknown]
 
     def validate(self, value: Json, at: FieldPath = ROOT) -> Iterator[FieldError]:
         """Validate the apiVersion, kind and metadata of each embedded resource."""
@@ -99,3 +101,15 @@ def _type_field_error(field: str, value: Json) -> str | None:
     if field == "kind" and (messages := names.dns1035_label(value.lower())):
         return f"may have mixed case, but should otherwise match: {','.join(messages)}"
     return None
+
+
+def with_resource_fields(schema: Structural) -> Structural:
+    """Return a resource's schema with apiVersion, kind and metadata added, since CRDs need not declare them."""
+    metadata = schema.properties.get("metadata", Structural(type="object"))
+    names = {"name": _STRING, "generateName": _STRING, **metadata.properties}
+    metadata = replace(metadata, properties=names, preserve_unknown_fields=True)
+    return replace(
+        schema,
+        properties={**dict.fromkeys(TYPE_FIELDS, _STRING), **schema.properties, "metadata": metadata},
+        required=tuple(dict.fromkeys((*TYPE_FIELDS, *schema.required))),
+    )

@@ -56,11 +56,12 @@ def limit_errors(errors: Iterable[FieldError], kube: KubeVersion, *, inline: boo
     return collected
 
 
-def format_paths(paths: Iterable[FieldPath]) -> list[str]:
-    """Convert field paths to strings for a response, stopping early once the strings total about 16 MiB."""
-    budget, formatted = ErrorBudget(), []
-    for path in map(str, paths):
-        formatted.append(path)
-        if not budget.spend(path):
+def limit_paths(paths: Iterable[FieldPath]) -> list[FieldPath]:
+    """Return field paths as a list, cut off once their texts total about 16 MiB."""
+    budget = ErrorBudget()
+    collected = []
+    for path in paths:
+        collected.append(path)
+        if not budget.spend(str(path)):
             break
-    return formatted
+    return collected

@@ -1,6 +1,7 @@
 """Looks up simple JSON paths, such as ``.spec.size`` or ``.labels['app']``, in a schema.
 
-CRDs use such paths in ``selectableFields`` and in the ``fieldPath`` of a validation rule.
+CRDs use such paths in ``selectableFields`` and in the ``fieldPath`` of a validation rule. The syntax and the errors
+are kube-apiserver's, so this cannot use the parser of crdkit's own options.
 """
 
 from __future__ import annotations
@@ -90,3 +91,8 @@ def _step(at: FieldPath, node: Structural, name: str) -> tuple[FieldPath, Struct
     if node.additional_properties is None:
         raise InvalidFieldPath(_NO_FIELD)
     return at.key(name), node.values
+
+
+def scale_field(path: str) -> FieldPath:
+    """Return the field that a path of the scale subresource names. The server splits such a path at every dot."""
+    return FieldPath(path.removeprefix(".").split("."))

@@ -7,6 +7,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat import fmt, rfc3339
 from crdkit.apimachinery.gocompat.lru import cache_short_strings
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decode_errors import DecodeError
@@ -24,7 +25,7 @@ class Metadata(NamedTuple):
     """Normalized metadata, and the paths of the unknown fields that were removed from it."""
 
     value: JsonObject
-    unknown: list[str]
+    unknown: list[FieldPath]
 
 
 def decode_metadata(metadata: Json, kube: KubeVersion, *, drop_invalid: bool = False) -> Metadata:
@@ -53,7 +54,7 @@ def _decode(metadata: Json, kube: KubeVersion) -> Metadata:
     try:
         decoded = decode(OBJECT_META, _reencode(metadata), kube=kube)
     except DecodeError as error:
-        error.path = f"metadata.{error.path}".removesuffix(".")
+        error.path = METADATA.join(error.path)
         raise
     return Metadata(decoded.value, decoded.strict_paths)
 

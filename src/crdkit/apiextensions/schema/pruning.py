@@ -5,22 +5,19 @@ See https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-r
 
 from __future__ import annotations
 
-from typing import Final, TypeAlias
+from typing import Final
 
-from crdkit.apiextensions.schema.error_limits import format_paths
+from crdkit.apiextensions.schema.error_limits import limit_paths
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, Structural
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.paths import FieldPath, LinkedPath, from_links
 from crdkit.apimachinery.meta.types import Json, JsonObject
-
-_Location: TypeAlias = "tuple[_Location, str | int] | None"
-"""A path as a linked list: the parent's location and a field name or index. Much cheaper to build than `FieldPath`."""
 
 _SCALARS: Final = frozenset((str, int, bool, float))
 _NO_SCHEMA: Final = Structural(nullable=True)
 """Applies to list items and map values without a schema: all their fields are unknown."""
 
 
-def prune(schema: Structural, value: Json, *, is_resource: bool, nulls: bool = False) -> list[str]:
+def prune(schema: Structural, value: Json, *, is_resource: bool, nulls: bool = False) -> list[FieldPath]:
     """Remove the fields that a schema does not specify from a value, in place, and return their paths.
 
     With ``is_resource``, the value always keeps its apiVersion, kind and metadata. With ``nulls``, null fields that
@@ -28,19 +25,12 @@ def prune(schema: Structural, value: Json, *, is_resource: bool, nulls: bool = F
     """
     pruner = _Pruner(unknown_fields=True, nulls=nulls)
     pruner.visit(schema, value, None, is_resource=is_resource)
-    return format_paths(map(_field_path, pruner.removed)) if pruner.removed else []
+    return limit_paths(map(from_links, pruner.removed)) if pruner.removed else []
 
 
 def drop_nulls(schema: Structural, value: Json) -> None:
     """Remove null fields that are not nullable and have no default, in place. Null list items stay."""
     _Pruner(unknown_fields=False, nulls=True).visit(schema, value, None)
-
-
-def _field_path(location: _Location) -> FieldPath:
-    if location is None:
-        return ROOT
-    parent, step = location
-    return _field_path(parent) / step if isinstance(step, str) else _field_path(parent).index(step)
 
 
 class _Pruner:
@@ -50,12 +40,12 @@ class _Pruner:
     """
 
     def __init__(self, *, unknown_fields: bool, nulls: bool) -> None:
-        self.removed: list[_Location] = []
+        self.removed: list[LinkedPath] = []
         self._preserve_all = not unknown_fields
         self._nulls = nulls
 
     def visit(
-        self, schema: Structural, value: Json, at: _Location, preserve: bool = False, is_resource: bool = False
+        self, schema: Structural, value: Json, at: LinkedPath, preserve: bool = False, is_resource: bool = False
     ) -> None:
         """Prune a JSON value and everything nested in it, in place.
 
@@ -75,7 +65,7 @@ class _Pruner:
                         self.visit(items, item, (at, index), preserve)
 
     def _visit_object(
-        self, schema: Structural, obj: JsonObject, at: _Location, preserve: bool = False, is_resource: bool = False
+        self, schema: Structural, obj: JsonObject, at: LinkedPath, preserve: bool = False, is_resource: bool = False
     ) -> None:
         properties = schema.properties
         additional = None if schema.additional_properties is None else schema.values or _NO_SCHEMA

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Key
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -50,7 +50,7 @@ _WITHOUT_VALUE: Final = (ErrorKind.REQUIRED, ErrorKind.FORBIDDEN, ErrorKind.TOO_
 class Check:
     """The facts about a failed check that its message has only as text. They are for tools, and are never sent."""
 
-    path: str = ""
+    path: FieldPath = ROOT
     """The value that was examined, if the error names another field or none."""
     expressions: tuple[str, ...] = ()
     """The CEL expressions that decided the result."""
@@ -71,15 +71,24 @@ NO_CHECK: Final = Check()
 class FieldError:
     """A validation error in one field, such as ``spec.replicas: Invalid value: -1: must be positive``.
 
-    The parts of that message are ``path``, ``kind``, ``value`` and ``detail``. An error about the whole object has
-    the path ``<nil>``.
+    The parts of that message are ``path``, ``kind``, ``value`` and ``detail``.
     """
 
     kind: ErrorKind
-    path: str
+    path: FieldPath
     value: Any
     detail: str
     check: Check = field(default=NO_CHECK, compare=False, repr=False)
+
+    @property
+    def field_text(self) -> str:
+        """The path as the message has it. That of the whole object is ``<nil>``."""
+        return str(self.path) or "<nil>"
+
+    @property
+    def location(self) -> FieldPath:
+        """The field that is at fault, without the stray dots of `below`, and even if the message names none."""
+        return FieldPath(step for step in self.path if step != "") or self.check.path
 
     @property
     def shows_value(self) -> bool:
@@ -95,11 +104,11 @@ class FieldError:
 
     def text(self, kube: KubeVersion) -> str:
         """Return the message, prefixed with the field path."""
-        return f"{self.path}: {self.body(kube)}"
+        return f"{self.field_text}: {self.body(kube)}"
 
     def cause(self, kube: KubeVersion) -> JsonObject:
         """Return the error as a StatusCause."""
-        return {"reason": self.kind.reason, "message": self.body(kube), "field": self.path}
+        return {"reason": self.kind.reason, "message": self.body(kube), "field": self.field_text}
 
 
 def format_value(value: Any, kube: KubeVersion) -> str:
@@ -125,65 +134,71 @@ def join_messages(messages: Iterable[str]) -> str:
     return distinct[0] if len(distinct) == 1 else "[" + ", ".join(distinct) + "]"
 
 
-def _format_path(path: FieldPath | str) -> str:
-    return str(path) or "<nil>"
+def below(parent: FieldPath, relative: FieldPath) -> FieldPath:
+    """Join two paths as kube-apiserver does, which writes a dot between them even before a bracket: ``a.[0]``.
+
+    A field without a name stands for that dot.
+    """
+    if relative and isinstance(relative[0], int | Key):
+        parent /= ""
+    return parent.join(relative)
 
 
-def required(path: FieldPath | str, detail: str = "") -> FieldError:
+def required(path: FieldPath, detail: str = "") -> FieldError:
     """Return an error for a required field that is missing or empty."""
-    return FieldError(ErrorKind.REQUIRED, _format_path(path), "", detail)
+    return FieldError(ErrorKind.REQUIRED, path, "", detail)
 
 
-def invalid(path: FieldPath | str, value: Any, detail: str) -> FieldError:
+def invalid(path: FieldPath, value: Any, detail: str) -> FieldError:
     """Return an error for an invalid value."""
-    return FieldError(ErrorKind.INVALID, _format_path(path), value, detail)
+    return FieldError(ErrorKind.INVALID, path, value, detail)
 
 
-def type_invalid(path: FieldPath | str, value: Any, detail: str) -> FieldError:
+def type_invalid(path: FieldPath, value: Any, detail: str) -> FieldError:
     """Return an error for a value of the wrong type."""
-    return FieldError(ErrorKind.TYPE_INVALID, _format_path(path), value, detail)
+    return FieldError(ErrorKind.TYPE_INVALID, path, value, detail)
 
 
-def not_supported(path: FieldPath | str, value: Any, supported: Sequence[str]) -> FieldError:
+def not_supported(path: FieldPath, value: Any, supported: Sequence[str]) -> FieldError:
     """Return an error for a value outside an enumeration, listing the supported values in the given order."""
     detail = "supported values: " + ", ".join(fmt.quote(item) for item in supported) if supported else ""
-    return FieldError(ErrorKind.NOT_SUPPORTED, _format_path(path), value, detail, Check(supported=tuple(supported)))
+    return FieldError(ErrorKind.NOT_SUPPORTED, path, value, detail, Check(supported=tuple(supported)))
 
 
-def duplicate(path: FieldPath | str, value: Any) -> FieldError:
+def duplicate(path: FieldPath, value: Any) -> FieldError:
     """Return an error for a value that must be unique."""
-    return FieldError(ErrorKind.DUPLICATE, _format_path(path), value, "")
+    return FieldError(ErrorKind.DUPLICATE, path, value, "")
 
 
-def not_found(path: FieldPath | str, value: Any) -> FieldError:
+def not_found(path: FieldPath, value: Any) -> FieldError:
     """Return an error for a reference to something that does not exist."""
-    return FieldError(ErrorKind.NOT_FOUND, _format_path(path), value, "")
+    return FieldError(ErrorKind.NOT_FOUND, path, value, "")
 
 
-def forbidden(path: FieldPath | str, detail: str) -> FieldError:
+def forbidden(path: FieldPath, detail: str) -> FieldError:
     """Return an error for a field that may not be set in this situation."""
-    return FieldError(ErrorKind.FORBIDDEN, _format_path(path), "", detail)
+    return FieldError(ErrorKind.FORBIDDEN, path, "", detail)
 
 
-def internal(path: FieldPath | str, detail: str) -> FieldError:
+def internal(path: FieldPath, detail: str) -> FieldError:
     """Return an error that was not caused by the user's input."""
-    return FieldError(ErrorKind.INTERNAL, _format_path(path), None, detail)
+    return FieldError(ErrorKind.INTERNAL, path, None, detail)
 
 
 def _plural(count: int, noun: str, kube: KubeVersion) -> str:
     return noun if count == 1 and kube.has(Feature.SINGULAR_LIMIT_UNITS) else noun + "s"
 
 
-def too_long(path: FieldPath | str, limit: int, kube: KubeVersion) -> FieldError:
+def too_long(path: FieldPath, limit: int, kube: KubeVersion) -> FieldError:
     """Return an error for a value longer than ``limit`` bytes. A negative limit is left out of the message."""
     detail = f"may not be more than {limit} {_plural(limit, 'byte', kube)}" if limit >= 0 else "value is too long"
-    return FieldError(ErrorKind.TOO_LONG, _format_path(path), "", detail)
+    return FieldError(ErrorKind.TOO_LONG, path, "", detail)
 
 
-def too_many(path: FieldPath | str, count: int, limit: int, kube: KubeVersion) -> FieldError:
+def too_many(path: FieldPath, count: int, limit: int, kube: KubeVersion) -> FieldError:
     """Return an error for a list with more than ``limit`` items. A negative limit is left out of the message."""
     detail = f"must have at most {limit} {_plural(limit, 'item', kube)}" if limit >= 0 else "has too many items"
-    return FieldError(ErrorKind.TOO_MANY, _format_path(path), count, detail)
+    return FieldError(ErrorKind.TOO_MANY, path, count, detail)
 
 
 class ConversionFailed(Exception):

@@ -1,47 +1,331 @@
-"""Field paths in Kubernetes notation, such as ``spec.ports[0].labels[app]``."""
+"""The path of a field, such as ``spec.ports[0].name``: its type, its text, and access to the value at it.
+
+A path has two texts. `format_path` writes the syntax of crdkit's options and reports, and `parse` reads it. ``str()``
+writes what kube-apiserver has in its messages. That does not escape dots, so `locate` needs the object to read it.
+
+Other syntaxes belong to the Kubernetes API, and are read where the server needs them, with its errors: JSON Pointer,
+JSONPath, the ``fieldPath`` of a validation rule, the paths of the scale subresource, and those of managedFields.
+"""
 
 from __future__ import annotations
 
-from typing import Final
+import enum
+import json
+import re
+from collections.abc import Iterable, Iterator
+from fnmatch import fnmatchcase
+from typing import Final, SupportsIndex, TypeAlias, overload
+
+from typing_extensions import override
+
+from crdkit.apimachinery.meta.types import ABSENT, Json
+
+_NAME: Final = re.compile(r"[\w*-]++")
+_BARE_KEY: Final = re.compile(r"[\w.*][\w./*-]*+")
+_STEP: Final = re.compile(
+    rf"""\.(?P<name>{_NAME.pattern})
+    |\[(?:(?P<bare>{_BARE_KEY.pattern})|'(?P<literal>[^']*+)'|(?P<json>"(?:[^"\\]|\\.)*+"))\]""",
+    re.VERBOSE,
+)
+_INDEX: Final = re.compile(r"[0-9]{1,9}")
+_ITEM_KEYS: Final = re.compile(r"\[(\w++)=\"?([^\",\]]*+)[^\]]*+\]")
+"""Server-side apply names a list item by its keys, as in ``[name="http",port=80]``."""
+ITEM_NAMES: Final = ("name", "type")
+"""The fields by which a `Key` selects an item of a list."""
 
 
-class FieldPath:
-    """The location of a field in an object, such as ``spec.ports[0]``, for use in validation errors.
+class Key(str):
+    """A step to the value of a map, as in ``labels[app]``, or to the list item with that name or type.
 
-    Build one with ``(ROOT / "spec" / "ports").index(0)``. Each step only links to its parent, so no string is
-    assembled unless an error needs it.
+    It is equal to a field with the same name, since both select the same value of an object.
     """
 
-    __slots__ = ("parent", "part")
+    __slots__ = ()
 
-    def __init__(self, parent: FieldPath | None = None, part: str = "") -> None:
-        self.parent = parent
-        self.part = part
 
-    def __truediv__(self, name: str) -> FieldPath:
-        return FieldPath(self, "." + name)
+class Wildcard(enum.Enum):
+    """A step that stands for every item of a list, or for every value of a map."""
 
-    def index(self, position: int) -> FieldPath:
+    ANY_ITEM = "[*]"
+    ANY_KEY = ".*"
+
+
+ANY_ITEM: Final = Wildcard.ANY_ITEM
+ANY_KEY: Final = Wildcard.ANY_KEY
+Step: TypeAlias = str | int | Key | Wildcard
+"""The name of a field, the index of a list item, a `Key` or a `Wildcard`."""
+
+
+class FieldPath(tuple[Step, ...]):
+    """The steps that lead to a field of an object or schema. Build one with ``(ROOT / "spec" / "ports").index(0)``."""
+
+    __slots__ = ()
+
+    def __truediv__(self, step: Step) -> FieldPath:
+        return FieldPath((*self, step))
+
+    @override
+    def index(self, position: int) -> FieldPath:  # type: ignore[override]  # It is named after Go's Path.Index.
         """Return this path with a list index appended, as in ``spec.ports[0]``."""
-        return FieldPath(self, f"[{position}]")
+        return FieldPath((*self, position))
 
     def key(self, key: str) -> FieldPath:
         """Return this path with a map key appended, as in ``metadata.labels[app]``."""
-        return FieldPath(self, f"[{key}]")
+        return FieldPath((*self, Key(key)))
 
+    def join(self, steps: Iterable[Step]) -> FieldPath:
+        """Return this path with several steps appended."""
+        return FieldPath((*self, *steps))
+
+    @overload
+    def __getitem__(self, position: SupportsIndex, /) -> Step: ...
+    @overload
+    def __getitem__(self, position: slice, /) -> FieldPath: ...
+    @override
+    def __getitem__(self, position: SupportsIndex | slice, /) -> Step | FieldPath:
+        if isinstance(position, slice):
+            return FieldPath(tuple.__getitem__(self, position))
+        return tuple.__getitem__(self, position)
+
+    @property
+    def parent(self) -> FieldPath:
+        """The path without its last step. The root is its own parent."""
+        return self[:-1]
+
+    def is_within(self, other: tuple[Step, ...]) -> bool:
+        """Return whether this is the path ``other``, or that of a field inside it."""
+        return tuple.__getitem__(self, slice(len(other))) == other
+
+    @override
     def __str__(self) -> str:
-        parts: list[str] = []
-        path: FieldPath | None = self
-        while path is not None:
-            parts.append(path.part)
-            path = path.parent
-        parts.reverse()
-        return "".join(parts).removeprefix(".")
+        return "".join(map(step_in_message, self)).removeprefix(".")
 
+    @override
     def __repr__(self) -> str:
-        return f"FieldPath({str(self)!r})"
+        return f"FieldPath({format_path(self)!r})"
 
 
 ROOT: Final = FieldPath()
+METADATA: Final = ROOT / "metadata"
 SPEC: Final = ROOT / "spec"
 STATUS: Final = ROOT / "status"
+
+LinkedPath: TypeAlias = "tuple[LinkedPath, str | int] | None"
+"""A parent and a step. Pruning and validation visit every value of a request, and this needs no call to build."""
+
+
+def from_links(links: LinkedPath) -> FieldPath:
+    """Return the path that a `LinkedPath` stands for."""
+    steps = []
+    while links is not None:
+        links, step = links
+        steps.append(step)
+    return FieldPath(reversed(steps))
+
+
+# Text.
+
+
+class MalformedPath(ValueError):
+    """A text is not the path of a field. The message says where it goes wrong."""
+
+
+def step_in_message(step: Step) -> str:
+    """Return a step as kube-apiserver writes it, such as ``.ports`` or ``[0]``."""
+    if isinstance(step, Wildcard):
+        return step.value
+    return f"[{step}]" if isinstance(step, int | Key) else f".{step}"
+
+
+def format_path(path: FieldPath) -> str:
+    """Return a text that `parse` reads as the same path, such as ``labels[example.com/tier]``. The root is ``.``."""
+    return "".join(map(_format_step, path)).removeprefix(".") or "."
+
+
+def _format_step(step: Step) -> str:
+    if not isinstance(step, str):
+        return step_in_message(step)
+    if step != "*":
+        if not isinstance(step, Key) and _NAME.fullmatch(step):
+            return f".{step}"
+        if _BARE_KEY.fullmatch(step) and not _INDEX.fullmatch(step):
+            return f"[{step}]"
+    return f"[{json.dumps(step, ensure_ascii=False)}]"
+
+
+def parse(text: str) -> FieldPath:
+    """Return the path for a text such as ``spec.ports[0].name``. Raises `MalformedPath`.
+
+    A key is in brackets, and can be quoted: ``[example.com/tier]``, ``['a b']``, or a JSON string. ``[*]`` is any item,
+    and ``.*`` any key. The text may start with a dot, and a dot alone is the root.
+    """
+    if text == ".":
+        return ROOT
+    source = text if text.startswith((".", "[")) else f".{text}"
+    steps = []
+    position = 0
+    while position < len(source):
+        match = _STEP.match(source, position)
+        if match is None:
+            raise _malformed(text, source[position:])
+        try:
+            steps.append(_parse_step(match))
+        except json.JSONDecodeError as error:
+            raise _malformed(text, match[0]) from error
+        position = match.end()
+    return FieldPath(steps)
+
+
+def _malformed(text: str, rest: str) -> MalformedPath:
+    problem = f"unexpected {rest[-len(text) :]!r}" if text else "it is empty"
+    example = "spec.ports[0].name or metadata.labels[example.com/tier]"
+    return MalformedPath(f"invalid field path {text!r}: {problem}; expected a path such as {example}")
+
+
+def _parse_step(match: re.Match[str]) -> Step:
+    if match["name"]:
+        return ANY_KEY if match["name"] == "*" else match["name"]
+    if match["json"]:
+        return Key(json.loads(match["json"]))
+    if match["literal"] is not None:
+        return Key(match["literal"])
+    if _INDEX.fullmatch(match["bare"]):
+        return int(match["bare"])
+    return ANY_ITEM if match["bare"] == "*" else Key(match["bare"])
+
+
+def locate(text: str, value: Json) -> FieldPath:
+    """Return the path that kube-apiserver means by a ``text`` such as ``data.tls.crt``, in a message about ``value``.
+
+    The longest key that the object has wins. From the first field that it lacks, the text is read by `parse`, or else
+    becomes a single step.
+    """
+    path = ROOT
+    while text := text.removeprefix("."):
+        found = _locate_item(text, value) if isinstance(value, list) else _locate_field(text, value)
+        if found is None:
+            try:
+                return path.join(parse(text))
+            except MalformedPath:
+                return path / text
+        step, length = found
+        path /= step
+        value = value[step]
+        text = text[length:]
+    return path
+
+
+def _locate_field(text: str, value: Json) -> tuple[str, int] | None:
+    """Return the field with which a text starts, and the length of its spelling."""
+    names = value if isinstance(value, dict) else ()
+    for name in sorted(names, key=len, reverse=True):
+        for spelling in (f"[{name}]", name):
+            if text.startswith(spelling) and text[len(spelling) : len(spelling) + 1] in ("", ".", "["):
+                return name, len(spelling)
+    return None
+
+
+def _locate_item(text: str, items: list[Json]) -> tuple[int, int] | None:
+    """Return the index of the only item with which a text starts, and the length of its spelling."""
+    if match := _ITEM_KEYS.match(text):
+        found = [index for index, item in enumerate(items) if str(get(item, ROOT / match[1])) == match[2]]
+        return (found[0], match.end()) if len(found) == 1 else None
+    digits = text.partition("]")[0].removeprefix("[")
+    if _INDEX.fullmatch(digits) and int(digits) < len(items):
+        return int(digits), len(digits) + 2
+    return None
+
+
+def json_pointer(path: FieldPath) -> str:
+    """Return a path of fields and indexes as a JSON Pointer (RFC 6901), such as ``/spec/ports/0``."""
+    return "".join("/" + str(step).replace("~", "~0").replace("/", "~1") for step in path)
+
+
+def matches(pattern: FieldPath, path: FieldPath) -> bool:
+    """Return whether ``path`` is at or below a field that a pattern names.
+
+    In a pattern, ``[*]`` is any one step, ``.*`` is one or more steps, and ``*`` within a name is any text.
+    """
+    ends = {0}
+    for wanted in pattern:
+        if wanted is ANY_KEY:
+            ends = set(range(min(ends) + 1, len(path) + 1))
+        else:
+            ends = {end + 1 for end in ends if end < len(path) and _step_matches(wanted, path[end])}
+        if not ends:
+            return False
+    return True
+
+
+def _step_matches(wanted: Step, step: Step) -> bool:
+    if isinstance(wanted, str) and isinstance(step, str):
+        return fnmatchcase(step, wanted.replace("[", "[[]").replace("?", "[?]"))
+    return wanted in (ANY_ITEM, step)
+
+
+# Values.
+
+
+def get(value: Json, path: FieldPath) -> Json:
+    """Return the value at a path, or `ABSENT`. A wildcard selects the first item or key."""
+    for step in path:
+        position = _position(value, step)
+        if position is None:
+            return ABSENT
+        value = value[position]
+    return value
+
+
+def _position(parent: Json, step: Step) -> str | int | None:
+    """Return the key or the index that a step selects in a value, or None if there is none."""
+    if isinstance(parent, dict):
+        if step is ANY_KEY:
+            return next(iter(parent), None)
+        return step if isinstance(step, str) and step in parent else None
+    if not isinstance(parent, list):
+        return None
+    if isinstance(step, Key):
+        named = (index for name in ITEM_NAMES for index, item in enumerate(parent) if get(item, ROOT / name) == step)
+        return next(named, None)
+    index = 0 if step is ANY_ITEM else step
+    return index if isinstance(index, int) and index < len(parent) else None
+
+
+def replace(value: Json, path: FieldPath, new: Json) -> Json:
+    """Return a copy of a value that has ``new`` at a path, or lacks that field if ``new`` is `ABSENT`.
+
+    Missing parents are added, and an item that a list lacks is appended. The copy shares all that is not on the path.
+    """
+    if not path:
+        return new
+    step = path[0]
+    position = _position(value, step)
+    if position is None:
+        return value if new is ABSENT else _added(value, step, replace(ABSENT, path[1:], new))
+    copy = value.copy()
+    copy[position] = replace(value[position], path[1:], new)
+    if copy[position] is ABSENT:
+        del copy[position]
+    return copy
+
+
+def _added(parent: Json, step: Step, child: Json) -> Json:
+    if isinstance(parent, list):
+        return [*parent, child]
+    if isinstance(step, int) or step is ANY_ITEM:
+        return [child]
+    fields = parent if isinstance(parent, dict) else {}
+    return fields | {"*" if step is ANY_KEY else str(step): child}
+
+
+def walk(value: Json, path: FieldPath = ROOT) -> Iterator[tuple[FieldPath, Json]]:
+    """Yield a value and every value inside it, each after its path and before its own content."""
+    yield path, value
+    if isinstance(value, dict | list):
+        for step, child in value.items() if isinstance(value, dict) else enumerate(value):
+            yield from walk(child, path / step)
+
+
+def scalars(value: Json, path: FieldPath = ROOT) -> Iterator[tuple[FieldPath, Json]]:
+    """Yield each string, number and Boolean in a value, after its path."""
+    return (entry for entry in walk(value, path) if not isinstance(entry[1], dict | list | None))

@@ -1,6 +1,11 @@
-"""Copying and comparison of decoded JSON values."""
+"""Copying, comparison and access for decoded JSON values.
+
+`value_at` and its variants read a constant series of names, without the cost of a `FieldPath`.
+"""
 
 from __future__ import annotations
+
+from collections.abc import Callable
 
 import orjson
 
@@ -89,3 +94,21 @@ def mapping_at(value: Json, *path: str) -> JsonObject:
     """Return the mapping at a path of field names, or an empty mapping if there is none."""
     found = value_at(value, *path)
     return found if isinstance(found, dict) else {}
+
+
+def mapped(value: Json, change: Callable[[Json], Json]) -> Json:
+    """Return a copy of a value in which a function has replaced each key, scalar and null."""
+    if isinstance(value, dict):
+        return {str(change(name)): mapped(item, change) for name, item in value.items()}
+    if isinstance(value, list):
+        return [mapped(item, change) for item in value]
+    return change(value)
+
+
+def without(value: Json, is_removed: Callable[[str, Json], bool]) -> Json:
+    """Return a copy of a value without some fields and items. The function gets the name, or "", and the value."""
+    if isinstance(value, dict):
+        return {name: without(item, is_removed) for name, item in value.items() if not is_removed(name, item)}
+    if isinstance(value, list):
+        return [without(item, is_removed) for item in value if not is_removed("", item)]
+    return value

@@ -6,6 +6,7 @@ converter for the result of a strategic merge patch.
 
 from __future__ import annotations
 
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import Json
 
 
@@ -14,10 +15,10 @@ class UnknownField(str):
 
     __slots__ = ("path",)
 
-    path: str
+    path: FieldPath
 
 
-def unknown_field(path: str, quoted_path: str = "") -> UnknownField:
+def unknown_field(path: FieldPath, quoted_path: str = "") -> UnknownField:
     """Return the message for a field that a schema lacks. By default, the path is quoted without escapes."""
     quoted_path = quoted_path or f'"{path}"'
     message = UnknownField(f"unknown field {quoted_path}")
@@ -28,7 +29,7 @@ def unknown_field(path: str, quoted_path: str = "") -> UnknownField:
 class DecodeError(ValueError):
     """Raised when JSON does not fit a built-in Kubernetes type. The message matches kube-apiserver's."""
 
-    path = ""
+    path = ROOT
     """The field that does not fit, such as ``spec.ports[0].port``."""
 
 

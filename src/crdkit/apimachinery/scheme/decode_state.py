@@ -10,6 +10,7 @@ from typing import Final, NamedTuple, TypeAlias
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.json_scanner import DuplicateField
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, step_in_message
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decode_errors import (
@@ -85,7 +86,7 @@ class DecodeState:
         self.path: list[PathStep] = []
         self.error: DecodeError | None = None
         # Message -> field path. Duplicate YAML keys have no path and come first.
-        self.strict_errors = {message: "" for message in self.duplicates if message.startswith("yaml: ")}
+        self.strict_errors = {message: ROOT for message in self.duplicates if message.startswith("yaml: ")}
         self.converter_errors: list[str] = []
         self._matched_steps: dict[tuple[int, frozenset[str], PathStep], tuple[int, frozenset[str]]] = {}
 
@@ -94,7 +95,7 @@ class DecodeState:
         try:
             decoded = decoder.zero() if value is None else decoder.decode(value, self)
         except DecodeError as error:
-            error.path = _format_path(self.path)
+            error.path = _field_path(self.path)
             raise
         if self.error is not None:
             raise self.error
@@ -124,15 +125,15 @@ class DecodeState:
             from_converter = converter_mismatch(value, expected.go_name, expected.reflect_kind)
             struct, fields = self._error_context()
             self.error = TypeMismatch(actual or json_type_name(value), expected.go_name, struct, fields, from_converter)
-            self.error.path = _format_path(self.path)
+            self.error.path = _field_path(self.path)
         return None
 
     def add_unknown_field(self, name: str) -> None:
         """Record an "unknown field" error for the key ``name`` of the JSON object being decoded."""
         if len(self.strict_errors) < _MAX_STRICT_ERRORS:
-            path = _format_path(self.path, name)
-            self.strict_errors[unknown_field(path, fmt.quote(path))] = path
-            without_map_keys = _format_path([step for step in self.path if type(step) is not str], name)
+            path = _field_path(self.path) / name
+            self.strict_errors[unknown_field(path, fmt.quote(str(path)))] = path
+            without_map_keys = _field_path(step for step in self.path if type(step) is not str) / name
             self.converter_errors.append(f'unknown field "{without_map_keys}"')
 
     def items_with_duplicates(self, obj: JsonObject, known: Container[str]) -> Iterator[tuple[str, Json]]:
@@ -147,7 +148,7 @@ class DecodeState:
         }
         for name in sorted(obj, key=positions.__getitem__):
             if name in repeated and len(self.strict_errors) < _MAX_STRICT_ERRORS:
-                self.strict_errors[str(repeated[name])] = _format_path(self.path, name)
+                self.strict_errors[str(repeated[name])] = _field_path(self.path) / name
             yield name, obj[name]
 
     def _find_duplicates(self, names: Iterable[str]) -> Iterator[tuple[str, DuplicateField]]:
@@ -181,17 +182,15 @@ def _match_step(offset: int, messages: frozenset[str], step: PathStep) -> tuple[
     For example, the step ``ports`` keeps ``duplicate field "spec.ports"`` if ``offset`` is just after ``spec``.
     Returns the offset after the step and the messages that were kept.
     """
-    quoted = fmt.quote(_format_step(step))[1:-1]
+    quoted = fmt.quote(step_in_message(_plain_step(step)))[1:-1]
     if offset == _DUPLICATE_PATH_OFFSET:
         quoted = quoted.removeprefix(".")
     return offset + len(quoted), frozenset(message for message in messages if message.startswith(quoted, offset))
 
 
-def _format_path(steps: list[PathStep], *names: str) -> str:
-    return "".join(map(_format_step, (*steps, *names))).removeprefix(".")
+def _field_path(steps: Iterable[PathStep]) -> FieldPath:
+    return FieldPath(map(_plain_step, steps))
 
 
-def _format_step(step: PathStep) -> str:
-    if isinstance(step, FieldStep):
-        return f".{step.name}"
-    return f".{step}" if isinstance(step, str) else f"[{step}]"
+def _plain_step(step: PathStep) -> str | int:
+    return step.name if isinstance(step, FieldStep) else step

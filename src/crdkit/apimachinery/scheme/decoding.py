@@ -13,6 +13,7 @@ from crdkit.apimachinery.gocompat import rfc3339
 from crdkit.apimachinery.gocompat.lru import cache_short_strings
 from crdkit.apimachinery.gocompat.numeric import canonical
 from crdkit.apimachinery.meta import quantity
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
@@ -39,7 +40,7 @@ class Decoded:
     value: Json
     strict_errors: list[str]
     """Messages such as ``unknown field "spec.a"`` and ``duplicate field "spec.b"``, in document order."""
-    strict_paths: list[str]
+    strict_paths: list[FieldPath]
     """The field path of each strict error."""
     converter_errors: list[str]
     """The "unknown field" messages as worded for a strategic merge patch: sorted, without map keys in their paths."""

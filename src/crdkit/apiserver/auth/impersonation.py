@@ -13,6 +13,7 @@ from urllib.parse import unquote
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import PlainTextError, StatusError, bad_request
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.validation.domain_paths import validate_domain_prefixed_path
@@ -168,7 +169,7 @@ def _prohibited_values(target: User, resource: str, kube: KubeVersion) -> Iterat
         for key, values in target.extra.items():
             if not key:
                 yield "", "the empty string key in extra is not allowed"
-            elif key_errors := list(validate_domain_prefixed_path(key, "extra.key")):
+            elif key_errors := list(validate_domain_prefixed_path(key, ROOT / "extra" / "key")):
                 yield "", f"an invalid key in extra is not allowed: {errors.aggregate(key_errors, kube)}"
             elif key != key.lower():
                 yield "", f"a non-lowercase key in extra is not allowed: {fmt.quote(key)}"

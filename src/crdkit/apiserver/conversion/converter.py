@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Protocol
 
 from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 
 if TYPE_CHECKING:
@@ -29,7 +30,9 @@ class NoneConverter:
         return {**obj, "apiVersion": api_version}
 
 
-async def convert_and_prune(converter: Converter, obj: JsonObject, version: CRDVersion) -> tuple[JsonObject, list[str]]:
+async def convert_and_prune(
+    converter: Converter, obj: JsonObject, version: CRDVersion
+) -> tuple[JsonObject, list[FieldPath]]:
     """Convert a custom resource to ``version``, and prune it by that version's schema.
 
     Returns the result and the paths of the pruned fields. The input may be modified. Raises `ConversionFailed`.

@@ -7,6 +7,7 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apiextensions.schema.field_paths import scale_field
 from crdkit.apimachinery.meta.status import unknown
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -68,7 +69,7 @@ class ScaleHandler:
     def __init__(self, api_version: str, replica_paths: Mapping[str, str | None]) -> None:
         self._api_version = api_version
         self._paths = {
-            version: tuple(f"f:{name}" for name in path.removeprefix(".").split(".")) if path else ()
+            version: tuple(f"f:{name}" for name in scale_field(path)) if path else ()
             for version, path in replica_paths.items()
         }
 

@@ -10,6 +10,7 @@ from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import run_in_thread_if
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import GroupResource, bad_request, invalid, unknown
 from crdkit.apimachinery.meta.types import JsonObject
@@ -104,9 +105,11 @@ def with_propagation_finalizer(finalizers: list[str], options: DeleteOptions, de
 def _validate_policy(options: DeleteOptions) -> Iterator[FieldError]:
     policy = options.propagation
     if policy is not None and options.orphan_dependents is not None:
-        yield errors.invalid("propagationPolicy", policy, "orphanDependents and deletionPropagation cannot be both set")
+        yield errors.invalid(
+            ROOT / "propagationPolicy", policy, "orphanDependents and deletionPropagation cannot be both set"
+        )
     if policy not in (None, FOREGROUND, BACKGROUND, ORPHAN):
-        yield errors.not_supported("propagationPolicy", policy, [FOREGROUND, BACKGROUND, ORPHAN, "nil"])
+        yield errors.not_supported(ROOT / "propagationPolicy", policy, [FOREGROUND, BACKGROUND, ORPHAN, "nil"])
 
 
 def _from_query(query: Query) -> JsonObject:

@@ -9,7 +9,7 @@ from crdkit.apimachinery.gocompat import fmt, json, numeric
 from crdkit.apimachinery.meta import errors, time, uids
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.paths import METADATA, ROOT
 from crdkit.apimachinery.meta.status import bad_request, conflict, invalid, unknown
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names, objectmeta
@@ -144,7 +144,7 @@ def has_resource_version(metadata: JsonObject) -> bool:
 def check_resource_version(new: JsonObject, old: JsonObject, info: ResourceInfo) -> None:
     """Raise `StatusError` unless an update is based on the stored resourceVersion."""
     if not has_resource_version(new):
-        error = errors.invalid("metadata.resourceVersion", fmt.Typed(0, "0x0"), "must be specified for an update")
+        error = errors.invalid(METADATA / "resourceVersion", fmt.Typed(0, "0x0"), "must be specified for an update")
         raise invalid(info.group_resource, old["name"], [error], info.kube)
     if revision_of(new) != int(old["resourceVersion"]):
         message = "the object has been modified; please apply your changes to the latest version and try again"

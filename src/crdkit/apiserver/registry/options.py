@@ -9,6 +9,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import fmt, numeric
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import GroupResource, bad_request, invalid
 from crdkit.apimachinery.meta.validation import managers
@@ -47,13 +48,13 @@ def write_options(request: Request, kube: KubeVersion, *, apply: bool = False) -
     manager, validation = query.first("fieldManager") or "", query.first("fieldValidation") or ""
     field_errors = []
     if apply and not manager:
-        field_errors.append(errors.required("fieldManager", "is required for apply patch"))
+        field_errors.append(errors.required(ROOT / "fieldManager", "is required for apply patch"))
     if not apply and request.verb == "patch" and "force" in query:
-        field_errors.append(errors.forbidden("force", "may not be specified for non-apply patch"))
-    field_errors += managers.check_name(manager, "fieldManager", kube)
+        field_errors.append(errors.forbidden(ROOT / "force", "may not be specified for non-apply patch"))
+    field_errors += managers.check_name(manager, ROOT / "fieldManager", kube)
     field_errors += validate_dry_run(query.all("dryRun"))
     if validation not in _FIELD_VALIDATIONS:
-        field_errors.append(errors.not_supported("fieldValidation", validation, _FIELD_VALIDATIONS))
+        field_errors.append(errors.not_supported(ROOT / "fieldValidation", validation, _FIELD_VALIDATIONS))
     if field_errors:
         raise invalid(GroupResource("meta.k8s.io", f"{request.verb.capitalize()}Options"), "", field_errors, kube)
     return WriteOptions("dryRun" in query, manager, validation or WARN, flag(query, "force"))
@@ -63,7 +64,7 @@ def validate_dry_run(values: Sequence[str]) -> list[FieldError]:
     """Validate the values of the dryRun option."""
     if values.count("All") == len(values):
         return []
-    return [errors.not_supported("dryRun", fmt.strings(list(values)), ["All"])]
+    return [errors.not_supported(ROOT / "dryRun", fmt.strings(list(values)), ["All"])]
 
 
 def flag(query: Query, name: str) -> bool:

@@ -7,10 +7,10 @@ from dataclasses import field
 
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apiextensions.schema.structural import Structural
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.report.findings import Finding, Severity
+from crdkit.checkers.report.findings import Finding, Severity, field_text
 from crdkit.checkers.validate.crds import ValidCRD
 
 
@@ -40,7 +40,9 @@ class RuleCoverage:
             verb for result, verb in ((True, "passed"), (False, "failed")) if result not in self.results
         )
         message = f"rule never {missing} in {self.version}: {' '.join(self.rule['rule'].split())}"
-        return Finding(self.crd.subject, self.crd.document.line(str(self.location)), severity, str(self.path), message)
+        return Finding(
+            self.crd.subject, self.crd.document.line(self.location), severity, field_text(self.path), message
+        )
 
 
 def track_rules(crd: ValidCRD) -> list[RuleCoverage]:
@@ -75,6 +77,7 @@ def _rules(
         yield rule, (location / "x-kubernetes-validations").index(index), path
     for name, child in schema.properties.items():
         yield from _rules(child, (location / "properties").key(name), path / name)
-    for keyword, element in (("items", schema.items), ("additionalProperties", schema.values)):
-        if element:
-            yield from _rules(element, location / keyword, path.key("*"))
+    if schema.items:
+        yield from _rules(schema.items, location / "items", path / ANY_ITEM)
+    if schema.values:
+        yield from _rules(schema.values, location / "additionalProperties", path / ANY_KEY)

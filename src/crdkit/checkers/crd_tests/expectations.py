@@ -7,8 +7,9 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.paths import format_path
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
+from crdkit.checkers.comparison import Outcome, compare
 from crdkit.checkers.dry_run.result import ValidationResult
 
 _EVALUATION_ERROR: Final = re.compile(r" evaluating rule: |(?:cost exceeds limit|macro signature) for rule: ")
@@ -26,7 +27,7 @@ def failures(expect: JsonObject, result: ValidationResult) -> Iterator[str]:
     if "warnings" in expect:
         yield from _compare_messages("warning", expect["warnings"], result.warnings)
     if result.accepted:
-        yield from _compare_values(expect.get("object", {}), result.object, ROOT)
+        yield from _compare_values(expect.get("object", {}), result.object)
 
 
 def _compare_messages(
@@ -48,19 +49,17 @@ def _satisfies(message: str, fragment: str) -> bool:
     return fragment in rest or not (fragment in path + separator or fragment in message[match.end() - 2 :])
 
 
-def _compare_values(expected: Json, actual: Json, path: FieldPath) -> Iterator[str]:
+def _compare_values(expected: JsonObject, actual: Json) -> Iterator[str]:
     """Yield a message for each field of ``expected``, at any depth, that has another value in ``actual``.
 
     Extra fields in ``actual`` are ignored, and an expected null matches a missing field.
     """
-    if isinstance(expected, dict) and isinstance(actual, dict):
-        for name, value in expected.items():
-            yield from _compare_values(value, actual.get(name), path / name)
-    elif isinstance(expected, list) and isinstance(actual, list) and len(expected) == len(actual):
-        for index, value in enumerate(expected):
-            yield from _compare_values(value, actual[index], path.index(index))
-    elif expected != actual or isinstance(expected, bool) != isinstance(actual, bool):
-        yield f"{path}: expected {_show(expected)}, got {_show(actual)}"
+    for difference in compare(expected, actual):
+        wanted = difference.before
+        found = None if difference.after is ABSENT else difference.after
+        is_same = wanted == found and difference.outcome is Outcome.EQUIVALENT
+        if wanted is not ABSENT and not is_same:
+            yield f"{format_path(difference.path)}: expected {_show(wanted)}, got {_show(found)}"
 
 
 def _show(value: Json) -> str:

@@ -133,11 +133,11 @@ class Runner:
         except (ValueError, NeedsWebhook) as error:
             messages = [f"cannot run this case: {error}"]
         for message in messages:
-            self.report.findings.append(Finding(subject, document.line(str(path)), Severity.ERROR, "", message))
+            self.report.findings.append(Finding(subject, document.line(path), Severity.ERROR, "", message))
 
     def _add_errors(self, document: Document, subject: Subject, errors: Iterable[tuple[FieldPath, str]]) -> None:
         for path, message in errors:
-            self.report.findings.append(Finding(subject, document.line(str(path)), Severity.ERROR, str(path), message))
+            self.report.findings.append(Finding(subject, document.line(path), Severity.ERROR, str(path), message))
 
 
 def _write(crds: Sequence[CRD], case: JsonObject, base: JsonObject | None) -> ValidationResult:

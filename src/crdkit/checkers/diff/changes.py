@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 import enum
-import re
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import SPEC, FieldPath, format_path
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.diff.expressions.terms import Term
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import SchemaPath
 
-NAMED_VERSION: Final = re.compile(r"spec\.versions\[([^\[\]]++)\]")
-"""Matches the start of a path such as ``spec.versions[v1].storage``, and captures the version."""
+_VERSIONS: Final = SPEC / "versions"
 
 
 class Verdict(enum.StrEnum):
@@ -67,7 +65,7 @@ class Change:
 
     crd: str
     version: str | None
-    path: str
+    path: FieldPath
     verdict: Verdict
     message: str
     proof: Proof | None = None
@@ -84,8 +82,8 @@ class Change:
     @property
     def affected_version(self) -> str | None:
         """The version whose schema or settings changed, or None for a change to the CRD as a whole."""
-        if not self.version and (match := NAMED_VERSION.match(self.path)):
-            return match[1]
+        if not self.version and self.path.parent.is_within(_VERSIONS):
+            return str(self.path[len(_VERSIONS)])
         return self.version
 
     @property
@@ -98,7 +96,7 @@ class Change:
         result: JsonObject = {
             "crd": self.crd,
             "version": self.version,
-            "path": self.path,
+            "path": format_path(self.path),
             "verdict": self.verdict.value,
             "undecided": self.undecided,
             "message": self.message,
@@ -124,7 +122,7 @@ class Probe:
     that use ``oldSelf``.
     """
 
-    path: SchemaPath
+    path: FieldPath
     violates: Callable[[Json, Json], bool] | None = None
     hints: Hints = field(default_factory=Hints)
     values: Sequence[Json] = ()
@@ -141,13 +139,18 @@ class Difference:
     ``probe`` says how to search for an object that the change breaks. Finding one turns the verdict into "breaking".
     """
 
-    path: SchemaPath
+    path: FieldPath
     verdict: Verdict
     message: str
     probe: Probe | None = None
     affects_storage: bool = False
     """Whether the change needs review even if it breaks nothing, because it alters stored values or their managers."""
     aspect: Aspect = Aspect.CONSTRAINT
+
+
+def version_path(name: str) -> FieldPath:
+    """Return the path of a version in a CRD, such as ``spec.versions[v1]``."""
+    return _VERSIONS.key(name)
 
 
 def compatible_if(safe: object) -> Verdict:

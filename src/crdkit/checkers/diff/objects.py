@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.conversion.losses import find_losses, find_pruned_fields
+from crdkit.apiserver.conversion.losses import find_pruned_fields
+from crdkit.checkers.comparison import removed_fields
 from crdkit.checkers.diff.revisions import Revision, compared_names
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.dry_run.result import ValidationResult
@@ -116,8 +118,8 @@ def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | No
     errors = sorted({str(error) for result in after + updates for error in result.errors if error not in known})
     updatable = all(result.accepted for result in updates)
     # The storage version and nullable also drop values, without reporting them as unknown fields.
-    dropped = [loss.path for loss in find_losses(before[-1].object, after[-1].object) if loss.removed]
-    pruned = sorted({*after[0].unknown_fields, *dropped})
+    dropped = removed_fields(before[-1].object, after[-1].object)
+    pruned = sorted(map(format_path, {*after[0].unknown_paths, *dropped}))
     stale = sorted(
         name for name in entry_versions(document.value) if old.stored.version(name) and not new.stored.version(name)
     )

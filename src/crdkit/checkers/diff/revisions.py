@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
@@ -112,8 +113,8 @@ def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: b
         entries = [entry for entry in new.manifests.unrendered if entry.cause not in known]
         unrendered = (Path(files.relative_path(entry.file)) for entry in entries)
         if directory and any(file.parent == Path(directory) for file in unrendered):
-            return [Change(name, None, ".", Verdict.REVIEW, "CRD removed, or in a part that is not rendered")]
-        return [Change(name, None, ".", Verdict.BREAKING, "CRD removed")]
+            return [Change(name, None, ROOT, Verdict.REVIEW, "CRD removed, or in a part that is not rendered")]
+        return [Change(name, None, ROOT, Verdict.BREAKING, "CRD removed")]
     crd = new.load(name)
     copies = new.copies[name]
     moves = moves_in_chart(name, old.copies.get(name, ()), copies)
@@ -121,7 +122,7 @@ def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: b
     if deep_equal(manifest.get("spec"), new.documents[name].value["spec"]):
         return moves
     if not old.has_valid(name):
-        changes = [Change(name, None, ".", Verdict.COMPATIBLE, "CRD added")]
+        changes = [Change(name, None, ROOT, Verdict.COMPATIBLE, "CRD added")]
         if old.documents or old.is_cluster:  # A first release has no existing installations.
             changes += skipped_by_upgrade(name, copies, is_added=True)
         return moves + changes

@@ -11,6 +11,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
@@ -39,7 +40,12 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.storage.types import ABSENT, Entry
 from crdkit.checkers.dry_run import kubectl_apply
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, status_errors, unknown_field_paths
+from crdkit.checkers.dry_run.result import (
+    ValidationResult,
+    error_at,
+    status_errors,
+    unknown_field_paths,
+)
 from crdkit.checkers.manifests.identity import object_key
 
 _ADMIN: Final = User("admin", (MASTERS, AUTHENTICATED))
@@ -130,7 +136,7 @@ class TargetCluster:
         version = crd and crd.version(resource.info.version)
         return version.raw["schema"]["openAPIV3Schema"] if version else None
 
-    def policy_mistakes(self, policy: JsonObject) -> list[tuple[str, str]]:
+    def policy_mistakes(self, policy: JsonObject) -> list[tuple[FieldPath, str]]:
         """Return the field path and message of each type error in an accepted ValidatingAdmissionPolicy."""
         registry = self._registry
         return TypeChecker(registry.kinds(), registry.crds.served(), registry.kube).mistakes(policy["spec"])
@@ -153,9 +159,7 @@ class TargetCluster:
         if deployer.method is Method.CLIENT_SIDE and deployer.annotates:
             if not string_at(manifest, "metadata", "name") and string_at(manifest, "metadata", "generateName"):
                 message = "cannot use generate name with apply"
-                return ValidationResult(
-                    400, None, [ValidationError("metadata.generateName", message, "")], message=message
-                )
+                return ValidationResult(400, None, [error_at(METADATA / "generateName", message, "")], message=message)
             namespace = object_key(manifest, namespaced=resource.info.namespaced).namespace
             manifest = kubectl_apply.annotated(manifest, namespace)
         entry = self._stored(resource, manifest)
@@ -166,9 +170,9 @@ class TargetCluster:
         except StatusError as error:
             if error.code == 409 and retries and self._stored(resource, manifest) != entry:
                 return await self.apply(resource, manifest, deployer, dry_run=dry_run, retries=retries - 1)
-            errors = status_errors(error)
-            unknown_fields = unknown_field_paths(request.warnings)
-            return ValidationResult(error.code, None, errors, request.warnings, unknown_fields, str(error))
+            errors = status_errors(error, manifest)
+            unknown_paths = unknown_field_paths(request.warnings)
+            return ValidationResult(error.code, None, errors, request.warnings, unknown_paths, str(error))
         assert isinstance(response, Response)
         if not dry_run:
             self._last_applied[_storage_key(resource, manifest)] = manifest

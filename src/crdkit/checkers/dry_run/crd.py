@@ -11,6 +11,7 @@ from typing import Any
 from crdkit.apiextensions.crd import decoding, model, status
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.offload import run_sync
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
@@ -20,7 +21,7 @@ from crdkit.apiserver.registry.metadata import metadata_of
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource
 from crdkit.apiserver.resources.custom.resource import CustomResource
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, error_at
 from crdkit.checkers.dry_run.write import DryRunWrite, FieldValidation
 from crdkit.checkers.manifests import documents
 
@@ -255,7 +256,7 @@ class CRD:
         """Return the error that kubectl reports when discovery does not list a version."""
         api_version = f"{self.group}/{version}" if version else obj.get("apiVersion") or ""
         message = f'no matches for kind "{obj.get("kind") or ""}" in version "{api_version}"'
-        return ValidationResult(404, None, [ValidationError("apiVersion", message, "NotFound")], message=message)
+        return ValidationResult(404, None, [error_at(ROOT / "apiVersion", message, "NotFound")], message=message)
 
     def _as_stored(self, old: JsonObject, resource: CustomResource) -> JsonObject:
         """Prune, default and convert an update's old object in place, as reading it from storage would."""

@@ -8,6 +8,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.offload import run_sync
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
@@ -20,7 +21,13 @@ from crdkit.apiserver.registry.options import IGNORE, STRICT, WARN, WriteOptions
 from crdkit.apiserver.registry.pipeline import prepare_write
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.registry.resource import Endpoint
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, status_errors, unknown_field_paths
+from crdkit.checkers.dry_run.result import (
+    ValidationError,
+    ValidationResult,
+    error_at,
+    status_errors,
+    unknown_field_paths,
+)
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
 
 _GENERATED_SUFFIX: Final = "xxxxx"
@@ -47,7 +54,7 @@ class DryRunWrite:
     obj: JsonObject
     validation: FieldValidation = FieldValidation.WARN
     warnings: list[str] = field(default_factory=list)
-    unknown_fields: list[str] = field(default_factory=list)
+    unknown_paths: list[FieldPath] = field(default_factory=list)
 
     def create(self) -> ValidationResult:
         """Return a server's response to creating the object."""
@@ -73,11 +80,11 @@ class DryRunWrite:
             obj = run_sync(prepare_write(ctx, self.endpoint, self._build, old, AdmissionChain()))
         except StatusError as error:
             return ValidationResult(
-                error.code, None, self._causes(error), self.warnings, self.unknown_fields, str(error)
+                error.code, None, self._causes(error), self.warnings, self.unknown_paths, str(error)
             )
         for name in ("managedFields", "resourceVersion", *(["name"] if ctx.generated_name else [])):
             obj["metadata"].pop(name, None)
-        return ValidationResult(200 if old else 201, obj, [], self.warnings, self.unknown_fields)
+        return ValidationResult(200 if old else 201, obj, [], self.warnings, self.unknown_paths)
 
     async def _build(self, ctx: WriteContext, old: JsonObject | None) -> JsonObject:
         """Prune and default the submitted object, fill in its metadata, and return it ready for validation.
@@ -110,7 +117,7 @@ class DryRunWrite:
             ctx.request.body = json.encode(self.obj, sort=True)
             raise bodies.status_error(bodies.BodyError(error), ctx.request, codec.kind) from error
         if self.validation is not FieldValidation.IGNORE:
-            self.unknown_fields += unknown_field_paths(strict_errors)
+            self.unknown_paths += unknown_field_paths(strict_errors)
         if message := apply_field_validation(strict_errors, ctx.request, ctx.options):
             raise bodies.cannot_be_handled(self.obj["kind"], api_version, codec.kind, message)
         if api_version != codec.api_version:
@@ -118,6 +125,6 @@ class DryRunWrite:
 
     def _causes(self, error: StatusError) -> list[ValidationError]:
         reason = error.status.get("reason", "")
-        if self.validation is FieldValidation.STRICT and self.unknown_fields:
-            return [ValidationError(path, f'unknown field "{path}"', reason) for path in self.unknown_fields]
-        return status_errors(error)
+        if self.validation is FieldValidation.STRICT and self.unknown_paths:
+            return [error_at(path, f'unknown field "{path}"', reason) for path in self.unknown_paths]
+        return status_errors(error, self.obj)

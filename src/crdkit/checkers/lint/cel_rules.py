@@ -28,10 +28,10 @@ def rule_reads_optional_field(node: Node) -> Iterator[Violation]:
         guards = terms if body[0] in _CONDITIONALS else [term]
         tested = {field for guard in guards for field in _tested_fields(guard, node)}
         if body[0] in _CONDITIONALS:
-            tested.update(child.field for part in _required_values(body) if (child := _resolve(part, node)))
+            tested.update(child.label for part in _required_values(body) if (child := _resolve(part, node)))
         selected = (_resolve(part, node) for part in subterms(term) if part[0] == "field")
-        if fields := {child.field for child in selected if child and child.may_be_absent} - tested:
-            path = f"{node.path}.x-kubernetes-validations[{index}]"
+        if fields := {child.label for child in selected if child and child.may_be_absent} - tested:
+            path = (node.path / "x-kubernetes-validations").index(index)
             yield Violation(path, f"the rule reads the optional {', '.join(sorted(fields))} without has()")
 
 
@@ -48,7 +48,7 @@ def immutable_but_optional(node: Node) -> Iterator[Violation]:
     if node.is_status or not node.may_be_absent or not any(term in IMMUTABLE for term in _terms(node)):
         return
     if not any(_protects(term, ancestor, node) for ancestor in node.ancestors() for term in _terms(ancestor)):
-        yield Violation(f"{node.path}.x-kubernetes-validations", f"{node.field} is immutable but can be removed")
+        yield Violation(node.path / "x-kubernetes-validations", f"{node.label} is immutable but can be removed")
 
 
 def _terms(node: Node) -> list[Term]:
@@ -87,9 +87,9 @@ def _tested_fields(term: Term, node: Node) -> Iterator[str]:
     """Yield the fields whose presence a rule tests with ``has()`` or ``.?``."""
     for part in subterms(term):
         if part[0] == "has" and (child := _resolve(part[1], node)):
-            yield child.field
+            yield child.label
         elif any(inner[0] == "_?._" for inner in subterms(part)) and (child := _resolve(part, node)):
-            yield child.field  # every selection after .? is optional too
+            yield child.label  # every selection after .? is optional too
 
 
 def _required_values(term: Term) -> Iterator[Term]:

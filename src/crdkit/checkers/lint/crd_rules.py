@@ -6,10 +6,11 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from crdkit.apiextensions.crd.model import CRD, CRDVersion
+from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apiserver.conversion.losses import find_pruned_fields
-from crdkit.checkers.lint.rules import Rules, Violation
+from crdkit.checkers.lint.rules import Rules, Violation, field_label
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate
 
@@ -45,16 +46,16 @@ def version_lacks_fields(crd: CRD) -> Iterator[Violation]:
             )
 
 
-def _unconverted_versions(crd: CRD) -> Iterator[tuple[str, CRDVersion]]:
+def _unconverted_versions(crd: CRD) -> Iterator[tuple[FieldPath, CRDVersion]]:
     """Yield the schema's path and each served version that is stored as another one without a conversion webhook."""
     for index, version in enumerate(crd.versions):
         if version.served and not version.storage and crd.conversion.get("strategy") == "None":
-            yield f"spec.versions[{index}].schema", version
+            yield (SPEC / "versions").index(index) / "schema", version
 
 
 def _pruned_fields(version: CRDVersion, other: CRDVersion) -> list[str]:
     """Return the paths of the fields that are lost when an object of ``version`` is converted to ``other``."""
-    return [f".{path}" for path in find_pruned_fields(version.compiled.structural, other.compiled.structural)]
+    return [field_label(path) for path in find_pruned_fields(version.compiled.structural, other.compiled.structural)]
 
 
 @record
@@ -76,7 +77,7 @@ PEER_RULES: Final = Rules[CRDWithPeers]()
 def short_name_taken(target: CRDWithPeers) -> Iterator[Violation]:
     """Report short names that another resource already uses."""
     for index, name in enumerate(target.crd.spec_names.short_names):
-        path = f"spec.names.shortNames[{index}]"
+        path = (SPEC / "names" / "shortNames").index(index)
         if any(name in (kind.plural, *kind.short_names) for kind in all_kinds(target.crd.kube)):
             yield Violation(path, f'short name "{name}" is also used by a built-in resource')
         if other := next(

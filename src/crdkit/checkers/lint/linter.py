@@ -7,12 +7,13 @@ from typing import Any, Final, TypeVar
 
 from crdkit.apiextensions.crd.model import CRD
 from crdkit.apiextensions.crd.warnings import format_warnings
+from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.lint import cel_rules, crd_rules, node_rules, value_rules, version_rules
 from crdkit.checkers.lint.crd_rules import CRDWithPeers
 from crdkit.checkers.lint.rules import Rule, root
 from crdkit.checkers.manifests.documents import Input
-from crdkit.checkers.report.findings import Finding, Report, Severity
+from crdkit.checkers.report.findings import Finding, Report, Severity, field_text
 from crdkit.checkers.validate.crds import ValidCRD, check_crds
 
 _NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
@@ -48,7 +49,7 @@ def add_rule_findings(report: Report, valid_crds: Iterable[ValidCRD], enabled: f
         previous.append(crd)
 
 
-def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:
+def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], FieldPath, str]]) -> Iterator[Finding]:
     """Turn a CRD's ``(rule, path, message)`` lint violations into findings with line numbers.
 
     Repeats are dropped, since several versions or fields often have the same generated schema.
@@ -59,22 +60,22 @@ def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], str, str]])
             continue
         reported.add((rule.id, message))
         line = valid.document.line(path)
-        yield Finding(valid.subject, line, rule.severity, path, message, rule.id, rule.why, rule.fix)
+        yield Finding(valid.subject, line, rule.severity, field_text(path), message, rule.id, rule.why, rule.fix)
 
 
-def _violations(crd: CRD, previous: list[CRD], enabled: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
-    yield from _apply(crd_rules.RULES, crd, "", enabled)
-    yield from _apply(crd_rules.PEER_RULES, CRDWithPeers(crd, previous), "", enabled)
+def _violations(crd: CRD, previous: list[CRD], enabled: frozenset[str]) -> Iterator[tuple[Rule[Any], FieldPath, str]]:
+    yield from _apply(crd_rules.RULES, crd, ROOT, enabled)
+    yield from _apply(crd_rules.PEER_RULES, CRDWithPeers(crd, previous), ROOT, enabled)
     for index, version in enumerate(crd.versions):
-        path = f"spec.versions[{index}]."
+        path = (SPEC / "versions").index(index)
         yield from _apply(version_rules.RULES, version, path, enabled)
         for node in root(version).walk():
             yield from _apply(_NODE_RULES, node, path, enabled)
 
 
 def _apply(
-    rules: Iterable[Rule[_Target]], target: _Target, path: str, enabled: frozenset[str]
-) -> Iterator[tuple[Rule[Any], str, str]]:
+    rules: Iterable[Rule[_Target]], target: _Target, path: FieldPath, enabled: frozenset[str]
+) -> Iterator[tuple[Rule[Any], FieldPath, str]]:
     for rule in rules:
         if rule.id in enabled:
-            yield from ((rule, path + violation.path, violation.message) for violation in rule.check(target))
+            yield from ((rule, path.join(violation.path), violation.message) for violation in rule.check(target))

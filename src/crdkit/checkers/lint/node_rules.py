@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apiextensions.schema import structural
+from crdkit.apimachinery.meta.paths import METADATA, ROOT
 from crdkit.checkers.diff.schema.schemas import is_set_of_objects
-from crdkit.checkers.lint.rules import Node, Rules, Violation
+from crdkit.checkers.lint.rules import Node, Rules, Violation, field_label
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate
 
@@ -29,7 +30,7 @@ def unbounded_rule(node: Node) -> Iterator[Violation]:
     unbounded_map = isinstance(schema.get("additionalProperties"), dict) and "maxProperties" not in schema
     if (unbounded_list or unbounded_map) and any(child.rules for child in node.walk()):
         container, limit = ("list", "maxItems") if unbounded_list else ("map", "maxProperties")
-        yield Violation(node.path, f"the {container} {node.field} has rules but no {limit}")
+        yield Violation(node.path, f"the {container} {node.label} has rules but no {limit}")
 
 
 @RULES.rule(
@@ -43,7 +44,8 @@ def rule_without_message(node: Node) -> Iterator[Violation]:
     for index, cel_rule in enumerate(node.rules):
         if not cel_rule.get("message") and not cel_rule.get("messageExpression"):
             yield Violation(
-                f"{node.path}.x-kubernetes-validations[{index}]", f"the rule {cel_rule.get('rule')!r} has no message"
+                (node.path / "x-kubernetes-validations").index(index),
+                f"the rule {cel_rule.get('rule')!r} has no message",
             )
 
 
@@ -56,7 +58,7 @@ def rule_without_message(node: Node) -> Iterator[Violation]:
 def preserve_unknown_root(node: Node) -> Iterator[Violation]:
     """Report a root schema that disables pruning."""
     if node.is_root and node.schema.get("x-kubernetes-preserve-unknown-fields"):
-        yield Violation(f"{node.path}.x-kubernetes-preserve-unknown-fields", "unknown fields are preserved at the root")
+        yield Violation(node.path / "x-kubernetes-preserve-unknown-fields", "unknown fields are preserved at the root")
 
 
 @RULES.rule(
@@ -70,11 +72,13 @@ def default_under_nullable(node: Node) -> Iterator[Violation]:
     if not node.schema.get("nullable"):
         return
     if node.schema.get("default") is not None:
-        yield Violation(f"{node.path}.default", f"null is allowed at {node.field} and is not replaced by the default")
+        yield Violation(node.path / "default", f"null is allowed at {node.label} and is not replaced by the default")
     for name, child in (node.schema.get("properties") or {}).items():
         if (child or {}).get("default") is not None:
-            path = f"{node.path}.properties[{name}].default"
-            yield Violation(path, f"{node.field} may be null, and then {node.field}.{name} does not get its default")
+            path = (node.path / "properties").key(name) / "default"
+            yield Violation(
+                path, f"{node.label} may be null, and then {field_label(node.field / name)} does not get its default"
+            )
 
 
 @RULES.rule(
@@ -95,9 +99,9 @@ def object_without_fields(node: Node) -> Iterator[Violation]:
     if (
         schema.get("type") == "object"
         and not any(schema.get(key) for key in keywords)
-        and node.field not in ("", ".metadata")
+        and node.field not in (ROOT, METADATA)
     ):
-        yield Violation(node.path, f"all fields of {node.field} are pruned")
+        yield Violation(node.path, f"all fields of {node.label} are pruned")
 
 
 @RULES.rule(
@@ -113,7 +117,7 @@ def list_without_type(node: Node) -> Iterator[Violation]:
     lists = (child for child in node.walk() if child.schema.get("type") == "array")
     if untyped := [child for child in lists if "x-kubernetes-list-type" not in child.schema]:
         yield Violation(
-            untyped[0].path, f"no x-kubernetes-list-type on {abbreviate([child.field for child in untyped])}"
+            untyped[0].path, f"no x-kubernetes-list-type on {abbreviate([child.label for child in untyped])}"
         )
 
 
@@ -126,7 +130,7 @@ def set_of_objects(node: Node) -> Iterator[Violation]:
     """Report lists of the type ``set`` whose items are objects or lists."""
     if "x-kubernetes-list-type" in node.schema and is_set_of_objects(structural.build(node.schema)):
         item_type = node.schema["items"]["type"]
-        yield Violation(f"{node.path}.x-kubernetes-list-type", f"{node.field} is a set of {item_type}s")
+        yield Violation(node.path / "x-kubernetes-list-type", f"{node.label} is a set of {item_type}s")
 
 
 @RULES.rule(
@@ -139,7 +143,7 @@ def int_or_string_without_pattern(node: Node) -> Iterator[Violation]:
     """Report int-or-string fields that accept any string."""
     schema = node.schema
     if schema.get("x-kubernetes-int-or-string") and not schema.get("pattern") and not _branch_has(node, "pattern"):
-        yield Violation(node.path, f"{node.field} accepts any string")
+        yield Violation(node.path, f"{node.label} accepts any string")
 
 
 def _branch_has(node: Node, keyword: str) -> bool:
@@ -156,7 +160,7 @@ def _branch_has(node: Node, keyword: str) -> bool:
 def enum_with_empty_string(node: Node) -> Iterator[Violation]:
     """Report enums that allow the empty string."""
     if "" in (node.schema.get("enum") or ()):
-        yield Violation(f"{node.path}.enum", f'{node.field} may be ""')
+        yield Violation(node.path / "enum", f'{node.label} may be ""')
 
 
 @RULES.rule(
@@ -174,7 +178,9 @@ def required_but_undefined(node: Node) -> Iterator[Violation]:
     )
     for name in node.effective("required") or ():
         if name not in (schema.get("properties") or {}) and name not in implied:
-            yield Violation(f"{node.path}.required", f"{node.field}.{name} is required but missing from properties")
+            yield Violation(
+                node.path / "required", f"{field_label(node.field / name)} is required but missing from properties"
+            )
 
 
 @RULES.rule(
@@ -187,4 +193,4 @@ def pattern_unanchored(node: Node) -> Iterator[Violation]:
     """Report patterns that lack ``^`` or ``$``, and so accept any string that merely contains a match."""
     pattern = node.effective("pattern")
     if pattern and not (pattern.startswith(_START_ANCHORS) and pattern.endswith(_END_ANCHORS)):
-        yield Violation(f"{node.path}.pattern", f"the pattern {pattern!r} of {node.field} is not anchored")
+        yield Violation(node.path / "pattern", f"the pattern {pattern!r} of {node.label} is not anchored")

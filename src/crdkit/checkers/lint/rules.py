@@ -6,11 +6,13 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final, Generic, NamedTuple, TypeVar
 
 from crdkit.apiextensions.crd.model import CRDVersion
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, STATUS, FieldPath, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.report.findings import Severity
 
 Target = TypeVar("Target")
+_SET_BY_SERVER: Final = (ROOT / "apiVersion", ROOT / "kind", METADATA, METADATA / "name")
 _KEYWORD_TYPES: Final = {
     **dict.fromkeys(("required", "properties", "additionalProperties", "minProperties", "maxProperties"), ("object",)),
     **dict.fromkeys(("items", "minItems", "maxItems"), ("array",)),
@@ -26,7 +28,7 @@ class Violation(NamedTuple):
     ``path`` locates it within an item of ``spec.versions``, or within the whole CRD if the rule checks whole CRDs.
     """
 
-    path: str
+    path: FieldPath
     message: str
 
 
@@ -61,32 +63,33 @@ class Rules(list[Rule[Target]]):
 class Node:
     """The schema of one field, as lint rules see it.
 
-    ``field`` is its path in a custom resource, such as ``.spec.ports[]``. ``path`` is where the schema is written in
+    ``field`` is its path in a custom resource, such as ``spec.ports[*]``. ``path`` is where the schema is written in
     the CRD version, such as ``schema.openAPIV3Schema.properties[spec]``.
     """
 
     schema: JsonObject
-    path: str
-    field: str
+    path: FieldPath
+    field: FieldPath
     parent: Node | None = None
     name: str = ""
     """The property name; empty for the root, list items and map values."""
 
     @property
+    def label(self) -> str:
+        """The field as messages name it."""
+        return field_label(self.field)
+
+    @property
     def may_be_absent(self) -> bool:
         """Whether an object can lack this field: it is optional, has no default and is not set by the server."""
-        if (
-            self.parent is None
-            or not self.name
-            or self.field in (".apiVersion", ".kind", ".metadata", ".metadata.name")
-        ):
+        if self.parent is None or not self.name or self.field in _SET_BY_SERVER:
             return False
         return self.schema.get("default") is None and self.name not in (self.parent.schema.get("required") or ())
 
     @property
     def is_status(self) -> bool:
         """Whether this node is the object's status or part of it."""
-        return f"{self.field}.".startswith(".status.")
+        return self.field.is_within(STATUS)
 
     @property
     def is_root(self) -> bool:
@@ -115,12 +118,12 @@ class Node:
     def children(self) -> Iterator[Node]:
         """Yield the schemas of the properties, list items and map values."""
         for name, schema in (self.schema.get("properties") or {}).items():
-            yield Node(schema or {}, f"{self.path}.properties[{name}]", f"{self.field}.{name}", self, name)
+            yield Node(schema or {}, (self.path / "properties").key(name), self.field / name, self, name)
         items, values = self.schema.get("items"), self.schema.get("additionalProperties")
         if isinstance(items, dict):
-            yield Node(items, f"{self.path}.items", f"{self.field}[]", self)
+            yield Node(items, self.path / "items", self.field / ANY_ITEM, self)
         if isinstance(values, dict):
-            yield Node(values, f"{self.path}.additionalProperties", f"{self.field}.*", self)
+            yield Node(values, self.path / "additionalProperties", self.field / ANY_KEY, self)
 
     def walk(self) -> Iterator[Node]:
         """Yield this node and all its descendants."""
@@ -129,6 +132,11 @@ class Node:
             yield from node.walk()
 
 
+def field_label(field: FieldPath) -> str:
+    """Return a path with the leading dot that sets it apart from the words of a message, as in ``.spec.size``."""
+    return f".{format_path(field)}" if field else "."
+
+
 def root(version: CRDVersion) -> Node:
     """Return the root node of a version's schema."""
-    return Node(version.schema, "schema.openAPIV3Schema", "")
+    return Node(version.schema, ROOT / "schema" / "openAPIV3Schema", ROOT)

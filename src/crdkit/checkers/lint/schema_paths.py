@@ -1,4 +1,7 @@
-"""Finds the schema of the field that a JSONPath selects, such as a printer column's ``.status.phase``."""
+"""Finds the schema of the field that a JSONPath selects, such as a printer column's ``.status.phase``.
+
+JSONPath is Kubernetes' own syntax, with filters, slices and recursive descent that a `FieldPath` cannot express.
+"""
 
 from __future__ import annotations
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apimachinery.gocompat.regexp import split_alternatives
+from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.checkers.lint.rules import Node, Rules, Violation
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate
@@ -43,7 +44,7 @@ def pattern_alternation(node: Node) -> Iterator[Violation]:
     """Report patterns like ``^on|off$``, which look anchored but have an alternative that lacks ``^`` or ``$``."""
     pattern = node.effective("pattern")
     if pattern and _is_anchored(pattern) and not all(map(_is_anchored, split_alternatives(pattern))):
-        yield Violation(f"{node.path}.pattern", f"an alternative in {pattern!r} is not anchored")
+        yield Violation(node.path / "pattern", f"an alternative in {pattern!r} is not anchored")
 
 
 def _is_anchored(pattern: str) -> bool:
@@ -61,7 +62,7 @@ def enum_type(node: Node) -> Iterator[Violation]:
     values = [value for value in node.schema.get("enum") or () if value is not None]
     expected = _JSON_TYPES.get(declared)
     if expected and (wrong := [json.dumps(value) for value in values if type(value) not in expected]):
-        yield Violation(f"{node.path}.enum", f"{node.field} has type {declared}, but its enum has {abbreviate(wrong)}")
+        yield Violation(node.path / "enum", f"{node.label} has type {declared}, but its enum has {abbreviate(wrong)}")
 
 
 @RULES.rule(
@@ -73,7 +74,7 @@ def ignored_keyword(node: Node) -> Iterator[Violation]:
     """Report keywords that do not apply to the field's type, such as ``required`` on a list."""
     for keyword, value in node.schema.items():
         if value is not None and node.effective(keyword) is None:
-            yield Violation(f"{node.path}.{keyword}", f"{keyword} is ignored for the type of {node.field or '.'}")
+            yield Violation(node.path / keyword, f"{keyword} is ignored for the type of {node.label}")
 
 
 @RULES.rule("empty-range", why="No value can satisfy both bounds.", fix="Swap or correct the bounds.")
@@ -86,7 +87,7 @@ def empty_range(node: Node) -> Iterator[Violation]:
             continue
         exclusive = lower == "minimum" and (schema.get("exclusiveMinimum") or schema.get("exclusiveMaximum"))
         if low > high or (exclusive and low == high):
-            yield Violation(f"{node.path}.{lower}", f"no value of {node.field} meets {lower} {low} and {upper} {high}")
+            yield Violation(node.path / lower, f"no value of {node.label} meets {lower} {low} and {upper} {high}")
 
 
 @RULES.rule(
@@ -97,14 +98,14 @@ def empty_range(node: Node) -> Iterator[Violation]:
 def default_under_optional(node: Node) -> Iterator[Violation]:
     """Report a switch that is on by default, such as ``spec.tls.enabled``, but off if its parent is omitted."""
     if switches := [child.name for child in _skipped_defaults(node) if _is_on(child)]:
-        yield Violation(node.path, f"omitting {node.field} skips the default of {abbreviate(switches)}")
+        yield Violation(node.path, f"omitting {node.label} skips the default of {abbreviate(switches)}")
 
 
 @RULES.rule("skipped-default", why=default_under_optional.why, fix=default_under_optional.fix, severity=Severity.NOTE)
 def skipped_default(node: Node) -> Iterator[Violation]:
     """Report other defaults, such as for ``spec.log.level``, that are skipped if their parent is omitted."""
     if names := [child.name for child in _skipped_defaults(node) if not _is_on(child)]:
-        yield Violation(node.path, f"omitting {node.field} skips the default of {abbreviate(names)}")
+        yield Violation(node.path, f"omitting {node.label} skips the default of {abbreviate(names)}")
 
 
 def _is_on(node: Node) -> bool:
@@ -117,7 +118,7 @@ def _skipped_defaults(node: Node) -> list[Node]:
     Many optional objects are meant to stay absent. A parent is therefore reported only if it is directly under
     ``spec``, has no required fields, and has a non-empty default for at least half of its fields.
     """
-    if node.field != f".spec.{node.name}" or not node.may_be_absent or node.schema.get("required"):
+    if node.field != SPEC / node.name or not node.may_be_absent or node.schema.get("required"):
         return []
     if _DOCUMENTED_ABSENCE.search(node.schema.get("description") or ""):
         return []

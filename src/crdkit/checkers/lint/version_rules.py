@@ -7,11 +7,14 @@ from typing import Final
 
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apiextensions.schema.formats.recognized import is_recognized
+from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.checkers.lint import schema_paths
 from crdkit.checkers.lint.rules import Rules, Violation, root
 from crdkit.checkers.lint.schema_paths import Unresolved
 from crdkit.checkers.report.findings import Severity
 
+_COLUMNS: Final = ROOT / "additionalPrinterColumns"
 _COLUMN_TYPES: Final = {
     "integer": ("integer",),
     "number": ("number", "integer"),
@@ -32,7 +35,7 @@ def status_without_subresource(version: CRDVersion) -> Iterator[Violation]:
     """Report a CRD version whose schema declares ``status`` but which does not enable the status subresource."""
     if "status" in (version.schema.get("properties") or {}) and not version.has_status:
         yield Violation(
-            "schema.openAPIV3Schema.properties[status]", "status is declared without the status subresource"
+            (root(version).path / "properties").key("status"), "status is declared without the status subresource"
         )
 
 
@@ -46,7 +49,7 @@ def column_path(version: CRDVersion) -> Iterator[Violation]:
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
         if schema_paths.find(version.schema, column.get("jsonPath", "")) is Unresolved.MISSING:
             message = f"column {column.get('name')}: {column.get('jsonPath')} {Unresolved.MISSING.value}"
-            yield Violation(f"additionalPrinterColumns[{index}].jsonPath", message)
+            yield Violation(_COLUMNS.index(index) / "jsonPath", message)
 
 
 @RULES.rule(
@@ -64,7 +67,7 @@ def column_type(version: CRDVersion) -> Iterator[Violation]:
         message = (
             f"column {column.get('name')} is of type {column.get('type')}, but its field is of type {node['type']}"
         )
-        yield Violation(f"additionalPrinterColumns[{index}].type", message)
+        yield Violation(_COLUMNS.index(index) / "type", message)
 
 
 @RULES.rule(
@@ -85,9 +88,9 @@ def scale_path(version: CRDVersion) -> Iterator[Violation]:
     for name, path, expected in paths:
         node = schema_paths.find(version.schema, path) if path else Unresolved.UNCONSTRAINED
         if node is Unresolved.MISSING:
-            yield Violation(f"subresources.scale.{name}", f"{path} {Unresolved.MISSING.value}")
+            yield Violation(ROOT / "subresources" / "scale" / name, f"{path} {Unresolved.MISSING.value}")
         elif isinstance(node, dict) and node.get("type") not in (expected, None):
-            yield Violation(f"subresources.scale.{name}", f"{path} has type {node['type']}, not {expected}")
+            yield Violation(ROOT / "subresources" / "scale" / name, f"{path} has type {node['type']}, not {expected}")
 
 
 @RULES.rule(
@@ -104,7 +107,7 @@ def deprecated_without_replacement(version: CRDVersion) -> Iterator[Violation]:
         and "deprecationWarning" not in version.raw
         and "; use " not in (version.deprecation_warning or "")
     ):
-        yield Violation("deprecated", f"{version.name} is deprecated and no newer version is served")
+        yield Violation(ROOT / "deprecated", f"{version.name} is deprecated and no newer version is served")
 
 
 @RULES.rule(
@@ -115,15 +118,12 @@ def deprecated_without_replacement(version: CRDVersion) -> Iterator[Violation]:
 )
 def no_description(version: CRDVersion) -> Iterator[Violation]:
     """Report how many fields of a CRD version lack a description, as a single violation."""
-    standard = (".apiVersion", ".kind", ".metadata")
     fields = [
-        node
-        for node in root(version).walk()
-        if not node.field.startswith(standard) and not node.field.endswith(("[]", ".*"))
+        node for node in root(version).walk() if node.is_root or (node.name and node.field[0] not in RESOURCE_FIELDS)
     ]
     undocumented = [node for node in fields if not node.schema.get("description")]
     if undocumented:
-        first = undocumented[0].field or "the root"
+        first = undocumented[0].label if undocumented[0].field else "the root"
         yield Violation(
             undocumented[0].path,
             f"{len(undocumented)} of {len(fields)} fields of {version.name} have no description, including {first}",
@@ -143,4 +143,4 @@ def unknown_format(version: CRDVersion) -> Iterator[Violation]:
         name = node.schema.get("format")
         if name and name not in reported and not is_recognized(name, node.schema.get("type", ""), version.crd.kube):
             reported.add(name)
-            yield Violation(f"{node.path}.format", f"the format {name!r} of {node.field} is not checked")
+            yield Violation(node.path / "format", f"the format {name!r} of {node.label} is not checked")

@@ -16,10 +16,12 @@ from typing import Any, Final, NamedTuple
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.gocompat.json import JsonError
 from crdkit.apimachinery.gocompat.yaml import YamlError
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.checkers.manifests import fields
 from crdkit.checkers.manifests.identity import display_name
+from crdkit.checkers.manifests.lines import line_of
 from crdkit.checkers.manifests.origin import PLAIN, Assumption, Origin
 from crdkit.checkers.report.unchecked import Reason
 
@@ -83,7 +85,7 @@ class Document:
     file: str
     value: JsonObject
     source: Source
-    list_path: str = ""
+    list_path: FieldPath = ROOT
     duplicates: tuple[DuplicateKey, ...] = ()
     origin: Origin = PLAIN
     is_stored: bool = False
@@ -120,14 +122,14 @@ class Document:
         """Whether the object comes from the ``crds`` directory of a chart, which Helm installs first."""
         return chart_subdirectory(self.template) == "crds"
 
-    def line(self, path: str = "") -> int:
+    def line(self, path: FieldPath = ROOT) -> int:
         """Return the 1-based line of a field, or of its nearest existing ancestor."""
-        full_path = f"{self.list_path}.{path}" if self.list_path and path else self.list_path or path
+        full_path = self.list_path.join(path)
         if not full_path and (start := _CONTENT.search(self.source.data)):  # Parsing a large CRD again is slow.
             return self.source.first_line + self.source.data.count(b"\n", 0, start.start())
-        return self.source.first_line + fields.line_of(self.source.node, full_path)
+        return self.source.first_line + line_of(self.source.node, full_path)
 
-    def error(self, path: str, message: str) -> Input:
+    def error(self, path: FieldPath, message: str) -> Input:
         """Return an error that names the object, at the line of one of its fields."""
         return Input(self.file, DocumentError(f"{display_name(self.value)}: {message}", self.line(path)))
 
@@ -226,13 +228,13 @@ def _json_documents(data: bytes, file: str) -> Iterator[Document]:
         except JsonError as error:
             raise DocumentSyntaxError(f"json parse error: {error}", first_line) from error
         source = Source(part, first_line)
-        yield from _objects(file, value, source, [_json_duplicate(message, source) for message in errors])
+        yield from _objects(file, value, source, [_json_duplicate(message, value, source) for message in errors])
 
 
-def _json_duplicate(message: str, source: Source) -> DuplicateKey:
+def _json_duplicate(message: str, value: Json, source: Source) -> DuplicateKey:
     """Add a line number to an error such as ``duplicate field "spec.a"``, by finding the field in ``source``."""
-    path = message.split('"')[1]
-    return DuplicateKey(path.rpartition(".")[2], message, source.first_line + fields.line_of(source.node, path))
+    path = paths.locate(message.split('"')[1], value)
+    return DuplicateKey(str(path[-1]) if path else "", message, source.first_line + line_of(source.node, path))
 
 
 def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
@@ -300,19 +302,20 @@ def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateK
     """Yield the Kubernetes object in a parsed document, or each item if it is a List. Raises `DocumentError`."""
     if type(value) is not dict:
         msg = f"not an object, but {'a list' if type(value) is list else 'a single value'}"  # It may be a secret.
-        raise DocumentError(msg, source.first_line + fields.line_of(source.node, ""))
+        raise DocumentError(msg, source.first_line + line_of(source.node, ROOT))
     items = value.get("items")
     if value.get("kind") == "List" and value.get("items", ()) is None:
         return
     if type(items) is not list:
-        yield Document(file, value, source, "", tuple(duplicates))
+        yield Document(file, value, source, ROOT, tuple(duplicates))
         return
     kind = value.get("kind")
     item_kind = kind.removesuffix("List") if isinstance(kind, str) and kind != "List" else ""
     for index, item in enumerate(items):
+        path = (ROOT / "items").index(index)
         if type(item) is not dict:
-            msg = f"items[{index}] is not an object"
-            raise DocumentError(msg, source.first_line + fields.line_of(source.node, f"items[{index}]"))
+            msg = f"{path} is not an object"
+            raise DocumentError(msg, source.first_line + line_of(source.node, path))
         if item_kind and not item.get("kind"):
             item = {"apiVersion": value.get("apiVersion"), "kind": item_kind, **item}  # noqa: PLW2901 (items may omit their type)
-        yield Document(file, item, source, f"items[{index}]", tuple(duplicates) if index == 0 else ())
+        yield Document(file, item, source, path, tuple(duplicates) if index == 0 else ())

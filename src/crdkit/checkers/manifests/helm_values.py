@@ -10,9 +10,9 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import FieldPath, scalars
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.fields import field_path, scalars
 
 _WORD: Final = re.compile(r"[A-Za-z][a-z]*+")
 _MIN_DISTINCT_LENGTH: Final = 3
@@ -30,7 +30,7 @@ class _Rank(NamedTuple):
 
 
 def find(
-    values: Sequence[Document], field: str, invalid_value: Json, *, is_exact: bool = False
+    values: Sequence[Document], field: FieldPath, invalid_value: Json, *, is_exact: bool = False
 ) -> tuple[str, int] | None:
     """Return the file and line of the Helm value or key that has given a field its invalid value.
 
@@ -44,13 +44,13 @@ def find(
         for path, value in scalars(document.value):
             text = _text(value)
             is_key = wanted is not None and wanted in path
-            place = path[: path.index(wanted or "") + 1] if is_key else path
-            own_words = _words(field_path(place))
+            place = path[: list(path).index(wanted or "") + 1] if is_key else path
+            own_words = _words(place)
             is_named = not set(field_words[-1:]).isdisjoint(own_words[-2:])
             shared_words = len(set(own_words) & set(field_words))
             is_distinct = len(text) >= _MIN_DISTINCT_LENGTH and not isinstance(value, bool)
             if wanted is None:
-                fits = path[-1] == field.partition(".")[2].rpartition(".")[2]
+                fits = len(field) > 1 and path[-1] == field[-1]
             elif wanted == text:
                 fits = is_key or is_named or is_distinct
             else:
@@ -61,15 +61,15 @@ def find(
     if not candidates:
         return None
     _, document, place = max(candidates, key=lambda candidate: candidate[0])
-    return document.file, document.line(field_path(place))
+    return document.file, document.line(place)
 
 
 def _text(value: Json) -> str:
     return value if isinstance(value, str) else json.encode(value).decode()
 
 
-def _words(path: str) -> list[str]:
-    return [word.lower().removesuffix("s") for word in _WORD.findall(path)]
+def _words(path: FieldPath) -> list[str]:
+    return [word.lower().removesuffix("s") for word in _WORD.findall(str(path))]
 
 
 def at(values: Sequence[Document], keys: Sequence[str]) -> tuple[str, int] | None:
@@ -77,5 +77,5 @@ def at(values: Sequence[Document], keys: Sequence[str]) -> tuple[str, int] | Non
     for document in reversed(values):
         for path, _ in scalars(document.value):
             if list(map(str, path[: len(keys)])) == keys:
-                return document.file, document.line(field_path(path[: len(keys)]))
+                return document.file, document.line(path[: len(keys)])
     return None

@@ -11,9 +11,11 @@ from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json, yaml
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json
-from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests import documents, fields
+from crdkit.apimachinery.meta.values import mapped, string_at
+from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.origin import Substitution
 
@@ -91,19 +93,19 @@ def _expand(text: str, values: Mapping[str, str], unresolved: set[str]) -> str:
     return _TOKEN.sub(replacement, text)
 
 
-def faults(document: Document, values: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+def faults(document: Document, values: Mapping[str, str]) -> Iterator[tuple[FieldPath, str]]:
     """Yield the field and a message for each string of an object on which the substitution of Flux would fail."""
     if not may_have_variables(document):
         return
-    for path, text in fields.scalars(document.value):
+    for path, text in paths.scalars(document.value):
         if not (isinstance(text, str) and "${" in text):
             continue
         if malformed := _MALFORMED.search(text.replace("$$", "")):
-            yield fields.field_path(path), f"Flux cannot parse the variable in {malformed[0]}; write $${{ to keep it"
+            yield path, f"Flux cannot parse the variable in {malformed[0]}; write $${{ to keep it"
         elif not _is_quoted(text, document):
             result = _expand(text, values, set())
             if "${" not in result and not _is_well_formed(result, is_item=isinstance(path[-1], int)):
-                yield fields.field_path(path), f"{text} is not valid YAML after substitution; put quotes in the value"
+                yield path, f"{text} is not valid YAML after substitution; put quotes in the value"
 
 
 def _is_well_formed(text: str, *, is_item: bool) -> bool:
@@ -163,7 +165,7 @@ class StandIns:
                     value = str(value).replace(stand_in, f"${{{name}}}")
             return value
 
-        return replace(document, value=fields.mapped(document.value, restored), unresolved=frozenset(found))
+        return replace(document, value=mapped(document.value, restored), unresolved=frozenset(found))
 
 
 def _is_quoted(template: str, document: Document) -> bool:

@@ -9,6 +9,7 @@ from dataclasses import field, replace
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.unchecked import Unchecked
@@ -79,6 +80,11 @@ class Finding:
     def detail_lines(self) -> list[str]:
         """The ``details`` as lines of text."""
         return format_details(self.details)
+
+
+def field_text(path: FieldPath) -> str:
+    """Return the ``field`` of a finding about the field at ``path``, which is empty for the whole object."""
+    return format_path(path) if path else ""
 
 
 def format_details(details: JsonObject) -> list[str]:

@@ -13,7 +13,7 @@ from crdkit.apiextensions.crd.schemas import version_schema
 from crdkit.apiextensions.schema.rules.cost_report import ASSUMED_LENGTH, CostEstimate, Suggestion, estimate_rules
 from crdkit.apiextensions.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound
 from crdkit.apiextensions.schema.structural import NotStructural
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, Step, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
@@ -26,6 +26,7 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.formats import counted
 
+_ELEMENTS: Final[dict[Step, Step]] = {"items": ANY_ITEM, "additionalProperties": ANY_KEY}
 _MAX_EXPRESSION_WIDTH: Final = 72
 
 
@@ -101,7 +102,7 @@ def _estimate_crd(file: str, document: Document, kube: KubeVersion) -> Iterator[
         except NotStructural as error:
             yield VersionCosts(file, name, version["name"], error=str(error))
         else:
-            lines = tuple(document.line(str(estimate.at)) for estimate in estimates)
+            lines = tuple(document.line(estimate.at) for estimate in estimates)
             yield VersionCosts(file, name, version["name"], estimates, lines)
 
 
@@ -200,28 +201,23 @@ def _current_value(bound: Bound) -> str:
 
 
 def field_name(schema_path: FieldPath) -> str:
-    """Format a schema path as the path of the field it describes, such as ``spec.jobs[*].name``."""
-    parts: list[str] = []
-    path: FieldPath | None = schema_path
-    while path is not None and path.part != ".openAPIV3Schema":
-        parts.append(path.part)
-        path = path.parent
-    parts.reverse()
-    segments: list[str] = []
-    for index, part in enumerate(parts):
-        if part == ".x-kubernetes-validations":
-            segments += ["" if segments else "<root>", *_rule_name(parts[index + 1 :])]
-            break
-        if part in (".items", ".additionalProperties"):
-            segments.append("[*]")
-        elif part != ".properties":
-            segments.append("." + part[1:-1])
-    return "".join(segments).removeprefix(".") or "<root>"
+    """Return the field that a part of a CRD's schema describes, such as ``spec.jobs[*].name``, and the rule there."""
+    field = ROOT
+    steps = iter(schema_path[list(schema_path).index("openAPIV3Schema") + 1 :])
+    for step in steps:
+        if step == "properties":
+            field /= str(next(steps))
+        elif step in _ELEMENTS:
+            field /= _ELEMENTS[step]
+        elif step == "x-kubernetes-validations":
+            index, keyword = steps
+            assert isinstance(index, int)
+            return f"{_field_or_root(field)} {'message' if keyword == 'messageExpression' else 'rule'} {index + 1}"
+    return _field_or_root(field)
 
 
-def _rule_name(rest: list[str]) -> list[str]:
-    index, keyword = rest
-    return [f" {'message' if keyword == '.messageExpression' else 'rule'} {int(index[1:-1]) + 1}"]
+def _field_or_root(field: FieldPath) -> str:
+    return format_path(field) if field else "<root>"
 
 
 def _format_share(share: float) -> str:

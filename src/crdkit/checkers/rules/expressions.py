@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
 from typing import Final
 
@@ -13,8 +12,10 @@ from crdkit.apiextensions.schema.rules.cel_schema import as_resource, is_visible
 from crdkit.apiextensions.schema.rules.compiler import OLD_SELF, SELF, RuleTypes
 from crdkit.apiextensions.schema.structural import NotStructural, Structural, build
 from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Key, Wildcard, format_path
 from crdkit.apimachinery.meta.records import record
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel import values
 from crdkit.cel.environment import Expression, environment
@@ -26,31 +27,27 @@ from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, 
 
 # Not an identifier, or the type checker could resolve a field selection as the name of a nested type.
 _ROOT_TYPE: Final = "@self"
-_STEP: Final = re.compile(r"\.?(?P<name>[^.\[\]']+)|\['(?P<quoted>[^']*)'\]|\[(?P<item>\d+|\*?)\]")
 
 
 class FieldPathError(ValueError):
-    """A field path is malformed or cannot be resolved in a schema or object."""
+    """A field path cannot be resolved in a schema or object."""
 
 
 @record
 class SchemaField:
-    """The field of a CRD that a CEL expression sees as ``self``: its schema (``node``) and the whole schema (``root``).
-
-    ``steps`` is its path, as field names, list indexes, and None for ``[*]``.
-    """
+    """The field of a CRD that a CEL expression sees as ``self``: its schema, and that of the ``root``."""
 
     root: Structural
     node: Structural
-    steps: tuple[str | int | None, ...] = ()
+    path: FieldPath = ROOT
 
     @property
     def is_root(self) -> bool:
         """Whether the selected field is the whole custom resource instead of a part of it."""
-        return not self.steps
+        return not self.path
 
 
-def find_field(crd: JsonObject, path: str, version: str | None = None) -> SchemaField:
+def find_field(crd: JsonObject, path: FieldPath, version: str | None = None) -> SchemaField:
     """Find the schema of the field at ``path``, such as ``spec.size``, in a CRD. Raises `FieldPathError`.
 
     ``version`` defaults to the CRD's storage version.
@@ -59,37 +56,26 @@ def find_field(crd: JsonObject, path: str, version: str | None = None) -> Schema
     for candidate in spec.get("versions") or ():
         if candidate.get("name") == version if version else candidate.get("storage"):
             try:
-                return _resolve_path(version_schema(candidate) or {}, path.lstrip("."))
+                return _resolve_path(version_schema(candidate) or {}, path)
             except NotStructural as error:
                 raise FieldPathError(str(error)) from error
     msg = f"the CRD has no version {version}" if version else "the CRD has no storage version"
     raise FieldPathError(msg)
 
 
-def _resolve_path(schema: JsonObject, path: str) -> SchemaField:
+def _resolve_path(schema: JsonObject, path: FieldPath) -> SchemaField:
     """Resolve a path such as ``spec.jobs[*].name`` in a schema. Raises `FieldPathError` or `NotStructural`."""
     root = build(schema)
-    node, steps = root, list[str | int | None]()
-    for step in _steps(path):
-        child = node.properties.get(step) or node.values if isinstance(step, str) else node.items or node.values
+    node = root
+    for step in path:
+        child = node.items or node.values
+        if isinstance(step, str) and not (isinstance(step, Key) and node.items):
+            child = node.properties.get(step) or node.values
         if child is None:
-            msg = f"the schema has no field {path}"
+            msg = f"the schema has no field {format_path(path)}"
             raise FieldPathError(msg)
         node = child
-        steps.append(step)
-    return SchemaField(root, node, tuple(steps))
-
-
-def _steps(path: str) -> Iterator[str | int | None]:
-    position = 0
-    while position < len(path):
-        match = _STEP.match(path, position)
-        if match is None:
-            msg = f"invalid field path {path!r}: unexpected {path[position:]!r}"
-            raise FieldPathError(msg)
-        position = match.end()
-        item = match["item"]
-        yield match["name"] or match["quoted"] if item is None else int(item) if item.isdigit() else None
+    return SchemaField(root, node, path)
 
 
 def field_value(value: Json, field: SchemaField, *, is_resource: bool) -> Json:
@@ -99,18 +85,19 @@ def field_value(value: Json, field: SchemaField, *, is_resource: bool) -> Json:
     field's own value. It is modified in place. Raises `FieldPathError`, or `StatusError` if the defaults are too
     large.
     """
-    schema, steps = (field.root, field.steps) if is_resource else (field.node, ())
+    schema = field.root if is_resource else field.node
     prune(schema, value, is_resource=schema is field.root or schema.embedded_resource, nulls=True)
     Defaulter(schema).apply(value)
-    for step in steps:
-        if step is None:
-            msg = "[*] does not select a single value of the object: use an index or a key"
+    if not is_resource:
+        return value
+    for step in field.path:
+        if isinstance(step, Wildcard):
+            msg = f"{step.value} does not select a single value of the object: use an index or a key"
             raise FieldPathError(msg)
-        try:
-            value = value[step]
-        except (LookupError, TypeError) as error:
+        value = paths.get(value, ROOT / step)
+        if value is ABSENT:
             msg = f"the object has no field or item {step!r}"
-            raise FieldPathError(msg) from error
+            raise FieldPathError(msg)
     return value
 
 

@@ -12,9 +12,10 @@ from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme import types
-from crdkit.checkers.samples.nodes import Node, SchemaPath
+from crdkit.checkers.samples.nodes import Node
 
 _JSON_TYPES: Final = {"bool": "boolean", "int32": "integer", "int64": "integer", "float64": "number"}
 _MIN_EXACT_FEATURES: Final = 3
@@ -54,7 +55,7 @@ class Struct(NamedTuple):
         return self.name
 
 
-def has_built_in_default(root: Node, path: SchemaPath) -> bool:
+def has_built_in_default(root: Node, path: FieldPath) -> bool:
     """Return whether the field at ``path`` belongs to an embedded built-in type, and has the same default as there."""
     node = root.find(path)
     name = path[-1]
@@ -64,7 +65,7 @@ def has_built_in_default(root: Node, path: SchemaPath) -> bool:
     return any(field and has_default_of(node.schema, field) for field in fields)
 
 
-def structs_at(root: Node, path: SchemaPath) -> Iterator[Struct]:
+def structs_at(root: Node, path: FieldPath) -> Iterator[Struct]:
     """Yield the built-in structs that the object at ``path`` may be, starting with those that its parents imply."""
     for depth in range(1, len(path) + 1):
         node = root.find(path[:depth])

@@ -1,4 +1,7 @@
-"""Generates example values for a schema, by building a simple one and editing it until the CEL rules pass."""
+"""Generates values for a schema, by building one and editing it until the CEL rules pass.
+
+This is the one generator for samples, proofs, the conversion test and explore's edits. They differ in their `Choices`.
+"""
 
 from __future__ import annotations
 
@@ -9,13 +12,17 @@ from itertools import chain, cycle, islice, takewhile
 from typing import Final
 
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, TYPE_FIELDS
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, FieldPath, Step
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.samples import scalars
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import MAX_SIZE, Element, Node, SchemaPath, Step, size_of, value_at
+from crdkit.checkers.samples.nodes import MAX_SIZE, Node, size_of
 
 _MAX_REPAIR_ATTEMPTS: Final = 600
+_EMBEDDING_ATTEMPTS: Final = 100
+_QUICK_REPAIR_ATTEMPTS: Final = 30
 _MAX_RESIZE_ATTEMPTS: Final = 20
 _MAX_ELEMENTS: Final = 10_001
 """The size of the largest generated list or map."""
@@ -25,23 +32,76 @@ _MAP_KEY: Final = "key"
 _EMBEDDED_TYPE: Final = {"apiVersion": "example.com/v1", "kind": "Example"}
 
 
+class Choices:
+    """Decides what a `Generator` puts in a value where the schema leaves that open. This class adds nothing."""
+
+    def values(self, node: Node) -> Iterable[Json]:
+        """Return valid values for a field without subfields. The first one is used, or else the simplest."""
+        return ()
+
+    def sets(self, node: Node, name: str) -> bool:
+        """Return whether an object gets its optional field ``name``."""
+        return False
+
+    def size(self, node: Node) -> int:
+        """Return the number of items of a list or a map. The limits of its schema take precedence."""
+        return 0
+
+    def key(self, position: int) -> str:
+        """Return the key of an item of a map."""
+        return f"{_MAP_KEY}{position or ''}"
+
+    def for_field(self) -> Choices:
+        """Return the choices for the fields of an object."""
+        return self
+
+    def for_item(self, *, is_last: bool) -> Choices:
+        """Return the choices for an item of a list or a map."""
+        return self
+
+    def by_priority(self, names: list[str]) -> list[str]:
+        """Return the fields of an invalid object in the order in which they are kept, as long as they are valid."""
+        return names
+
+    def finish(self, node: Node, value: Json) -> Json:
+        """Return an object, a list or a map that `Generator.generate` has built, with any further content."""
+        return value
+
+
 class Generator:
     """Generates example values for the custom resource schema ``root`` and for the fields in it.
 
     Each method tries a limited number of candidates, always in the same order. It may return an invalid value if
-    none fits, so callers must validate. Results share their nested parts and must not be modified.
+    none fits, so callers must validate. Results share their nested values and must not be modified.
     """
 
-    def __init__(self, root: Node, api_version: str, kind: str) -> None:
+    def __init__(self, root: Node, api_version: str, kind: str, choices: Choices) -> None:
         self._root = root
+        self._choices = choices
         self._root_type = {"apiVersion": api_version, "kind": kind}
         self._minimal: dict[Node, Json] = {}
 
     def minimal(self, node: Node) -> Json:
-        """Generate a value for the schema ``node`` with as few fields as possible."""
+        """Generate a value for the schema ``node`` with as few fields as it and the generator's choices allow."""
         if node not in self._minimal:
-            self._minimal[node] = self._build_minimal(node)
+            self._minimal[node] = self._chosen_minimal(node)
         return self._minimal[node]
+
+    def _chosen_minimal(self, node: Node) -> Json:
+        if node.is_oversized:
+            return self._build_minimal(node)
+        if self._is_leaf(node):
+            return next(iter(self._choices.values(node)), self._build_minimal(node))
+        value = self._build_minimal(node)
+        if node.items and not value and self._choices.size(node):
+            return [self.minimal(node.items)]
+        for name, child in node.properties.items():
+            if isinstance(value, dict) and name not in value and self._choices.sets(node, name):
+                value = value | {name: self.minimal(child)}
+        return value
+
+    def _is_leaf(self, node: Node) -> bool:
+        return node is not self._root and not node.subfields
 
     def _build_minimal(self, node: Node) -> Json:
         schema = node.schema
@@ -69,13 +129,72 @@ class Generator:
         }
         return fields | {"metadata": {"name": self.minimal(node.properties["metadata"].properties["name"])}}
 
+    def generate(self, node: Node, choices: Choices) -> Json:
+        """Generate a value for a schema with the fields and items that ``choices`` asks for, as far as they fit."""
+        if node.is_oversized:
+            return self.minimal(node)
+        if self._is_leaf(node):
+            value = next(iter(choices.values(node)), ABSENT)
+            return self.minimal(node) if value is ABSENT else value
+        value = self._object(node, choices) if node.properties else self._collection(node, choices)
+        value = choices.finish(node, value)
+        is_constrained = node.relates_children or node.schema.list_type in ("set", "map")
+        return self._valid_subset(node, value, choices) if is_constrained and not node.accepts(value) else value
+
+    def _object(self, node: Node, choices: Choices) -> JsonObject:
+        fields: JsonObject = {}
+        if node.schema.embedded_resource:
+            fields = {name: value for name, value in self.minimal(node).items() if name in RESOURCE_FIELDS}
+        for name, child in node.subfields.items():
+            if isinstance(name, str) and (name in node.required or choices.sets(node, name)):
+                fields[name] = self.generate(child, choices.for_field())
+        return fields
+
+    def _collection(self, node: Node, choices: Choices) -> Json:
+        schema = node.schema
+        size = max(choices.size(node), schema.min_items or 0, schema.min_properties or 0)
+        limit = schema.max_items if node.items else schema.max_properties
+        return self.collection(node, choices, size if limit is None else min(size, limit))
+
+    def collection(self, node: Node, choices: Choices, size: int) -> Json:
+        """Generate a list or a map with ``size`` items, or with fewer if they would exceed `MAX_SIZE`."""
+        (child,) = node.subfields.values()
+        items: list[Json] = []
+        total_size = 0
+        while len(items) < size and total_size < MAX_SIZE:
+            items.append(self.generate(child, choices.for_item(is_last=len(items) == size - 1)))
+            total_size += size_of(items[-1])
+        return items if node.items else {choices.key(position): item for position, item in enumerate(items)}
+
+    def _valid_subset(self, node: Node, value: Json, choices: Choices) -> Json:
+        """Return a valid value for a field with as many of the subfields or items of the invalid ``value`` as fit."""
+        if isinstance(value, list):
+            items: list[Json] = []
+            for item in value:
+                if node.accepts([*items, item]):
+                    items.append(item)
+            return items or self.repair(node, value[:1], attempts=_QUICK_REPAIR_ATTEMPTS)
+        if not node.properties:
+            return self.repair(node, value, attempts=_QUICK_REPAIR_ATTEMPTS)
+        return self._extended(node, self.minimal(node), value, choices.by_priority(list(value)))
+
+    def _extended(self, node: Node, valid: JsonObject, value: JsonObject, names: list[str]) -> JsonObject:
+        """Copy the fields ``names`` from ``value`` into ``valid``, apart from those that would make it invalid."""
+        extended = valid | {name: value[name] for name in names}
+        if node.accepts(extended):
+            return extended
+        if len(names) <= 1:
+            return valid
+        middle = len(names) // 2
+        valid = self._extended(node, valid, value, names[:middle])
+        return self._extended(node, valid, value, names[middle:])
+
     def full(self, node: Node) -> Json:
         """Generate a value for a schema with as many fields as can be valid together, and non-empty lists and maps."""
         value = self.minimal(node)
         if node.is_oversized:
             return value
-        implicit = RESOURCE_FIELDS if node.schema.embedded_resource else ()
-        children = {step: self.full(child) for step, child in node.children.items() if step not in implicit}
+        children = {step: self.full(child) for step, child in node.subfields.items()}
         usable = {step: child for step, child in children.items() if node.children[step].accepts(child)}
         complete = value
         for step, child in usable.items():
@@ -84,23 +203,29 @@ class Generator:
             return complete
         for step, child in usable.items():
             for option in (child, self.minimal(node.children[step])):
-                extended = self.repair(node, self._with_child(node, value, step, option), (step,), attempts=30)
+                extended = self.repair(
+                    node, self._with_child(node, value, step, option), ROOT / step, _QUICK_REPAIR_ATTEMPTS
+                )
                 if size_of(extended) >= size_of(value) and node.accepts(extended):
                     value = extended
                     break
         return value
 
-    def embed(self, node: Node, path: SchemaPath, value: Json) -> Json:
+    def embed(self, node: Node, path: FieldPath, value: Json, *, only_valid: bool = False) -> Json:
         """Build a small example for the schema ``node`` around ``value``, which is placed at ``path``.
 
-        For example, 3 at ``spec.replicas`` gives ``{"spec": {"replicas": 3}}``, plus any required fields.
+        For example, 3 at ``spec.replicas`` gives ``{"spec": {"replicas": 3}}``, plus any required fields. With
+        ``only_valid``, the search is shorter, and returns `ABSENT` as soon as a parent of the value stays invalid.
         """
-        if not path:
-            return value
-        child = node.child(path[0])
-        assert child is not None
-        parent = self._with_child(node, self.minimal(node), path[0], self.embed(child, path[1:], value))
-        return self.repair(node, parent, path)
+        if path:
+            child = node.child(path[0])
+            assert child is not None
+            inner = self.embed(child, path[1:], value, only_valid=only_valid)
+            if only_valid and inner is ABSENT:
+                return ABSENT
+            parent = self._with_child(node, self.minimal(node), path[0], inner)
+            value = self.repair(node, parent, path, _EMBEDDING_ATTEMPTS if only_valid else _MAX_REPAIR_ATTEMPTS)
+        return ABSENT if only_valid and node.relates_children and not node.accepts(value) else value
 
     def variants(self, node: Node, hints: Hints) -> Iterator[Json]:
         """Yield distinct example values for a schema: the simplest, then copies with one change, with two, and so on.
@@ -118,19 +243,19 @@ class Generator:
                 yield variant
 
     def _with_child(self, node: Node, parent: Json, step: Step, child: Json) -> Json:
-        if step is Element.ITEM:
+        if step is ANY_ITEM:
             return self._resize_list(node, [child], max(len(parent), 1))
         fields = parent if isinstance(parent, dict) else {}
-        if step is Element.VALUE:
+        if step is ANY_KEY:
             key = next(name for name in chain(fields, _map_keys()) if name not in node.properties)
-            return {key: child} | fields | {key: child}  # `value_at` follows the first key
+            return {key: child} | fields | {key: child}  # `paths.get` follows the first key
         return fields | {step: child}
 
     def repair(
         self,
         node: Node,
         value: Json,
-        keep: SchemaPath = (),
+        keep: FieldPath = ROOT,
         attempts: int = _MAX_REPAIR_ATTEMPTS,
         condition: Callable[[Json], bool] | None = None,
     ) -> Json:
@@ -141,12 +266,12 @@ class Generator:
         """
         if not node.relates_children or node.is_oversized or node.accepts(value):
             return value
-        queue, seen, kept = [(0, 0, value)], {repr(value)}, value_at(value, keep)
+        queue, seen, kept = [(0, 0, value)], {repr(value)}, paths.get(value, keep)
         while queue:
             for edited in _unseen(self._edits(node, heapq.heappop(queue)[2], node.hints), seen):
                 if len(seen) > attempts:
                     return value
-                if (keep and not deep_equal(value_at(edited, keep), kept)) or (condition and not condition(edited)):
+                if (keep and not deep_equal(paths.get(edited, keep), kept)) or (condition and not condition(edited)):
                     continue
                 if not (errors := node.count_errors(edited)):
                     return edited
@@ -176,7 +301,7 @@ class Generator:
         if name not in fields:
             fields = fields | {name: self.minimal(child)}
             yield fields
-        elif name not in node.required and child is not self._root.find(("metadata", "name")):
+        elif name not in node.required and child is not self._root.find(METADATA / "name"):
             yield {key: value for key, value in fields.items() if key != name}
         for edited in self._edits(child, fields[name], hints):
             yield fields | {name: self.repair(child, edited, attempts=20) if isinstance(edited, dict) else edited}

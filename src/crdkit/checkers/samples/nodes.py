@@ -2,21 +2,22 @@
 
 from __future__ import annotations
 
-import enum
+from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apiextensions.schema import pruning
 from crdkit.apiextensions.schema.defaulting import Defaulter
+from crdkit.apiextensions.schema.embedded import with_resource_fields
 from crdkit.apiextensions.schema.list_types import UniqueLists
 from crdkit.apiextensions.schema.rules.rule_set import SchemaRules
-from crdkit.apiextensions.schema.structural import TYPE_FIELDS, Structural
+from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, Structural
 from crdkit.apiextensions.schema.validation.validator import Validator
 from crdkit.apimachinery.meta.errors import ErrorKind
-from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, Step
 from crdkit.apimachinery.meta.status import StatusError
-from crdkit.apimachinery.meta.types import ABSENT, Json
+from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.samples.hints import Hints, junctor_branches
@@ -26,36 +27,6 @@ ANY: Final = Structural(preserve_unknown_fields=True, nullable=True)
 MAX_SIZE: Final = 100_000
 """The `size_of` the largest value to generate. It is about as much as a request can hold."""
 _CHARACTERS_PER_VALUE: Final = 32
-_STRING: Final = Structural(type="string")
-
-
-class Element(enum.Enum):
-    """A wildcard in a path like ``spec.ports[*].labels.*``: ``[*]`` is any list item and ``.*`` any map value."""
-
-    ITEM = "[*]"
-    VALUE = ".*"
-
-
-Step: TypeAlias = str | Element
-SchemaPath: TypeAlias = tuple[Step, ...]
-
-
-def format_schema_path(path: SchemaPath) -> str:
-    """Return a path such as ``spec.ports[*].labels.*``; the root is ``.``."""
-    steps = (step.value if isinstance(step, Element) else f".{step}" if step else '[""]' for step in path)
-    return "".join(steps).removeprefix(".") or "."
-
-
-def value_at(value: Json, path: SchemaPath) -> Json:
-    """Return the part of a value at a path, or `ABSENT`. A wildcard step selects the first list item or map value."""
-    for step in path:
-        if not isinstance(value, list if step is Element.ITEM else dict) or not value:
-            return ABSENT
-        if isinstance(value, list):
-            value = value[0]
-        elif isinstance(value, dict):
-            value = next(iter(value.values())) if step is Element.VALUE else value.get(step, ABSENT)
-    return value
 
 
 def size_of(value: Json) -> int:
@@ -74,7 +45,7 @@ class Node:
     """
 
     def __init__(self, schema: Structural, kube: KubeVersion) -> None:
-        self.schema: Final = _with_resource_fields(schema) if schema.embedded_resource else schema
+        self.schema: Final = with_resource_fields(schema) if schema.embedded_resource else schema
         self.kube: Final = kube
 
     def replace(self, **keywords: Json) -> Node:
@@ -109,13 +80,13 @@ class Node:
     def child(self, step: Step) -> Node | None:
         """Return the schema one level down, or None if the server would prune a value there.
 
-        ``step`` is a field name, `Element.ITEM` for a list's items, or `Element.VALUE` for a map's values.
+        ``step`` is a field name, an index or `ANY_ITEM` for a list's items, or `ANY_KEY` for a map's values.
         """
         if isinstance(step, str):
             return self.properties.get(step, self.values)
-        return self.items if step is Element.ITEM else self.values
+        return self.values if step is ANY_KEY else self.items
 
-    def find(self, path: SchemaPath) -> Node | None:
+    def find(self, path: FieldPath) -> Node | None:
         """Return the schema of the nested field at ``path``, or None if the server would prune that field."""
         node: Node | None = self
         for step in path:
@@ -126,10 +97,28 @@ class Node:
     def children(self) -> dict[Step, Node]:
         """The schemas directly below this one.
 
-        The keys are property names, `Element.ITEM` for a list's items, and `Element.VALUE` for a map's values.
+        The keys are property names, `ANY_ITEM` for a list's items, and `ANY_KEY` for a map's values.
         """
-        steps: list[Step] = [*self.properties, Element.VALUE if self.schema.values else Element.ITEM]
+        steps: list[Step] = [*self.properties, ANY_KEY if self.schema.values else ANY_ITEM]
         return {step: child for step in steps if (child := self.child(step))}
+
+    @cached_property
+    def subfields(self) -> dict[Step, Node]:
+        """The `children`, apart from the apiVersion, kind and metadata of a resource."""
+        if not self.schema.embedded_resource:
+            return self.children
+        return {step: child for step, child in self.children.items() if step not in RESOURCE_FIELDS}
+
+    def descendants(self, path: FieldPath = ROOT) -> Iterator[tuple[FieldPath, Node]]:
+        """Yield the path and the schema of all `subfields` at any depth, each before the fields inside it."""
+        for step, child in self.subfields.items():
+            yield path / step, child
+            yield from child.descendants(path / step)
+
+    @property
+    def is_free_form(self) -> bool:
+        """Whether the field can hold any keys with any values."""
+        return self.values is not None and self.schema.values is None
 
     @cached_property
     def required(self) -> list[str]:
@@ -217,15 +206,3 @@ class Node:
     @cached_property
     def _rules(self) -> SchemaRules | None:
         return SchemaRules.of(self.schema, self.kube, is_root=self.schema.embedded_resource)
-
-
-def _with_resource_fields(schema: Structural) -> Structural:
-    """Return a resource's schema with apiVersion, kind and metadata added, since CRDs need not declare them."""
-    metadata = schema.properties.get("metadata", Structural(type="object"))
-    names = {"name": _STRING, "generateName": _STRING, **metadata.properties}
-    metadata = replace(metadata, properties=names, preserve_unknown_fields=True)
-    return replace(
-        schema,
-        properties={**dict.fromkeys(TYPE_FIELDS, _STRING), **schema.properties, "metadata": metadata},
-        required=tuple(dict.fromkeys((*TYPE_FIELDS, *schema.required))),
-    )

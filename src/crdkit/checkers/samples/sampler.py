@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.samples.generator import Generator
-from crdkit.checkers.samples.nodes import Node, SchemaPath, format_schema_path, value_at
+from crdkit.checkers.samples.generator import Choices, Generator
+from crdkit.checkers.samples.nodes import Node
 
 
 class SampleError(ValueError):
@@ -42,9 +42,9 @@ def omitted_fields(crd: CRD, obj: JsonObject) -> list[str]:
     """
     sampler = Sampler(crd, obj["apiVersion"])
     return [
-        format_schema_path(path)
-        for path, _ in _descendants(sampler.root, ())
-        if value_at(obj, path) is ABSENT and value_at(obj, path[:-1]) is not ABSENT
+        format_path(path)
+        for path, _ in sampler.root.descendants()
+        if paths.get(obj, path) is ABSENT and paths.get(obj, path[:-1]) is not ABSENT
         if not (path == ("status",) and sampler.version.has_status)
     ]
 
@@ -58,7 +58,11 @@ class Sampler:
         schema = self.version.compiled.structural
         resource = replace(schema, embedded_resource=True, required=("metadata", *schema.required))
         self.root: Final = Node(resource, crd.kube_version)
-        self.generator: Final = Generator(self.root, self.version.api_version, crd.kind)
+        self.generator: Final = self.generator_with(Choices())
+
+    def generator_with(self, choices: Choices) -> Generator:
+        """Return a generator for this version whose smallest values follow ``choices``."""
+        return Generator(self.root, self.version.api_version, self.crd.kind, choices)
 
     def sample(self, *, full: bool = False) -> JsonObject:
         """Generate a valid custom resource with only its required fields, or with ``full`` as many as possible.
@@ -69,11 +73,11 @@ class Sampler:
         if self.root.is_oversized:
             raise SampleError(f"{failure}: the smallest one is too large")
         if full:
-            candidates = [self.embed((), self.generator.full(self.root))]
+            candidates = [self.embed(ROOT, self.generator.full(self.root))]
         else:
             # An object without a spec is often valid, but shows nothing.
-            paths = [("spec",), ()] if "spec" in self.root.properties else [()]
-            candidates = [self.with_field(path) for path in paths]
+            fields = [SPEC, ROOT] if "spec" in self.root.properties else [ROOT]
+            candidates = [self.with_field(path) for path in fields]
         for obj in candidates:
             if self.version.has_status:
                 obj.pop("status", None)
@@ -82,12 +86,12 @@ class Sampler:
                 return obj
         raise SampleError(f"{failure}: {result.message}")
 
-    def embed(self, path: SchemaPath, value: Json) -> JsonObject:
+    def embed(self, path: FieldPath, value: Json) -> JsonObject:
         """Generate a small custom resource that has ``value`` at the field ``path``. It may be invalid."""
         obj: JsonObject = deep_copy(self.generator.embed(self.root, path, value))
         return obj
 
-    def with_field(self, path: SchemaPath) -> JsonObject:
+    def with_field(self, path: FieldPath) -> JsonObject:
         """Generate a small custom resource in which the field at ``path`` is set. It may be invalid."""
         node = self.root.find(path)
         assert node is not None
@@ -102,10 +106,3 @@ class Sampler:
         return self.crd.admit(
             obj | version, old and old | version, subresource=subresource, field_validation=FieldValidation.WARN
         )
-
-
-def _descendants(node: Node, path: SchemaPath) -> Iterator[tuple[SchemaPath, Node]]:
-    for step, child in node.children.items():
-        if not (node.schema.embedded_resource and step in RESOURCE_FIELDS):
-            yield (*path, step), child
-            yield from _descendants(child, (*path, step))

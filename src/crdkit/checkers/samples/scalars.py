@@ -1,4 +1,7 @@
-"""Suggests strings, numbers and booleans for the fields of a sample object. Callers must validate the suggestions."""
+"""Suggests strings, numbers and booleans for a field: from its schema, or from a value that it has.
+
+Callers must validate the suggestions.
+"""
 
 from __future__ import annotations
 
@@ -16,6 +19,8 @@ from typing_extensions import override
 
 from crdkit.apiextensions.schema.patterns import compile_pattern
 from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.samples.hints import Hints
 
@@ -73,6 +78,22 @@ _RE2_SYNTAX: Final = {
     re.compile(r"\\z|\(\?[ims]{1,3}\)"): "",
 }
 """RE2 syntax that Python lacks, and a string that it matches."""
+_LAST_NUMBER: Final = re.compile(r"\d++(?=\D*+$)")
+_OPPOSITES: Final = {
+    "true": "false",
+    "false": "true",
+    "Always": "IfNotPresent",
+    "IfNotPresent": "Always",
+    "ClusterIP": "NodePort",
+    "NodePort": "ClusterIP",
+    "LoadBalancer": "ClusterIP",
+}
+_LAST_DIGITS: Final = re.compile(r"[0-9](?![0-9])")
+_FIRST_LETTERS: Final = re.compile(r"(?<![A-Za-z])[A-Za-z]")
+_LARGE_STEP: Final = 100_003
+"""A prime, so that adding it changes both the quotient and the remainder of a number that is split into units."""
+_MAX_ENUM_VALUES: Final = 3
+_NO_SCHEMA: Final = Structural()
 
 
 def candidates(schema: Structural, hints: Hints) -> Iterator[Json]:
@@ -124,6 +145,77 @@ def resized(seed: str, length: int) -> Iterator[str]:
     if length > len(seed):
         for index, character in enumerate(seed):
             yield seed[:index] + character * (length - len(seed)) + seed[index:]
+
+
+def similar(value: Json, schema: Structural, step: int = 1) -> list[Json]:
+    """Return the scalars that are closest to a given one. Its last number first changes by ``step``."""
+    options: list[Json] = list(schema.enum)
+    if isinstance(value, bool):
+        options.append(not value)
+    elif isinstance(value, int | float):
+        options += [value + step, value - step]
+    elif isinstance(value, str):
+        is_constant = value[:1].isupper() and value not in _OPPOSITES and not _LAST_NUMBER.search(value)
+        if not is_constant:  # A constant is probably from a set that the schema omits.
+            options.append(changed_text(value, step))
+    return [option for option in options if option != value]
+
+
+def other_values(value: Json, schema: Structural) -> Iterator[Json]:
+    """Yield values that differ from a given one in one scalar but have its form, so that a webhook can parse them.
+
+    A scalar first changes in all its words and numbers, because a conversion may take each from another field.
+    """
+    if isinstance(value, dict):
+        for name, child in value.items():
+            for other in other_values(child, schema.properties.get(name) or schema.values or _NO_SCHEMA):
+                yield value | {name: other}
+    elif isinstance(value, list):
+        for index, item in enumerate(value):
+            for other in other_values(item, schema.items or _NO_SCHEMA):
+                yield paths.replace(value, ROOT.index(index), other)
+    elif len(schema.enum) > 1:
+        yield from [other for other in similar(value, schema) if other is not None][:_MAX_ENUM_VALUES]
+    else:
+        yield from dict.fromkeys([*_distant(value), *similar(value, schema)])
+
+
+def _distant(value: Json) -> list[Json]:
+    """Return a much larger number, or a string with all words and numbers changed and one with all numbers changed."""
+    if type(value) in (int, float):
+        return [value + _LARGE_STEP]
+    if not isinstance(value, str):
+        return []
+    numbers = _LAST_DIGITS.sub(_other_digit, value)
+    return [text for text in (_FIRST_LETTERS.sub(_other_letter, numbers), numbers) if text != value]
+
+
+def _other_digit(match: re.Match[str]) -> str:
+    digit = int(match[0])
+    return str(digit - 1 if digit > 1 else digit + 1)
+
+
+def _other_letter(match: re.Match[str]) -> str:
+    letter = "b" if match[0] in "aA" else "a"
+    return letter.upper() if match[0].isupper() else letter
+
+
+def changed_text(text: str, step: int = 1) -> str:
+    """Return a text with the same syntax as another but a different meaning, also if that is JSON or YAML."""
+    if "-----BEGIN " in text:  # Any other change would break a certificate.
+        return f"{text}\n"
+    if text in _OPPOSITES:
+        return _OPPOSITES[text]
+    if _LAST_NUMBER.search(text):
+        return _LAST_NUMBER.sub(lambda number: _next_number(number[0], step), text)
+    end = text.rfind('"') if text.startswith(("{", "[")) and '"' in text else len(text.rstrip())
+    return f"{text[:end]}-edited{text[end:]}"
+
+
+def _next_number(digits: str, step: int) -> str:
+    """Return the number after or before another. A request such as ``1G`` is halved, since none is often invalid."""
+    number = int(digits[:18]) + step
+    return "0.5" if number == 0 else str(number)
 
 
 class _ReadableRandom(random.Random):

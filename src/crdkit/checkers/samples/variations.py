@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
+from typing_extensions import override
+
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
-from crdkit.checkers.samples.nodes import ANY, Element, Node, SchemaPath, format_schema_path
+from crdkit.checkers.samples import scalars
+from crdkit.checkers.samples.generator import Choices
+from crdkit.checkers.samples.nodes import ANY, Node
 from crdkit.checkers.samples.sampler import Sampler
 
 MAX_VARIATIONS: Final = 100
@@ -24,16 +29,6 @@ _NEW: Final = "edited"
 _MAX_ITEMS: Final = 2
 _PER_NAME: Final = 2
 """After this many variations of fields with the same name, others come first."""
-_LAST_NUMBER: Final = re.compile(r"\d++(?=\D*+$)")
-_OPPOSITES: Final = {
-    "true": "false",
-    "false": "true",
-    "Always": "IfNotPresent",
-    "IfNotPresent": "Always",
-    "ClusterIP": "NodePort",
-    "NodePort": "ClusterIP",
-    "LoadBalancer": "ClusterIP",
-}
 _USUAL_VALUES: Final[dict[str, Json]] = {
     "annotations": {"example.com/edited": "yes"},
     "labels": {"example.com/edited": "yes"},
@@ -60,25 +55,18 @@ _USUAL, _CHANGED, _REMOVED, _ADDED, _GUESSED = range(5)
 class Variation(NamedTuple):
     """A new ``value`` at a path of keys and indexes, or `ABSENT` to remove the field. A low ``rank`` is promising."""
 
-    path: tuple[str | int, ...]
+    path: FieldPath
     value: Json
     rank: int = 0
 
     @property
     def field(self) -> str:
         """The path in the form ``spec.pools[0].size``."""
-        return "".join(f"[{step}]" if isinstance(step, int) else f".{step}" for step in self.path)[1:]
+        return format_path(self.path)
 
     def apply(self, sample: JsonObject) -> JsonObject:
         """Return a copy of the sample with the variation."""
-        edited: JsonObject = deep_copy(sample)
-        parent: Json = edited
-        for step in self.path[:-1]:
-            parent = parent[step] if isinstance(step, int) else parent.setdefault(step, {})
-        if self.value is ABSENT:
-            del parent[self.path[-1]]
-        else:
-            parent[self.path[-1]] = self.value
+        edited: JsonObject = deep_copy(paths.replace(sample, self.path, self.value))
         return edited
 
     def __str__(self) -> str:
@@ -118,36 +106,32 @@ def unvaried_fields(root: Node, varied: Iterable[Variation]) -> list[str]:
 
     If that holds for all fields of an object, only the object is listed.
     """
-    paths = {(*variation.path, *inner) for variation in varied for inner in _leaf_paths(variation.value)}
+    leaves = {path for variation in varied for path in _leaf_paths(variation)}
     fields = []
     for name in sorted(root.properties.keys() - set(_FIXED)):
-        fields += _unvaried(root.properties[name], (name,), [path[1:] for path in paths if path[0] == name])
-    return list(map(format_schema_path, fields))
+        fields += _unvaried(root.properties[name], ROOT / name, [path[1:] for path in leaves if path[0] == name])
+    return list(map(format_path, fields))
 
 
-def _leaf_paths(value: Json) -> Iterator[tuple[str | int, ...]]:
-    """Yield the path of each scalar and each empty list or object within a value."""
-    if not value or not isinstance(value, dict | list):
-        yield ()
-        return
-    children = value.items() if isinstance(value, dict) else enumerate(value)
-    for step, child in children:
-        for inner in _leaf_paths(child):
-            yield step, *inner
+def _leaf_paths(variation: Variation) -> Iterator[FieldPath]:
+    """Yield the path of each scalar and each empty list or object that a variation sets or removes."""
+    for path, value in paths.walk(variation.value, variation.path):
+        if not value or not isinstance(value, dict | list):
+            yield path
 
 
-def _unvaried(node: Node, path: SchemaPath, varied: list[tuple[str | int, ...]]) -> list[SchemaPath]:
-    """Return the parts of the field at ``path`` that none of some paths reaches. Those are relative to the field."""
+def _unvaried(node: Node, path: FieldPath, varied: list[FieldPath]) -> list[FieldPath]:
+    """Return the fields at or below ``path`` that none of some paths reaches. Those are relative to the field."""
     if not varied:
         return [path]
     inner = [other for other in varied if other]
     if node.items:
-        return _unvaried(node.items, (*path, Element.ITEM), [other[1:] for other in inner])
+        return _unvaried(node.items, path / ANY_ITEM, [other[1:] for other in inner])
     if node.schema.values and node.values:
-        return _unvaried(node.values, (*path, Element.VALUE), [other[1:] for other in inner])
+        return _unvaried(node.values, path / ANY_KEY, [other[1:] for other in inner])
     fields = []
     for name, child in sorted(node.properties.items()):
-        fields += _unvaried(child, (*path, name), [other[1:] for other in inner if other[0] == name])
+        fields += _unvaried(child, path / name, [other[1:] for other in inner if other[0] == name])
     return fields
 
 
@@ -158,7 +142,7 @@ def _content_of(obj: JsonObject) -> JsonObject:
 
 def _candidates(sampler: Sampler, content: JsonObject) -> list[Variation]:
     """Return the variations that could matter, the most promising first. They have not been validated."""
-    found = list(_vary(sampler, sampler.root, content, ()))
+    found = list(_vary(sampler, sampler.root, content, ROOT))
     found.sort(key=lambda variation: (variation.rank, len(variation.path)))
     counts: Counter[object] = Counter()
     candidates = []
@@ -172,7 +156,7 @@ def _candidates(sampler: Sampler, content: JsonObject) -> list[Variation]:
     return sorted(candidates, key=lambda variation: variation.rank)
 
 
-def _is_turned_off(content: Json, path: tuple[str | int, ...]) -> bool:
+def _is_turned_off(content: Json, path: FieldPath) -> bool:
     """Return whether a field is part of a section with ``enabled: false``, apart from that switch."""
     for index, step in enumerate(path):
         if isinstance(content, dict) and content.get("enabled") is False and index > 0 and step != "enabled":
@@ -183,14 +167,14 @@ def _is_turned_off(content: Json, path: tuple[str | int, ...]) -> bool:
     return isinstance(content, dict) and content.get("enabled") is False
 
 
-def _vary(sampler: Sampler, node: Node, value: Json, path: tuple[str | int, ...]) -> Iterator[Variation]:
+def _vary(sampler: Sampler, node: Node, value: Json, path: FieldPath) -> Iterator[Variation]:
     """Yield the variations of a value that the sample has."""
     usual = _usual(node, path)
     if isinstance(value, dict):
         if isinstance(usual, dict) and usual | value != value:
             yield Variation(path, usual | value, _USUAL)
         elif usual is None and node.schema.values and node.values and not node.values.schema.int_or_string:
-            yield Variation((*path, _NEW), next(iter(value.values()), _new_value(sampler, node.values)), _ADDED)
+            yield Variation(path / _NEW, next(iter(value.values()), _new_value(sampler, node.values)), _ADDED)
         yield from _vary_fields(sampler, node, value, path)
     elif isinstance(value, list):
         if isinstance(usual, list):
@@ -198,9 +182,9 @@ def _vary(sampler: Sampler, node: Node, value: Json, path: tuple[str | int, ...]
         elif node.items and not node.items.properties:
             yield Variation(path, [*value, _new_value(sampler, node.items)], _ADDED)
         if len(value) > 1:
-            yield Variation((*path, len(value) - 1), ABSENT, _REMOVED)
+            yield Variation(path / (len(value) - 1), ABSENT, _REMOVED)
         for index, item in enumerate(value[:_MAX_ITEMS]):
-            yield from _vary(sampler, node.items or Node(ANY, node.kube), item, (*path, index))
+            yield from _vary(sampler, node.items or Node(ANY, node.kube), item, path / index)
     else:
         step = -1 if path[-2:] in _REQUESTS else 1
         changed = _changed(node, value, step)
@@ -210,7 +194,7 @@ def _vary(sampler: Sampler, node: Node, value: Json, path: tuple[str | int, ...]
             yield Variation(path, changed, _CHANGED)
 
 
-def _vary_fields(sampler: Sampler, node: Node, value: JsonObject, path: tuple[str | int, ...]) -> Iterator[Variation]:
+def _vary_fields(sampler: Sampler, node: Node, value: JsonObject, path: FieldPath) -> Iterator[Variation]:
     """Yield the variations that remove, change or add a field of an object in the sample."""
     is_list_item = bool(path) and isinstance(path[-1], int)
     for key, item in value.items():
@@ -218,23 +202,23 @@ def _vary_fields(sampler: Sampler, node: Node, value: JsonObject, path: tuple[st
             continue
         # Removing a section turns a feature off, after which operators often leave its objects behind.
         rank = _CHANGED if isinstance(item, dict) else _REMOVED
-        yield Variation((*path, key), ABSENT, rank)
-        yield from _vary(sampler, node.child(key) or Node(ANY, node.kube), item, (*path, key))
+        yield Variation(path / key, ABSENT, rank)
+        yield from _vary(sampler, node.child(key) or Node(ANY, node.kube), item, path / key)
     yield from _add_fields(sampler, node, [key for key in node.properties if key not in value], path, 0)
 
 
 def _add_fields(
-    sampler: Sampler, node: Node, keys: Iterable[str], path: tuple[str | int, ...], parents: int
+    sampler: Sampler, node: Node, keys: Iterable[str], path: FieldPath, parents: int
 ) -> Iterator[Variation]:
     """Yield values for some absent fields of an object. In a pod spec or a container, a guess only breaks the pod."""
     is_part_of_pod = not _POD_FIELDS.isdisjoint(node.properties)
     for key in keys:
-        for variation in _add(sampler, node.properties[key], (*path, key), parents):
+        for variation in _add(sampler, node.properties[key], path / key, parents):
             if variation.rank != _GUESSED or not is_part_of_pod:
                 yield variation
 
 
-def _add(sampler: Sampler, node: Node, path: tuple[str | int, ...], parents: int) -> Iterator[Variation]:
+def _add(sampler: Sampler, node: Node, path: FieldPath, parents: int) -> Iterator[Variation]:
     """Yield values for a field that the sample lacks, and for the fields in it below ``parents`` that it lacks too."""
     schema = node.schema
     if (usual := _usual(node, path)) is not None:
@@ -254,19 +238,29 @@ def _add(sampler: Sampler, node: Node, path: tuple[str | int, ...], parents: int
         yield Variation(path, _new_value(sampler, node), _GUESSED)
 
 
+class _EditChoices(Choices):
+    """Makes a small value that is not empty, and that is easy to recognize in an operator's objects."""
+
+    @override
+    def values(self, node: Node) -> Iterable[Json]:
+        return filter(node.accepts, [1 if node.schema.int_or_string else _NEW])
+
+    @override
+    def sets(self, node: Node, name: str) -> bool:
+        return name == "name" and not node.required
+
+    @override
+    def size(self, node: Node) -> int:
+        return 1
+
+    @override
+    def key(self, position: int) -> str:
+        return f"{_NEW}{position or ''}"
+
+
 def _new_value(sampler: Sampler, node: Node) -> Json:
-    """Return a small value that is not empty, for a field about which only its schema is known."""
-    value: Json = _NEW
-    if node.items:
-        value = [_new_value(sampler, node.items)]
-    elif node.schema.values and node.values:
-        value = {_NEW: _new_value(sampler, node.values)}
-    elif node.properties:
-        names = node.required or [name for name in node.properties if name == "name"]
-        value = {name: _new_value(sampler, node.properties[name]) for name in names if name in node.properties}
-    elif node.schema.int_or_string:
-        value = 1
-    return value if node.accepts(value) else sampler.generator.minimal(node)
+    """Return a value for a field about which only its schema is known."""
+    return sampler.generator.generate(node, _EditChoices())
 
 
 def _implied(sampler: Sampler, node: Node) -> Json:
@@ -278,7 +272,7 @@ def _implied(sampler: Sampler, node: Node) -> Json:
     return sampler.generator.minimal(node)
 
 
-def _usual(node: Node, path: tuple[str | int, ...]) -> Json:
+def _usual(node: Node, path: FieldPath) -> Json:
     """Return the usual value for a field, or None if there is none that its schema accepts."""
     name = str(path[-1]).lower() if path else ""
     if name == "matchlabels":  # A selector must go on matching the labels, which a single edit cannot ensure.
@@ -288,33 +282,4 @@ def _usual(node: Node, path: tuple[str | int, ...]) -> Json:
 
 def _changed(node: Node, value: Json, step: int = 1) -> Json:
     """Return a scalar that is close to a given one and valid, or None if there is none."""
-    options: list[Json] = list(node.schema.enum)
-    if isinstance(value, bool):
-        options.append(not value)
-    elif isinstance(value, int | float):
-        options += [value + step, value - step]
-    elif value in _OPPOSITES:
-        options.append(_OPPOSITES[value])
-    elif isinstance(value, str) and _LAST_NUMBER.search(value):
-        options.append(_LAST_NUMBER.sub(lambda number: _next_number(number[0], step), value))
-    elif isinstance(value, str) and not value[:1].isupper():  # Others are probably from a set that the CRD omits.
-        options.append(f"{value}-edited")
-    return next((option for option in options if option != value and node.accepts(option)), None)
-
-
-def changed_text(text: str) -> str:
-    """Return a text with the same syntax as another but a different meaning, also if that is JSON or YAML."""
-    if "-----BEGIN " in text:  # Any other change would break a certificate.
-        return f"{text}\n"
-    if text in _OPPOSITES:
-        return _OPPOSITES[text]
-    if _LAST_NUMBER.search(text):
-        return _LAST_NUMBER.sub(lambda number: _next_number(number[0], 1), text)
-    end = text.rfind('"') if text.startswith(("{", "[")) and '"' in text else len(text.rstrip())
-    return f"{text[:end]}-edited{text[end:]}"
-
-
-def _next_number(digits: str, step: int) -> str:
-    """Return the number after or before another. A request such as ``1G`` is halved, since none is often invalid."""
-    number = int(digits[:18]) + step
-    return "0.5" if number == 0 else str(number)
+    return next(filter(node.accepts, scalars.similar(value, node.schema, step)), None)

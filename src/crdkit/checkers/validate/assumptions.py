@@ -11,9 +11,9 @@ from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.meta.errors import ErrorKind
+from crdkit.apimachinery.meta.paths import FieldPath, scalars
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.fields import Steps, scalars
 from crdkit.checkers.manifests.origin import Assumption
 from crdkit.checkers.manifests.renderers import other_tools
 from crdkit.checkers.report.findings import Finding, Severity
@@ -76,7 +76,7 @@ def _is_certain(
 def have_same_unknowns(new: Document, old: Document) -> bool:
     """Return whether two revisions of an object lack the same things. A value that is gone may have become unknown."""
 
-    def known_paths(document: Document) -> set[Steps]:
+    def known_paths(document: Document) -> set[FieldPath]:
         return {path for values in document.values for path, _ in scalars(values.value)}
 
     causes = [assumption.cause for assumption in new.assumptions]
@@ -102,7 +102,7 @@ def without_errors_of_blanks(document: Document, result: ValidationResult) -> Va
     return replace(result, errors=errors, warnings=[])
 
 
-def relation_finding(step: Step, path: str, message: str, others: Sequence[Document] = ()) -> Finding:
+def relation_finding(step: Step, path: FieldPath, message: str, others: Sequence[Document] = ()) -> Finding:
     """Return an error about how an object relates to ``others``, or a warning if a spec rests on an assumption."""
     for document in (step.document, *others):
         for cause, alternative, _ in document.assumptions:

@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
-from crdkit.checkers.dry_run.result import ValidationError
+from crdkit.checkers.dry_run.result import ValidationError, error_at
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
 from crdkit.checkers.manifests.origin import Tool
@@ -53,11 +54,11 @@ class Delivery(NamedTuple):
         errors = []
         if is_namespaced and self.tool in _NO_NAMESPACE and not string_at(manifest, "metadata", "namespace"):
             message = f"Required value: {_NO_NAMESPACE[self.tool]}"
-            errors.append(ValidationError("metadata.namespace", message, "FieldValueRequired"))
+            errors.append(error_at(METADATA / "namespace", message, "FieldValueRequired"))
         is_server_side = self.deployer.method is Method.SERVER_SIDE
         if self.tool is Tool.ARGO_CD and is_server_side and "force=true" in updates.sync_options(document):
             message = "Argo CD cannot combine the sync option Force=true with ServerSideApply=true"
-            errors.append(ValidationError("metadata.annotations", message, "BadRequest"))
+            errors.append(error_at(METADATA / "annotations", message, "BadRequest"))
         return errors
 
 

@@ -5,13 +5,15 @@ The object is sent again to servers that have more gates on, so no list of gated
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Iterable
 from contextlib import AsyncExitStack
 from typing import Final, TypeAlias
 
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.paths import FieldPath, format_path
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
+from crdkit.checkers.comparison import Difference, Outcome, compare
 from crdkit.checkers.dry_run.cluster import TargetCluster, start_cluster
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
@@ -28,7 +30,7 @@ class GateHints:
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
-        self._candidates: list[tuple[Step, list[str], bool]] = []
+        self._candidates: list[tuple[Step, dict[FieldPath, str], bool]] = []
         """Each object with the paths of its faulty fields, and whether it was accepted without them."""
         self._clusters: dict[frozenset[str], TargetCluster] = {}
         self._running = AsyncExitStack()
@@ -51,10 +53,10 @@ class GateHints:
                     problem = "a value is dropped" if is_dropped else "rejected"
                     message = f"{problem} because a feature gate is off (if the cluster enables it, pass {flag})"
                     severity = Severity.WARNING if is_dropped else Severity.NOTE
-                    findings.append(Finding(step.subject, step.document.line(path), severity, path, message))
+                    findings.append(Finding(step.subject, step.document.line(path), severity, paths[path], message))
         return findings
 
-    async def _gates_by_field(self, manifest: JsonObject, paths: list[str]) -> dict[str, list[str]]:
+    async def _gates_by_field(self, manifest: JsonObject, paths: Iterable[FieldPath]) -> dict[FieldPath, list[str]]:
         responses: dict[_Gates, ValidationResult] = {}
 
         async def send(gates: _Gates) -> ValidationResult:
@@ -66,7 +68,7 @@ class GateHints:
         disabled = self._disabled_gates()
         for path in paths:
 
-            async def is_enough(gates: _Gates, path: str = path) -> bool:
+            async def is_enough(gates: _Gates, path: FieldPath = path) -> bool:
                 response = await send(gates)
                 # A rejection hides which fields would be dropped.
                 is_comparable = response.accepted or (response.code == 422 and not (await send(())).accepted)
@@ -117,27 +119,17 @@ async def _smallest_set(given: _Gates, candidates: _Gates, is_enough: Callable[[
     return needed + await _smallest_set(given + needed, second, is_enough)
 
 
-def _faulty_fields(manifest: JsonObject, result: ValidationResult) -> list[str]:
-    """Return the paths of a rejected manifest's invalid fields, or of the known fields that an accepted one lost."""
+def _faulty_fields(manifest: JsonObject, result: ValidationResult) -> dict[FieldPath, str]:
+    """Return a rejected manifest's invalid fields, or the known fields that an accepted one lost, with their texts."""
     if result.object is None:
-        return list(dict.fromkeys(error.path for error in result.errors if error.path and result.code == 422))
+        return {error.location: error.path for error in result.errors if error.path and result.code == 422}
     content = {name: value for name, value in manifest.items() if name not in _NOT_STORED_AS_SENT}
-    paths = [path.removeprefix(".") for path in _dropped(content, result.object, "")]
-    return [path for path in paths if path not in result.unknown_fields]
+    dropped = [difference.path for difference in compare(content, result.object) if _is_dropped(difference)]
+    return {path: format_path(path) for path in dropped if path not in result.unknown_paths}
 
 
-def _dropped(sent: Json, stored: Json, path: str) -> Iterator[str]:
-    """Yield the paths of the missing fields and the shortened lists. Empty values are omitted with any gates."""
-    if isinstance(sent, dict) and isinstance(stored, dict):
-        for name, value in sent.items():
-            if name in stored:
-                if value != stored[name]:
-                    yield from _dropped(value, stored[name], f"{path}.{name}")
-            elif value:
-                yield f"{path}.{name}"
-    elif isinstance(sent, list) and isinstance(stored, list):
-        if len(stored) < len(sent):
-            yield path
-            return
-        for index, item in enumerate(sent):
-            yield from _dropped(item, stored[index], f"{path}[{index}]")
+def _is_dropped(difference: Difference) -> bool:
+    """Return whether a field is missing or a list is shorter. Empty values are omitted with any gates."""
+    if isinstance(difference.before, list) and isinstance(difference.after, list):
+        return len(difference.after) < len(difference.before)
+    return difference.after is ABSENT and difference.outcome is Outcome.LOST

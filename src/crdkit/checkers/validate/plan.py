@@ -7,6 +7,7 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple, TypeVar
 
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at, value_at
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
@@ -91,7 +92,7 @@ class Step(NamedTuple):
     previous: Document | None = None
     """The existing object that this one updates, unless it is context."""
 
-    def finding(self, path: str, message: str, severity: Severity = Severity.WARNING) -> Finding:
+    def finding(self, path: FieldPath, message: str, severity: Severity = Severity.WARNING) -> Finding:
         """Return a finding about the object, at the line of a field. One about the base revision cannot fail a run."""
         line = self.document.line(path)
         return Finding(self.subject, line, severity, "", message, can_fail=not self.document.is_in_base)

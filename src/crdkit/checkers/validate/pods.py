@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.apiserver.auth.user import AUTHENTICATED, service_account_user
@@ -101,7 +102,7 @@ class PodCheck:
         filled_in = [
             name for reference, names in _SET_BY_OTHER_OBJECTS.items() if reference in pod["spec"] for name in names
         ]
-        return any(guesses.is_read(error, ("spec", name), is_present=False) for name in filled_in)
+        return any(guesses.is_read(error, SPEC / name, is_present=False) for name in filled_in)
 
 
 def _has_variables(step: Step) -> bool:
@@ -136,24 +137,27 @@ def _classes(spec: JsonObject) -> Iterator[JsonObject]:
 
 def _on_workload(workload: JsonObject, error: ValidationError, summary: str) -> ValidationError:
     """Turn an error of a pod into one of its workload, at the field that it comes from."""
-    template = ".".join(workloads.template_path(workload["kind"]))
+    template = workloads.template_path(workload["kind"])
+    message = f"{summary}: {error.message}"
     if not error.path:
         check = replace(error.check, path=template)
-        return replace(error, path=template, message=f"{summary}: {error.message}", check=check)
-    if source := _source_outside_template(workload, error.path):
-        return replace(error, path=source, message=f"{summary}: {error}")
-    return replace(error, path=f"{template}.{error.path}", message=f"{summary}: {error.message}")
+        return replace(error, path=str(template), message=message, check=check, location=template)
+    if source := _source_outside_template(workload, error.location):
+        return replace(error, path=str(source), message=f"{summary}: {error}", location=source)
+    return replace(error, path=f"{template}.{error.path}", message=message, location=template.join(error.location))
 
 
-def _source_outside_template(workload: JsonObject, path: str) -> str:
-    """Return the field of a workload from which its controller derives an invalid field of the pod, or else ""."""
+def _source_outside_template(workload: JsonObject, path: FieldPath) -> FieldPath | None:
+    """Return the field of a workload from which its controller derives an invalid field of the pod, if there is one."""
     # The template's own labels and host name were validated with the workload.
-    if path in ("metadata.name", "metadata.generateName", "metadata.labels", "spec.hostname"):
-        return "metadata.name"
+    if path in (METADATA / "name", METADATA / "generateName", METADATA / "labels", SPEC / "hostname"):
+        return METADATA / "name"
     if workload["kind"] != "StatefulSet":
-        return ""
-    if path == "spec.subdomain":
-        return "spec.serviceName"
+        return None
     own_volumes = items_at(workload, "spec", "template", "spec", "volumes")
-    is_own = path.startswith(tuple(f"spec.volumes[{index}]" for index in range(len(own_volumes))))
-    return "spec.volumeClaimTemplates" if path.startswith("spec.volumes[") and not is_own else ""
+    match path:
+        case ("spec", "subdomain"):
+            return SPEC / "serviceName"
+        case ("spec", "volumes", int(index), *_) if index >= len(own_volumes):
+            return SPEC / "volumeClaimTemplates"
+    return None

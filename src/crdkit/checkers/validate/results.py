@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.errors import ErrorKind
+from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.scheme.decode_errors import UnknownField, unknown_field
 from crdkit.checkers.dry_run.crd import is_crd
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, error_at
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import fields, helm_values
+from crdkit.checkers.manifests import helm_values
 from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 from crdkit.checkers.report.unchecked import Unchecked
@@ -19,11 +21,12 @@ from crdkit.checkers.report.unchecked import Unchecked
 UNKNOWN_FIELD: Final = "UnknownField"
 """The reason of the errors that `unknown_field_errors` returns."""
 _MAX_VALUE_LENGTH: Final = 160
+_FIRST_VERSION: Final = (SPEC / "versions").index(0)
 _SHARED_FIELD_PATHS: Final = {
-    "spec.validation": "spec.versions[0].schema",
-    "spec.subresources": "spec.versions[0].subresources",
-    "spec.additionalPrinterColumns": "spec.versions[0].additionalPrinterColumns",
-    "spec.selectableFields": "spec.versions[0].selectableFields",
+    SPEC / "validation": _FIRST_VERSION / "schema",
+    SPEC / "subresources": _FIRST_VERSION / "subresources",
+    SPEC / "additionalPrinterColumns": _FIRST_VERSION / "additionalPrinterColumns",
+    SPEC / "selectableFields": _FIRST_VERSION / "selectableFields",
 }
 """Maps the error path of a field that all versions of a CRD share to that field's location in a v1 manifest."""
 
@@ -35,10 +38,7 @@ def parse_finding(subject: Subject, error: DocumentError) -> Finding:
 
 def unknown_field_errors(result: ValidationResult) -> list[ValidationError]:
     """Return an error for each unknown field, with its name as the value."""
-    return [
-        ValidationError(path, str(unknown_field(path)), UNKNOWN_FIELD, path.rpartition(".")[2])
-        for path in result.unknown_fields
-    ]
+    return [error_at(path, str(unknown_field(path)), UNKNOWN_FIELD, path[-1]) for path in result.unknown_paths]
 
 
 def result_findings(
@@ -79,7 +79,8 @@ def result_findings(
             yield Finding(subject, duplicate.line, Severity.WARNING, "", duplicate.message)
     for warning in result.warnings:
         if not isinstance(warning, UnknownField):  # A warning is only text, which by convention starts with a field.
-            yield Finding(subject, document.line(warning.partition(": ")[0]), Severity.WARNING, "", warning)
+            path = paths.locate(warning.partition(": ")[0], document.value)
+            yield Finding(subject, document.line(path), Severity.WARNING, "", warning)
 
 
 def note(cause: Unchecked) -> str:
@@ -98,11 +99,10 @@ def invalid_value(document: Document, error: ValidationError) -> Json:
     """Return the scalar or the key that an error is about. A missing value is "", and any other is None."""
     if error.reason == ErrorKind.REQUIRED.reason:
         return ""
-    if error.reason != UNKNOWN_FIELD:
-        location = fields.dotted(error.location)
-        for path, value in fields.scalars(document.value):
-            if fields.dotted(fields.field_path(path)) == location and error.value != path[-1]:
-                return value
+    if error.reason != UNKNOWN_FIELD and error.location and error.value != error.location[-1]:
+        value = paths.get(document.value, error.location)
+        if isinstance(value, str | int | float):
+            return value
     is_scalar = isinstance(error.value, str | int | float) and error.value != ""
     return error.value if is_scalar and error.reason != ErrorKind.TYPE_INVALID.reason else None
 
@@ -117,12 +117,12 @@ def _shortened(error: ValidationError) -> str:
     return "\n".join([first, *([line for line in rest if line.startswith(("+", "-"))] or rest)])
 
 
-def _manifest_path(document: Document, path: str) -> str:
+def _manifest_path(document: Document, path: FieldPath) -> FieldPath:
     """Translate the field path in a validation error to the path at which the manifest has that field.
 
     They differ for CRDs, where the server reports ``spec.validation`` for ``spec.versions[0].schema``, for example.
     """
     for reported, actual in _SHARED_FIELD_PATHS.items() if is_crd(document.value) else ():
-        if path.startswith(reported):
-            return actual + path.removeprefix(reported)
+        if path.is_within(reported):
+            return actual.join(path[len(reported) :])
     return path

@@ -9,6 +9,8 @@ from functools import partial
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
@@ -244,7 +246,7 @@ class Runner:
         self._record(step, placeholders.Outcome(result), report)
         if old.value.get("spec") != step.document.value.get("spec") and not old.is_stored:
             message = "Helm does not upgrade the CRDs in crds/, so the existing one stays"
-            report.findings.append(replace(step.finding("", message), can_fail=False))
+            report.findings.append(replace(step.finding(ROOT, message), can_fail=False))
 
     def _record(self, step: Step, outcome: placeholders.Outcome, report: Report) -> None:
         """Record that an object has been checked, with the warnings and hints about how."""
@@ -256,7 +258,7 @@ class Runner:
             self._policies.append((step, result.object))
         if result.accepted and self._may_be_applied_client_side(step) and _is_too_large_to_apply(step):
             message = f"too large for client-side apply: annotations may not be more than {ANNOTATIONS_LIMIT} bytes"
-            report.findings.append(step.finding("", f"{message} (choose a method with --method)"))
+            report.findings.append(step.finding(ROOT, f"{message} (choose a method with --method)"))
         is_client_side_in_argo = way.tool is Tool.ARGO_CD and way.deployer.method is Method.CLIENT_SIDE
         if result.errors and is_client_side_in_argo and _is_too_large_to_apply(step):
             report.add_hint(_USE_SERVER_SIDE)
@@ -297,7 +299,7 @@ class Runner:
             return Unchecked(Reason.OTHER_FINDING, f"the CRD for {kind} {problem}")
         if unknown_kinds.is_newer(manifest, served_versions(self._catalog.get(kind, {}))):
             cause = Unchecked(Reason.INEXACT_CRD, f"the catalog has only older versions of {kind}")
-            report.findings.append(step.finding("apiVersion", str(cause)))
+            report.findings.append(step.finding(ROOT / "apiVersion", str(cause)))
             return cause
         is_served = self._cluster.find(manifest)  # A running server may have CRDs that are not in the input.
         if is_served or not unknown_kinds.may_have_crd(manifest, self._plan.kinds):
@@ -322,7 +324,7 @@ class Runner:
                 self._unusable_crds[kind] = "is invalid" if resource else "has an unsupported apiVersion"
             elif problems := self._cluster.crd_problems(step.key.name):
                 message = f"the CRD would not be served: {problems[0]}"
-                self._report_for(step).findings.append(step.finding("spec.names", message, Severity.ERROR))
+                self._report_for(step).findings.append(step.finding(SPEC / "names", message, Severity.ERROR))
                 self._unusable_crds[kind] = "would not be served"
         return result
 
@@ -337,9 +339,9 @@ class Runner:
             if not (problem := result.message):
                 await self._cluster.restore_stored_versions(manifest)
             elif step.role is Role.CATALOG:
-                self._report.findings.append(step.finding("", f"the catalog's CRD is unusable: {problem}"))
+                self._report.findings.append(step.finding(ROOT, f"the catalog's CRD is unusable: {problem}"))
             elif update is None and step.document.is_in_base:
-                self._report.findings.append(step.finding("", f"not compared: {problem}"))
+                self._report.findings.append(step.finding(ROOT, f"not compared: {problem}"))
             elif update is None:
                 self._report.findings += results.result_findings(
                     step.document, step.subject, result, FieldValidation.IGNORE
@@ -378,15 +380,17 @@ class Runner:
 
 
 def _not_an_update(step: Step, problem: str) -> Finding:
-    return replace(step.finding("apiVersion", f"validated as a create, not an update: {problem}"), can_fail=False)
+    return replace(
+        step.finding(ROOT / "apiVersion", f"validated as a create, not an update: {problem}"), can_fail=False
+    )
 
 
-def missing_identity_field(manifest: JsonObject) -> str | None:
+def missing_identity_field(manifest: JsonObject) -> FieldPath | None:
     """Return the first of ``apiVersion``, ``kind`` and ``metadata.name`` that a manifest needs but lacks, or None."""
     if _is_test_file(manifest) or string_at(manifest, "metadata", "generateName"):
         return None
-    fields = ("apiVersion", "kind", "metadata.name")
-    return next((field for field in fields if not string_at(manifest, *field.split("."))), None)
+    fields = (ROOT / "apiVersion", ROOT / "kind", METADATA / "name")
+    return next((field for field in fields if not string_at(paths.get(manifest, field))), None)
 
 
 def _is_test_file(document: JsonObject) -> bool:

@@ -7,13 +7,14 @@ from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
 from typing import Final, TypeAlias
 
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apimachinery.scheme.kinds import known_kinds
 from crdkit.checkers.dry_run.crd import is_crd
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
+from crdkit.checkers.dry_run.result import ValidationResult, error_at
 from crdkit.checkers.manifests.identity import GroupKind, builtin_groups, group_kind
 
 _VERSION: Final = re.compile(r"/v(\d{1,9})(?:(alpha|beta)(\d{1,9}))?$")
@@ -34,17 +35,17 @@ def may_have_crd(obj: JsonObject, known: KnownKinds) -> bool:
     return all(other.group != group or other.kind.lower() != kind.lower() for other in known)
 
 
-def likely_mistake(obj: JsonObject, known: KnownKinds) -> tuple[str, str] | None:
+def likely_mistake(obj: JsonObject, known: KnownKinds) -> tuple[FieldPath, str] | None:
     """Return a field and a hint if an object without a CRD resembles the ``known`` kinds, or else None."""
     wanted = group_kind(obj)
     if any(other.group == wanted.group for other in known):
         _, hint = _suggest(obj, known)
-        return "kind", hint or "other kinds of this group have one"
+        return ROOT / "kind", hint or "other kinds of this group have one"
     groups = [group for group, kind in known if kind == wanted.kind]
     similar = get_close_matches(wanted.group, groups, cutoff=0.9)
     if not similar:
         return None
-    return "apiVersion", f"did you mean the group {similar[0]}?"
+    return ROOT / "apiVersion", f"did you mean the group {similar[0]}?"
 
 
 def is_newer(obj: JsonObject, api_versions: Sequence[str]) -> bool:
@@ -71,7 +72,7 @@ def not_served(obj: JsonObject, known: KnownKinds, kube: KubeVersion | None = No
     """
     api_version = string_at(obj, "apiVersion")
     kind = string_at(obj, "kind")
-    path = ""
+    path = ROOT
     if not kind:
         message = "Object 'Kind' is missing"
     elif not api_version:
@@ -83,7 +84,7 @@ def not_served(obj: JsonObject, known: KnownKinds, kube: KubeVersion | None = No
             hint = f"{hint} if the cluster enables it, pass {flags}".strip()
         if hint:
             message += f" ({hint})"
-    return ValidationResult(404, None, [ValidationError(path, message, "NotFound")], message=message)
+    return ValidationResult(404, None, [error_at(path, message, "NotFound")], message=message)
 
 
 def _enabling_flags(api_version: str, kind: str, kube: KubeVersion) -> str:
@@ -98,24 +99,24 @@ def _enabling_flags(api_version: str, kind: str, kube: KubeVersion) -> str:
     return " ".join(flags)
 
 
-def _suggest(obj: JsonObject, known: KnownKinds) -> tuple[str, str]:
+def _suggest(obj: JsonObject, known: KnownKinds) -> tuple[FieldPath, str]:
     """Guess whether an unrecognized object's ``apiVersion`` or its ``kind`` is wrong.
 
-    Returns the name of that field and a hint such as ``did you mean apps/v1?``, which may be empty.
+    Returns the path of that field and a hint such as ``did you mean apps/v1?``, which may be empty.
     """
     if is_crd(obj) and obj["apiVersion"].endswith("/v1beta1"):
-        return "apiVersion", "run crdkit versions upgrade-v1beta1 to convert it to v1"
+        return ROOT / "apiVersion", "run crdkit versions upgrade-v1beta1 to convert it to v1"
     wanted = group_kind(obj)
     elsewhere: list[str] = []
     for other, api_versions in known.items():
         if other.kind == wanted.kind:
             elsewhere += api_versions
     if versions := known.get(wanted, elsewhere):
-        return "apiVersion", f"did you mean {' or '.join(versions)}?"
+        return ROOT / "apiVersion", f"did you mean {' or '.join(versions)}?"
     siblings = {kind.lower(): kind for group, kind in known if group == wanted.group}
     if wanted in known or not siblings:
-        return "apiVersion", ""
+        return ROOT / "apiVersion", ""
     matches = get_close_matches(wanted.kind.lower(), siblings)
     if not matches:
-        return "kind", ""
-    return "kind", f"did you mean {siblings[matches[0]]}?"
+        return ROOT / "kind", ""
+    return ROOT / "kind", f"did you mean {siblings[matches[0]]}?"

@@ -120,7 +120,10 @@ def _jq_path(expression: str) -> list[str]:
 
 
 def _with_old_value(new: Json, old: Json, path: Sequence[str]) -> Json:
-    """Return a value with what another has at a path, or without the field if that has none."""
+    """Return a value with what another has at a path, or without the field if that has none.
+
+    The path is one of Argo CD's, in which a number can be an index or a key, and an empty step selects all items.
+    """
     if not path:
         return old
     key, *rest = path

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, items_at, value_at
 from crdkit.checkers.manifests.identity import GroupKind
@@ -45,11 +47,11 @@ _DAEMON_TOLERATIONS: Final = {
 }
 
 
-def template_path(kind: str) -> tuple[str, ...]:
+def template_path(kind: str) -> FieldPath:
     """Return the path of the pod template in a kind of workload."""
     if kind == "CronJob":
-        return "spec", "jobTemplate", "spec", "template"
-    return "spec", "template"
+        return SPEC / "jobTemplate" / "spec" / "template"
+    return SPEC / "template"
 
 
 def is_idle(workload: JsonObject) -> bool:
@@ -71,7 +73,7 @@ def first_pod(workload: JsonObject, template_hash: str = USUAL_HASH) -> JsonObje
     """Return the first pod of a workload, which must be valid and defaulted. The pod shares no data with it."""
     kind = workload["kind"]
     name = workload["metadata"]["name"]
-    pod: JsonObject = deep_copy(value_at(workload, *template_path(kind)))
+    pod: JsonObject = deep_copy(paths.get(workload, template_path(kind)))
     template_metadata = pod.get("metadata", {})
     pod["metadata"] = {
         "namespace": workload["metadata"]["namespace"],

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
@@ -113,7 +114,7 @@ async def _convert_document(
     return ConversionResult(converted, [f"{location}: {problem}" for problem in problems])
 
 
-def _describe_pruned(paths: list[str], version: CRDVersion) -> list[str]:
+def _describe_pruned(paths: list[FieldPath], version: CRDVersion) -> list[str]:
     return [f"{path} is lost: it is not in {version.name}" for path in paths]
 
 

@@ -14,6 +14,7 @@ from typing_extensions import Unpack
 from crdkit.apiextensions.crd import decoding
 from crdkit.apiextensions.crd.decoding import DecodeError
 from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -43,7 +44,7 @@ class _Inputs(TypedDict):
     optional_old_self: bool
     assignments: tuple[str, ...]
     schema: str | None
-    path: str | None
+    path: FieldPath | None
     version: str | None
 
 
@@ -66,7 +67,13 @@ class _Inputs(TypedDict):
     help="Set another variable, such as object. Repeatable.",
 )
 @click.option("--schema", type=options.SOURCE, metavar="FILE", help="CRD file that defines the type of self.")
-@click.option("--field", "path", metavar="PATH", help="Field of the CRD, such as spec.jobs[0].  [default: the root]")
+@click.option(
+    "--field",
+    "path",
+    type=options.FIELD_PATH,
+    metavar="FIELD",
+    help="Field of the CRD, such as spec.jobs[0].  [default: the root]",
+)
 @click.option("--crd-version", "version", metavar="VERSION", help="CRD version to use.  [default: the storage version]")
 @options.kube_version
 @options.output("json")
@@ -120,7 +127,7 @@ def _read_variables(inputs: _Inputs, kube: KubeVersion) -> expressions.Variables
     schema, path, version = inputs["schema"], inputs["path"], inputs["version"]
     if schema is None and (path or version):
         reporting.fail("--field and --crd-version require --schema")
-    field, kind = (None, "") if schema is None else _read_field(schema, path or "", version, kube)
+    field, kind = (None, "") if schema is None else _read_field(schema, path or ROOT, version, kube)
     values = dict(map(_read_assignment, inputs["assignments"]))
     for name, source in (("self", inputs["new"]), ("oldSelf", inputs["old"])):
         if source is not None:
@@ -130,7 +137,7 @@ def _read_variables(inputs: _Inputs, kube: KubeVersion) -> expressions.Variables
     return expressions.Variables(values, field, inputs["optional_old_self"])
 
 
-def _read_field(file: str, path: str, version: str | None, kube: KubeVersion) -> tuple[SchemaField, str]:
+def _read_field(file: str, path: FieldPath, version: str | None, kube: KubeVersion) -> tuple[SchemaField, str]:
     """Read the CRD in ``file``, and return the schema of its field at ``path`` and its ``spec.names.kind``."""
     try:
         manifest = read_single_crd(Path(file))

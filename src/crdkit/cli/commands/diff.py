@@ -40,6 +40,7 @@ from crdkit.cli import inputs, options, reporting
 @click.option(
     "--ignore-field",
     multiple=True,
+    type=options.FIELD_PATH,
     metavar="PATTERN",
     help="Ignore changes at or below a field, such as status. Repeatable.",
 )

@@ -7,7 +7,7 @@ from itertools import zip_longest
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.samples.variations import changed_text
+from crdkit.checkers.samples.scalars import changed_text
 from crdkit.explore.plans import copies
 from crdkit.explore.plans.samples import Samples, children
 from crdkit.explore.traces import keys, pointers

@@ -7,13 +7,15 @@ from dataclasses import replace
 from itertools import islice, zip_longest
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.samples.variations import Variation, changed_text, unvaried_fields, variations
+from crdkit.checkers.samples.scalars import changed_text
+from crdkit.checkers.samples.variations import Variation, unvaried_fields, variations
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Edit
@@ -85,8 +87,8 @@ def _data_variations(manifest: JsonObject) -> Iterator[tuple[Variation, JsonObje
     plain = {name: value for name, value in manifest.items() if name != "stringData"} | {"data": texts}
     for name, text in texts.items():
         if not text.startswith(BINARY):
-            edited = to_manifest(Variation(("data", name), changed_text(text)).apply(plain))
-            yield Variation(("data", name), edited["data"][name]), edited
+            edited = to_manifest(Variation(ROOT / "data" / name, changed_text(text)).apply(plain))
+            yield Variation(ROOT / "data" / name, edited["data"][name]), edited
 
 
 def _in_one_version(crd: JsonObject, api_version: str, kube: KubeVersion) -> CRD:

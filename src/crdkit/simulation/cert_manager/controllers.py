@@ -9,6 +9,7 @@ from typing_extensions import override
 
 from crdkit.apiextensions.schema.compiled import CompiledSchema
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
@@ -100,8 +101,10 @@ class _Issuance(Reconciler):
         known: JsonObject = deep_copy({"spec": obj.get("spec") or {}})
         fields = _ISSUER_SPEC if obj["kind"] in ISSUERS else _CERTIFICATE_SPEC
         schema = CompiledSchema(_object(spec=fields), kube=self.registry.kube)
-        keeps_key = string_at(obj, "spec", "privateKey", "rotationPolicy") == "Never"
-        for path in schema.coerce(known) + ["spec.privateKey.rotationPolicy"] * keeps_key:
+        ignored = schema.coerce(known)
+        if string_at(obj, "spec", "privateKey", "rotationPolicy") == "Never":
+            ignored.append(SPEC / "privateKey" / "rotationPolicy")
+        for path in ignored:
             self.warn(obj, NOT_SIMULATED, f"{path} is not simulated: it has no effect")
         if errors := schema.validate(known):
             raise ValueError(errors[0].text(self.registry.kube))

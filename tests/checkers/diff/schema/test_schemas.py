@@ -5,9 +5,10 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apiextensions.schema.structural import build
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.diff.schema.schemas import compare_schemas
-from crdkit.checkers.samples.nodes import Node, format_schema_path
+from crdkit.checkers.samples.nodes import Node
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
@@ -31,9 +32,7 @@ APPLY = "which affects server-side apply"
 def differences(old, new):
     """Return each difference as text. The verdict ``storage`` is a review for changing what is stored."""
     found = compare_schemas(Node(build(old), DEFAULT), Node(build(new), DEFAULT))
-    return [
-        f"{'storage' if it.affects_storage else it.verdict} {format_schema_path(it.path)}: {it.message}" for it in found
-    ]
+    return [f"{'storage' if it.affects_storage else it.verdict} {format_path(it.path)}: {it.message}" for it in found]
 
 
 def with_rule(schema, rule, **details):

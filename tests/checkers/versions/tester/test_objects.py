@@ -3,9 +3,10 @@
 import pytest
 
 import crdkit
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.fields import locate, subfields, whole
+from crdkit.checkers.versions.tester.fields import whole
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator
 from crdkit.checkers.versions.tester.routes import write_errors
 from tests.support.checkers.widgets import array, boolean, integer, manifest, mapping, string, struct, version, widget
@@ -31,7 +32,7 @@ def generator():
 
 def test_no_two_values_in_a_full_object_are_equal(generator):
     obj = generator.random(FULL._replace(several=1.0))
-    values = [part.value for part in whole(generator.root, obj).walk() if not subfields(part.node)]
+    values = [part.value for part in whole(generator.root, obj).walk() if not part.node.subfields]
     assert write_errors(generator.sampler, obj) == []
     assert len(values) == len(set(values)) >= 10
 
@@ -66,12 +67,12 @@ def test_an_avoided_absence_makes_a_field_required(generator):
     ("text", "path", "value"),
     [
         ("spec.ports[1]", ("spec", "ports", 1), 2),
-        ("spec.labels.a.b", ("spec", "labels", "a.b"), "y"),
+        ("spec.labels[a.b]", ("spec", "labels", "a.b"), "y"),
         ("spec.labels[a]", ("spec", "labels", "a"), "x"),
         ("spec.host", ("spec", "host"), ABSENT),
         ("spec.hostname", ("spec", "hostname"), ABSENT),
     ],
 )
-def test_locate(generator, text, path, value):
-    part = locate(whole(generator.root, widget({"ports": [1, 2], "labels": {"a": "x", "a.b": "y"}})), text)
+def test_find(generator, text, path, value):
+    part = whole(generator.root, widget({"ports": [1, 2], "labels": {"a": "x", "a.b": "y"}})).find(paths.parse(text))
     assert (part.path, part.value) == (path, value)

@@ -20,10 +20,10 @@ from crdkit.apiextensions.crd.validation.options import ValidationOptions, updat
 from crdkit.apiextensions.crd.validation.status import check_status, check_stored_versions
 from crdkit.apiextensions.crd.validation.versions import check_schemas_present, check_shared_fields, check_versions
 from crdkit.apiextensions.schema.error_limits import limit_errors
-from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta import errors, paths
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import objectmeta
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -75,12 +75,10 @@ def _check_spec(crd: JsonObject, options: ValidationOptions) -> Iterator[FieldEr
 
 def _check_immutable(new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
     """Reject changes to a CRD's group and plural name. Once it is Established, its scope and kind are fixed too."""
-    once_established = ("spec.scope", "spec.names.kind") if is_true(old, "Established") else ()
-    for path in (*once_established, "spec.group", "spec.names.plural"):
-        value, old_value = new, old
-        for field in path.split("."):
-            value, old_value = value[field], old_value[field]
-        if value != old_value:
+    once_established = (SPEC / "scope", SPEC / "names" / "kind") if is_true(old, "Established") else ()
+    for path in (*once_established, SPEC / "group", SPEC / "names" / "plural"):
+        value = paths.get(new, path)
+        if value != paths.get(old, path):
             yield errors.invalid(path, value, "field is immutable")
 
 
@@ -93,7 +91,7 @@ def _check_status_and_policies(new: JsonObject, old: JsonObject | None) -> Itera
         detail = (
             "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead"
         )
-        yield errors.invalid("spec.preserveUnknownFields", True, detail)
+        yield errors.invalid(SPEC / "preserveUnknownFields", True, detail)
 
 
 def _check_approval(new: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:

@@ -132,7 +132,7 @@ def _child_view(parent: Structural, site: RuleSite) -> Structural | None:
         return parent.items
     if site.position is Position.VALUES:
         return parent.values
-    name = site.at.part[1:-1]
+    name = str(site.at[-1])
     return None if escape(name) is None else parent.properties.get(name)
 
 

@@ -13,6 +13,7 @@ from crdkit.apiextensions.schema.checks.rule_sites import NO_EXISTING_RULES, Exi
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.gocompat.lru import LRUCache
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -49,7 +50,7 @@ class CompiledRule:
     message_expression: Expression | None = None
     message: Program | None = None
     message_error: str = ""
-    field_path: str = ""
+    field_path: FieldPath = ROOT
     max_cost: int | None = None
     """The estimated cost of one evaluation of ``expression``, once CRD validation has computed it."""
 
@@ -141,7 +142,7 @@ def compile_rule(
     if not rule.get("fieldPath") or compiled.error or compiled.message_error:
         return compiled
     try:
-        return replace(compiled, field_path=str(field_paths.resolve(rule["fieldPath"], node).path))
+        return replace(compiled, field_path=field_paths.resolve(rule["fieldPath"], node).path)
     except field_paths.InvalidFieldPath:
         return compiled  # CRD validation reports the path.
 

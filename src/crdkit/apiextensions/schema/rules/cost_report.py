@@ -129,6 +129,7 @@ class _Candidate:
 
     bounds: tuple[Bound, ...]
     path: tuple[str, ...] | None = None
+    """In the notation of CEL's cost estimator, with escaped names and steps such as ``@items``."""
 
 
 class _UnitSizes:

@@ -20,7 +20,7 @@ from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import OMITTED, Check, FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import BudgetExceeded
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import fingerprint
@@ -179,7 +179,7 @@ class RuleRunner:
             for index, item in enumerate(value):
                 self._visit(node.items, item, at.index(index), correlation.child(index))
         elif type(value) is dict and (node.properties or node.values):
-            visit = self._visit_cached if self._uid and at is ROOT else self._visit
+            visit = self._visit_cached if self._uid and not at else self._visit
             for name, item in value.items():
                 if name in node.properties:
                     visit(node.properties[name], item, at / name, correlation.child(name))
@@ -269,7 +269,7 @@ class RuleRunner:
 
     def _report_violation(self, rule: Rule, subject: _Subject) -> None:
         ratcheted = not rule.compiled.uses_old_self and subject.correlation.should_ratchet()
-        at = subject.at / rule.compiled.field_path if rule.compiled.field_path else subject.at
+        at = errors.below(subject.at, rule.compiled.field_path)
         try:
             detail = self._evaluate_message(rule, subject) or _static_message(rule)
         except (CostLimitExceeded, _OutOfBudget) as error:
@@ -320,7 +320,7 @@ class RuleRunner:
 
 
 def _with_rule(error: FieldError, rule: Rule, subject: _Subject) -> FieldError:
-    return replace(error, check=Check(path=str(subject.at), expressions=(rule.spec["rule"],)))
+    return replace(error, check=Check(path=subject.at, expressions=(rule.spec["rule"],)))
 
 
 def _label(rule: Rule) -> str:

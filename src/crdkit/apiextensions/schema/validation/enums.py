@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from functools import cached_property
 
 from crdkit.apiextensions.schema.validation.go_numbers import to_int64
-from crdkit.apiextensions.schema.validation.report import Location, SchemaReport
+from crdkit.apiextensions.schema.validation.report import SchemaReport
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.paths import LinkedPath
 from crdkit.apimachinery.meta.types import Json
 
 
@@ -31,7 +32,7 @@ class EnumConstraint:
             return _key(float(value)) in self._keys or _rune(value) in self._keys
         return type(value) is float and _key(to_int64(value)) in self._keys
 
-    def validate(self, value: Json, location: Location, report: SchemaReport) -> None:
+    def validate(self, value: Json, location: LinkedPath, report: SchemaReport) -> None:
         """Add an "Unsupported value" error to ``report`` if the value is not in the enum."""
         if not self.allows(value):
             report.add(location, lambda at, _: errors.not_supported(at, value, self._supported))

@@ -13,11 +13,11 @@ from crdkit.apiextensions.schema.structural import INT_OR_STRING, TYPE_FIELDS, S
 from crdkit.apiextensions.schema.validation.enums import EnumConstraint
 from crdkit.apiextensions.schema.validation.junctors import validate_junctors
 from crdkit.apiextensions.schema.validation.numbers import NumberConstraint
-from crdkit.apiextensions.schema.validation.report import Location, ReportFull, SchemaReport
+from crdkit.apiextensions.schema.validation.report import ReportFull, SchemaReport
 from crdkit.apiextensions.schema.validation.types import TypeConstraint
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import FieldPath, LinkedPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 
@@ -59,7 +59,7 @@ class NodeValidator:
         return child
 
     def run(
-        self, value: Json, location: Location = None, correlated: Correlated | None = None, *, inline: bool = False
+        self, value: Json, location: LinkedPath = None, correlated: Correlated | None = None, *, inline: bool = False
     ) -> SchemaReport:
         """Validate a value against this schema node, and return a report of the violations.
 
@@ -74,7 +74,7 @@ class NodeValidator:
             return report
         return report
 
-    def validate(self, value: Json, location: Location, correlated: Correlated | None, report: SchemaReport) -> None:
+    def validate(self, value: Json, location: LinkedPath, correlated: Correlated | None, report: SchemaReport) -> None:
         """Validate a value and everything inside it against this schema node, adding violations to ``report``.
 
         On update, ``correlated`` pairs the value with its old value, and unchanged parts are skipped.
@@ -100,7 +100,7 @@ class NodeValidator:
         if self.enum is not None:
             self.enum.validate(value, location, report)
 
-    def _validate_junctors(self, value: Json, location: Location, report: SchemaReport) -> None:
+    def _validate_junctors(self, value: Json, location: LinkedPath, report: SchemaReport) -> None:
         def run_branch(branch: Structural) -> SchemaReport:
             result = self.child(branch).run(value, location, inline=report.inline)
             report.count_visits(1 + result.visits)
@@ -108,7 +108,7 @@ class NodeValidator:
 
         validate_junctors(self.schema, run_branch, location, report)
 
-    def _validate_string(self, value: str, location: Location, report: SchemaReport) -> None:
+    def _validate_string(self, value: str, location: LinkedPath, report: SchemaReport) -> None:
         schema = self.schema
         report.score += 1
         if self.pattern is not None:  # A match cannot be interrupted, so charge for it in advance.
@@ -131,7 +131,7 @@ class NodeValidator:
         return f"should match '{self.schema.pattern}'"
 
     def _validate_list(
-        self, items: list[Json], location: Location, correlated: Correlated | None, report: SchemaReport
+        self, items: list[Json], location: LinkedPath, correlated: Correlated | None, report: SchemaReport
     ) -> None:
         schema = self.schema
         report.score += 2
@@ -146,7 +146,7 @@ class NodeValidator:
             report.add_invalid(location, "", "shouldn't contain duplicates")
 
     def _validate_object(
-        self, obj: JsonObject, location: Location, correlated: Correlated | None, report: SchemaReport
+        self, obj: JsonObject, location: LinkedPath, correlated: Correlated | None, report: SchemaReport
     ) -> None:
         schema = self.schema
         report.score += 1
@@ -171,7 +171,7 @@ class NodeValidator:
                 report.add((location, name), lambda at, _: errors.required(at))
 
     def _validate_size(
-        self, size: int, minimum: int | None, maximum: int | None, unit: str, location: Location, report: SchemaReport
+        self, size: int, minimum: int | None, maximum: int | None, unit: str, location: LinkedPath, report: SchemaReport
     ) -> None:
         if minimum is not None and size < minimum:
             report.add_invalid(location, size, f"should have at least {minimum} {unit}")
@@ -179,7 +179,7 @@ class NodeValidator:
             report.add(location, lambda at, _: errors.too_many(at, size, maximum, self.kube))
 
 
-def _forbidden_property(key: str, at: FieldPath, name: str) -> FieldError:
+def _forbidden_property(key: str, at: FieldPath, name: FieldPath) -> FieldError:
     return errors.invalid(at, key, f"{name}.{key} in body is a forbidden property")
 
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from crdkit.apiextensions.schema.structural import Structural
-from crdkit.apiextensions.schema.validation.report import Location, SchemaReport
+from crdkit.apiextensions.schema.validation.report import SchemaReport
 from crdkit.apimachinery.gocompat.fmt import quote
+from crdkit.apimachinery.meta.paths import LinkedPath
 
 
 def validate_junctors(
-    schema: Structural, run_branch: Callable[[Structural], SchemaReport], location: Location, report: SchemaReport
+    schema: Structural, run_branch: Callable[[Structural], SchemaReport], location: LinkedPath, report: SchemaReport
 ) -> None:
     """Check a value against a schema's anyOf, oneOf, allOf and not, adding violations to ``report``.
 

@@ -14,10 +14,11 @@ from crdkit.apiextensions.schema.validation.go_numbers import (
     is_int64,
     to_int64,
 )
-from crdkit.apiextensions.schema.validation.report import Location, SchemaReport
+from crdkit.apiextensions.schema.validation.report import SchemaReport
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import LinkedPath
 from crdkit.apimachinery.meta.version import KubeVersion
 
 
@@ -47,7 +48,7 @@ class NumberConstraint:
             high = to_int64(float(schema.maximum)) - schema.exclusive_maximum
         return range(low, high + 1)
 
-    def validate(self, value: float, location: Location, report: SchemaReport) -> None:
+    def validate(self, value: float, location: LinkedPath, report: SchemaReport) -> None:
         """Add an error to ``report`` for each of format, multipleOf, minimum and maximum that a number violates."""
         if type(value) is int and value in self.valid_integers:
             return
@@ -72,7 +73,7 @@ class NumberConstraint:
             return is_int64(value) and (self._format != "int32" or int(value) in INT32)
         return self._format != "float" or abs(value) < FLOAT32_OVERFLOW
 
-    def _check_fits(self, value: float, subject: str, location: Location, report: SchemaReport) -> bool:
+    def _check_fits(self, value: float, subject: str, location: LinkedPath, report: SchemaReport) -> bool:
         if self._fits(value):
             return True
         format_ = f"with format {self._format}" if self._format else "(default format)"
@@ -80,7 +81,7 @@ class NumberConstraint:
         return False
 
     def _operands(
-        self, value: float, bound: float, subject: str, location: Location, report: SchemaReport
+        self, value: float, bound: float, subject: str, location: LinkedPath, report: SchemaReport
     ) -> tuple[float, float]:
         """Convert a number and a schema's minimum, maximum or multipleOf (``bound``) to one type, for comparing them.
 
@@ -92,7 +93,7 @@ class NumberConstraint:
             return value, to_int64(float(bound))
         return float(value), float(bound)
 
-    def _check_multiple(self, value: float, factor: float, location: Location, report: SchemaReport) -> None:
+    def _check_multiple(self, value: float, factor: float, location: LinkedPath, report: SchemaReport) -> None:
         if factor <= 0:
             detail = f"must be positive: {_format(factor)}"
             report.add(

@@ -14,13 +14,11 @@ from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import Check, FieldError
 from crdkit.apimachinery.meta.offload import BudgetExceeded
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, LinkedPath, from_links
 from crdkit.apimachinery.meta.types import Json
 
-Location: TypeAlias = "tuple[Location, str | int] | None"
-"""A position in the validated value: None for the value itself, otherwise the parent and a field name or index."""
-BuildError: TypeAlias = Callable[[FieldPath, str], FieldError]
-"""Builds an error from its field path and the name of the value in messages, such as ``spec.ports[0]``."""
+BuildError: TypeAlias = Callable[[FieldPath, FieldPath], FieldError]
+"""Builds an error from its field path and the path within the validated value, by which messages name it."""
 
 _MAX_INLINE_VISITS: Final = 10_000
 """The number of values that may be visited on the event loop, which takes some tens of milliseconds."""
@@ -31,7 +29,7 @@ class ReportFull(Exception):
 
 
 class _Violation(NamedTuple):
-    location: Location
+    location: LinkedPath
     build: BuildError
     at_root: bool
 
@@ -63,7 +61,7 @@ class SchemaReport:
         if self.inline and self.visits > _MAX_INLINE_VISITS:
             raise BudgetExceeded
 
-    def add(self, location: Location, build: BuildError, *, at_root: bool = False) -> None:
+    def add(self, location: LinkedPath, build: BuildError, *, at_root: bool = False) -> None:
         """Record a schema violation at ``location``.
 
         ``build`` is called for its `FieldError` only if it is reported.
@@ -76,11 +74,11 @@ class SchemaReport:
         if not self._budget.spend():
             raise ReportFull
 
-    def add_invalid(self, location: Location, value: Json, requirement: str) -> None:
+    def add_invalid(self, location: LinkedPath, value: Json, requirement: str) -> None:
         """Record an "Invalid value" error that reads ``<field path> in body <requirement>``, as kube-apiserver's do."""
         self.add(location, lambda at, name: errors.invalid(at, value, f"{name} in body {requirement}"))
 
-    def add_wrong_type(self, location: Location, expected: str, actual: str) -> None:
+    def add_wrong_type(self, location: LinkedPath, expected: str, actual: str) -> None:
         """Record a type or format mismatch."""
         self.add(
             location,
@@ -89,15 +87,15 @@ class SchemaReport:
             ),
         )
 
-    def add_at_root(self, location: Location, detail: Callable[[str], str]) -> None:
+    def add_at_root(self, location: LinkedPath, detail: Callable[[str], str]) -> None:
         """Record an error against the whole value being validated, as kube-apiserver does when a nested anyOf fails.
 
         The offending field, ``location``, appears only in the message, which is built as
         ``detail("spec.ports[0]")``.
         """
 
-        def build(at: FieldPath, name: str) -> FieldError:
-            return replace(errors.invalid(at, "", detail(name)), check=Check(path=name))
+        def build(at: FieldPath, name: FieldPath) -> FieldError:
+            return replace(errors.invalid(at, "", detail(str(name))), check=Check(path=_without_dot(name)))
 
         self.add(location, build, at_root=True)
 
@@ -111,17 +109,16 @@ class SchemaReport:
         """Yield the recorded violations as field errors, without duplicates. ``root`` is prepended to their paths."""
         seen = set()
         for location, build, at_root in self.violations:
-            name = _name(location)
-            relative = "" if at_root else name.removeprefix(".")
-            error = build(root / relative if relative else root, name)
-            if (key := (error.kind, error.path, error.detail)) not in seen:
+            path = from_links(location)
+            error = build(root if at_root else errors.below(root, _without_dot(path)), path)
+            if (key := (error.kind, str(error.path), error.detail)) not in seen:
                 seen.add(key)
                 yield error
 
 
-def _name(location: Location) -> str:
-    parts = []
-    while location is not None:
-        location, step = location
-        parts.append(f".{step}" if isinstance(step, str) else f"[{step}]")
-    return "".join(reversed(parts)).removeprefix(".")
+def _without_dot(path: FieldPath) -> FieldPath:
+    """Remove the dot that messages have before a key of the root, and that the path of the error lacks."""
+    if not path or not isinstance(path[0], str):
+        return path
+    name = path[0].removeprefix(".")
+    return (ROOT / name).join(path[1:]) if name or path[1:] else ROOT

@@ -14,7 +14,7 @@ from crdkit.apimachinery.meta.validation import names
 _URL_PATH: Final = re.compile(r"[A-Za-z0-9/\-._~%!$&'()*+,;=:]+")
 
 
-def validate_domain_prefixed_path(value: str, path: FieldPath | str) -> Iterator[FieldError]:
+def validate_domain_prefixed_path(value: str, path: FieldPath) -> Iterator[FieldError]:
     """Validate a DNS subdomain followed by a URL path, such as ``example.com/controller``."""
     domain, _, rest = value.partition("/")
     if not value:

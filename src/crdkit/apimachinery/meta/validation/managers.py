@@ -15,7 +15,7 @@ _MAX_NAME_BYTES: Final = 128
 _MAX_SUBRESOURCE_BYTES: Final = 256
 
 
-def check_name(name: str, path: FieldPath | str, kube: KubeVersion) -> Iterator[FieldError]:
+def check_name(name: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     """Yield errors unless a field manager's name is printable and at most 128 bytes long."""
     too_long = len(name.encode(errors="replace")) > _MAX_NAME_BYTES
     if too_long:

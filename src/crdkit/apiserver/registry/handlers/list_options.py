@@ -7,6 +7,7 @@ from typing import Final
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.selectors import field_selectors, label_selectors
 from crdkit.apimachinery.meta.selectors.field_selectors import FieldSelector
@@ -90,16 +91,18 @@ def _validate_list(options: ListOptions) -> list[FieldError]:
     if match := options.match:
         if not options.resource_version:
             errs.append(
-                errors.forbidden(_MATCH, "resourceVersionMatch is forbidden unless resourceVersion is provided")
+                errors.forbidden(ROOT / _MATCH, "resourceVersionMatch is forbidden unless resourceVersion is provided")
             )
         if options.continue_token:
-            errs.append(errors.forbidden(_MATCH, "resourceVersionMatch is forbidden when continue is provided"))
+            errs.append(errors.forbidden(ROOT / _MATCH, "resourceVersionMatch is forbidden when continue is provided"))
         if match not in (EXACT, NOT_OLDER_THAN):
-            errs.append(errors.not_supported(_MATCH, match, [EXACT, NOT_OLDER_THAN, ""]))
+            errs.append(errors.not_supported(ROOT / _MATCH, match, [EXACT, NOT_OLDER_THAN, ""]))
         if match == EXACT and options.resource_version == "0":
-            errs.append(errors.forbidden(_MATCH, 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"'))
+            errs.append(
+                errors.forbidden(ROOT / _MATCH, 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"')
+            )
     if options.initial_events is not None:
-        errs.append(errors.forbidden(_INITIAL, "sendInitialEvents is forbidden for list"))
+        errs.append(errors.forbidden(ROOT / _INITIAL, "sendInitialEvents is forbidden for list"))
     return errs
 
 
@@ -109,20 +112,22 @@ def _validate_watch(options: ListOptions, kube: KubeVersion) -> list[FieldError]
     if options.initial_events is not None:
         if match != NOT_OLDER_THAN:
             errs.append(
-                errors.forbidden(_MATCH, "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan")
+                errors.forbidden(
+                    ROOT / _MATCH, "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan"
+                )
             )
         if not kube.has(Feature.WATCH_LIST):
             detail = "sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled"
-            errs.append(errors.forbidden(_INITIAL, detail))
+            errs.append(errors.forbidden(ROOT / _INITIAL, detail))
     if match:
         if options.initial_events is None:
             errs.append(
                 errors.forbidden(
-                    _MATCH, "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided"
+                    ROOT / _MATCH, "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided"
                 )
             )
         if match != NOT_OLDER_THAN:
-            errs.append(errors.not_supported(_MATCH, match, [NOT_OLDER_THAN]))
+            errs.append(errors.not_supported(ROOT / _MATCH, match, [NOT_OLDER_THAN]))
         if options.continue_token:
-            errs.append(errors.forbidden(_MATCH, "resourceVersionMatch is forbidden when continue is provided"))
+            errs.append(errors.forbidden(ROOT / _MATCH, "resourceVersionMatch is forbidden when continue is provided"))
     return errs

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import GroupResource, StatusError, invalid, not_found
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry import field_management, metadata
@@ -51,7 +52,7 @@ def _patch_view(ctx: WriteContext, endpoint: Endpoint, patch_type: str, old: Jso
     def invalid_patch(message: str) -> StatusError:
         # Decoding has modified values that the result shares with the patch, so parse the patch again.
         value = PATCHERS[patch_type](ctx, endpoint.codec).error_value(original)
-        return invalid(GroupResource("", ""), "", [errors.invalid("patch", value, message)], ctx.info.kube)
+        return invalid(GroupResource("", ""), "", [errors.invalid(ROOT / "patch", value, message)], ctx.info.kube)
 
     patcher = PATCHERS[patch_type](ctx, endpoint.codec)
     view = patcher.apply(original)

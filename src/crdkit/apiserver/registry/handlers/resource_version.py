@@ -6,6 +6,7 @@ import asyncio
 from typing import Final
 
 from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.registry.metadata import parse_revision
@@ -25,7 +26,9 @@ def parse(version: str, kube: KubeVersion) -> Revision:
     try:
         return Revision(parse_revision(version))
     except ValueError as error:
-        raise InvalidResourceVersion(errors.invalid("resourceVersion", version, str(error)).text(kube)) from error
+        raise InvalidResourceVersion(
+            errors.invalid(ROOT / "resourceVersion", version, str(error)).text(kube)
+        ) from error
 
 
 async def wait_for(cache: Cache, revision: Revision) -> None:

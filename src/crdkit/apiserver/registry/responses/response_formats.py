@@ -9,6 +9,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.offload import is_large, run_in_thread
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError, bad_request, failure, unknown
 from crdkit.apimachinery.meta.time_slice import time_sliced
@@ -54,7 +55,7 @@ def include_object_policy(request: Request, kube: KubeVersion) -> str:
         return ""
     policy = request.query.first("includeObject") or ""
     if policy not in ("", "None", "Metadata", "Object"):
-        error = errors.invalid("includeObject", policy, "must be 'Metadata', 'Object', 'None', or empty")
+        error = errors.invalid(ROOT / "includeObject", policy, "must be 'Metadata', 'Object', 'None', or empty")
         raise bad_request(f"Unable to convert to Table as requested: {error.text(kube)}")
     return policy
 

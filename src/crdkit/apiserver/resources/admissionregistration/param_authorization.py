@@ -8,6 +8,7 @@ from __future__ import annotations
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import MUTATING_POLICY, BuiltinKind
 from crdkit.apiserver.auth.attributes import RequestAttributes
@@ -24,7 +25,7 @@ def authorize_param_kind(cluster: Cluster, user: User, spec: JsonObject, old_spe
         f'user {_format_user(user)} must have "get" permission on all objects of the referenced paramKind '
         f"(kind={param_kind['kind']}, apiVersion={param_kind['apiVersion']})"
     )
-    return [errors.forbidden("spec.paramKind", message)]
+    return [errors.forbidden(SPEC / "paramKind", message)]
 
 
 def authorize_param_ref(cluster: Cluster, user: User, spec: JsonObject, policy_kind: BuiltinKind) -> list[FieldError]:
@@ -50,7 +51,7 @@ def authorize_param_ref(cluster: Cluster, user: User, spec: JsonObject, policy_k
             f"unable to {failed_step} to determine minimum required permissions "
             f"and {denial} for all groups, versions and resources"
         )
-    return [errors.forbidden("spec.paramRef", message)]
+    return [errors.forbidden(SPEC / "paramRef", message)]
 
 
 def _can_read(cluster: Cluster, user: User, param_kind: JsonObject | None, namespace: str, name: str) -> bool:

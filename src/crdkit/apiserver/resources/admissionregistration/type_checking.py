@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd.model import CRD
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme import types
@@ -69,7 +70,7 @@ class TypeChecker:
         found = self._params(spec)
         params = self._type(found, self._expand(found.schema)) if found else None
         has_params = "paramKind" in spec and bool(found or self._kube.has(Feature.TYPE_CHECK_UNKNOWN_PARAMS))
-        warnings: dict[str, list[str]] = {path: [] for path, _ in _expressions(spec)}
+        warnings: dict[FieldPath, list[str]] = {path: [] for path, _ in _expressions(spec)}
         budget = _MAX_REPORT_LENGTH
         for kind in self._checked_kinds(spec):
             compiler = self._compiler(spec, self._type(kind, self._expand(kind.schema)), params, has_params=has_params)
@@ -78,9 +79,9 @@ class TypeChecker:
                     budget -= len(error)
                     error = error if budget >= 0 else error.partition("\n")[0]
                     warnings[path].append(f"{kind.group}/{kind.version}, Kind={kind.name}: {error}\n")
-        return [{"fieldRef": path, "warning": "\n".join(texts)} for path, texts in warnings.items() if texts]
+        return [{"fieldRef": str(path), "warning": "\n".join(texts)} for path, texts in warnings.items() if texts]
 
-    def mistakes(self, spec: JsonObject) -> list[tuple[str, str]]:
+    def mistakes(self, spec: JsonObject) -> list[tuple[FieldPath, str]]:
         """Return the field path and message of each type error that holds for every kind that a policy matches."""
         matched, found = self._all_matched_kinds(spec), self._params(spec)
         obj = self._type(matched[0], _union([self._expand(kind.schema) for kind in matched])) if matched else None
@@ -172,13 +173,13 @@ def _builtin_schema(kind: BuiltinKind) -> JsonObject:
     return reference(types.to_openapi_name(types.type_name_for_kind(kind.api_version, kind.kind)))
 
 
-def _expressions(spec: JsonObject, *, everywhere: bool = False) -> Iterator[tuple[str, str]]:
+def _expressions(spec: JsonObject, *, everywhere: bool = False) -> Iterator[tuple[FieldPath, str]]:
     """Yield the field path and source of the expressions in ``spec.validations``, or in the whole policy."""
     for section in ("validations", "variables", "matchConditions", "auditAnnotations")[: None if everywhere else 1]:
         for index, item in enumerate(spec.get(section) or ()):
             for key in ("expression", "messageExpression", "valueExpression"):
                 if item.get(key):
-                    yield f"spec.{section}[{index}].{key}", item[key]
+                    yield (SPEC / section).index(index) / key, item[key]
 
 
 def _union(schemas: Sequence[JsonObject]) -> JsonObject:

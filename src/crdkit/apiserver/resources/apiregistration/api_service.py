@@ -11,7 +11,7 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors, time
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import SPEC, FieldPath
+from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
@@ -80,7 +80,9 @@ class APIServiceStrategy(BuiltinStrategy):
         spec, name = obj["spec"], obj["metadata"].get("name")
         group, version = spec.get("group", ""), spec.get("version", "")
         if name and name != (expected := f"{version}.{group}") and not self.validate_name(name):
-            yield errors.invalid("metadata.name", name, f'must be `spec.version+"."+spec.group`: {fmt.quote(expected)}')
+            yield errors.invalid(
+                METADATA / "name", name, f'must be `spec.version+"."+spec.group`: {fmt.quote(expected)}'
+            )
         if not group and version != "v1":
             yield errors.required(SPEC / "group", "only v1 may have an empty group and it better be legacy kube")
         yield from _SPEC(spec, SPEC, self.scope)

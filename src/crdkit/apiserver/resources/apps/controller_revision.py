@@ -42,9 +42,9 @@ class ControllerRevisionStrategy(BuiltinStrategy):
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
         yield from NON_NEGATIVE(obj["revision"], ROOT / "revision", self.scope)
         if obj.get("data") is None:
-            yield errors.required("data", "data is mandatory")
+            yield errors.required(ROOT / "data", "data is mandatory")
         elif not isinstance(obj["data"], dict):
-            yield errors.required("data", "data must be a valid JSON object")
+            yield errors.required(ROOT / "data", "data must be a valid JSON object")
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

@@ -10,7 +10,7 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import SPEC, FieldPath
+from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.access_control import AccessControl
@@ -41,7 +41,7 @@ class SubjectAccessReviewStrategy(ReviewStrategy):
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
         yield from _SPEC(obj["spec"], SPEC, self.scope)
         if not obj["spec"].get("user") and not obj["spec"].get("groups"):
-            yield errors.invalid("spec.user", "", "at least one of user or group must be specified")
+            yield errors.invalid(SPEC / "user", "", "at least one of user or group must be specified")
         yield from _validate_empty_metadata(obj["metadata"])
 
     @override
@@ -61,7 +61,7 @@ class LocalSubjectAccessReviewStrategy(SubjectAccessReviewStrategy):
         spec = obj["spec"]
         namespace = spec.get("resourceAttributes", {}).get("namespace", "")
         if "resourceAttributes" in spec and namespace != obj["metadata"].get("namespace", ""):
-            yield errors.invalid("spec.resourceAttributes.namespace", namespace, "must match metadata.namespace")
+            yield errors.invalid(SPEC / "resourceAttributes" / "namespace", namespace, "must match metadata.namespace")
         if "nonResourceAttributes" in spec:
             yield _invalid_non_resource_attributes(spec, "disallowed on this kind of request")
 
@@ -106,13 +106,13 @@ def _validate_selector(selector: JsonObject, path: FieldPath, _scope: Scope) -> 
 def _validate_empty_metadata(metadata: JsonObject) -> Iterator[FieldError]:
     if specified := {name: value for name, value in metadata.items() if name not in ("managedFields", "namespace")}:
         value = fmt.Typed(specified, f"v1.ObjectMeta{{Name:{fmt.quote(metadata.get('name', ''))}}}")
-        yield errors.invalid("metadata", value, "must be empty")
+        yield errors.invalid(METADATA, value, "must be empty")
 
 
 def _invalid_non_resource_attributes(spec: JsonObject, message: str) -> FieldError:
     go_names = {"path": "Path", "verb": "Verb"}
     value = internal_struct("authorization.NonResourceAttributes", spec["nonResourceAttributes"], go_names)
-    return errors.invalid("spec.nonResourceAttributes", value, message)
+    return errors.invalid(SPEC / "nonResourceAttributes", value, message)
 
 
 _SPEC: Final = all_of(

@@ -10,7 +10,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import SPEC, FieldPath
+from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.registry.tables.durations import elapsed
@@ -80,7 +80,7 @@ class CronJobStrategy(WorkloadStrategy):
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
         yield from _SPEC(obj["spec"], SPEC, self.spec_scope(old))
         if old is None and len(name := obj["metadata"].get("name", "")) > _MAX_NAME_LENGTH:
-            yield errors.invalid("metadata.name", name, f"must be no more than {_MAX_NAME_LENGTH} characters")
+            yield errors.invalid(METADATA / "name", name, f"must be no more than {_MAX_NAME_LENGTH} characters")
 
     @override
     def spec_warnings(self, obj: JsonObject) -> Iterator[str]:

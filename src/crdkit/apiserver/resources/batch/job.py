@@ -11,7 +11,7 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import SPEC
+from crdkit.apimachinery.meta.paths import METADATA, SPEC
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
@@ -187,4 +187,4 @@ def _validate_hostnames(job: JsonObject) -> Iterator[FieldError]:
     name, completions = job["metadata"].get("name", ""), job["spec"].get("completions", 0)
     hostname = f"{name}-{completions - 1}"
     if job["spec"]["completionMode"] == "Indexed" and completions > 0 and names.dns1123_label(hostname):
-        yield errors.invalid("metadata.name", name, f"will not able to create pod with invalid DNS label: {hostname}")
+        yield errors.invalid(METADATA / "name", name, f"will not able to create pod with invalid DNS label: {hostname}")

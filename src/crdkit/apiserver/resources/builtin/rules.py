@@ -96,15 +96,12 @@ def struct(*checks: Check, **fields: Check | Always) -> Check:
     Each keyword gives the check for the field of that name. An absent field is skipped, unless its check is wrapped
     in `Required` or `Always`. The positional ``checks`` run last and receive the whole object.
     """
-    rows = [
-        (name, f".{name}", rule.check, "") if isinstance(rule, Always) else (name, f".{name}", rule, None)
-        for name, rule in fields.items()
-    ]
+    rows = [(name, rule.check, "") if isinstance(rule, Always) else (name, rule, None) for name, rule in fields.items()]
 
     def validate(obj: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
-        for name, step, check, zero in rows:
+        for name, check, zero in rows:
             if (name in obj and (value := obj[name]) is not None) or (value := zero) is not None:
-                yield from check(value, FieldPath(path, step), scope)
+                yield from check(value, path / name, scope)
         for check in checks:
             yield from check(obj, path, scope)
 
@@ -154,7 +151,6 @@ def reported_as(name: str, *checks: Check) -> Check:
     check = all_of(*checks)
 
     def validate(value: Json, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
-        assert path.parent is not None
         return check(value, path.parent / name if name else path.parent, scope)
 
     return validate

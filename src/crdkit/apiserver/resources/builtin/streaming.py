@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import rfc3339
 from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import GroupResource, StatusError, bad_request, failure, invalid, not_found
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -39,15 +40,17 @@ def log_options(query: Query, pod: str, kube: KubeVersion) -> LogOptions:
     limit_bytes = integer(query, "limitBytes")
     field_errors = []
     if tail_lines is not None and tail_lines < 0:
-        field_errors.append(errors.invalid("tailLines", tail_lines, "must be greater than or equal to 0"))
+        field_errors.append(errors.invalid(ROOT / "tailLines", tail_lines, "must be greater than or equal to 0"))
     if limit_bytes is not None and limit_bytes < 1:
-        field_errors.append(errors.invalid("limitBytes", limit_bytes, "must be greater than 0"))
+        field_errors.append(errors.invalid(ROOT / "limitBytes", limit_bytes, "must be greater than 0"))
     if since_seconds is not None and since_time:
-        field_errors.append(errors.forbidden("[]", "at most one of `sinceTime` or `sinceSeconds` may be specified"))
+        field_errors.append(
+            errors.forbidden(ROOT.key(""), "at most one of `sinceTime` or `sinceSeconds` may be specified")
+        )
     elif since_seconds is not None and since_seconds < 1:
-        field_errors.append(errors.invalid("sinceSeconds", since_seconds, "must be greater than 0"))
+        field_errors.append(errors.invalid(ROOT / "sinceSeconds", since_seconds, "must be greater than 0"))
     if "stream" in query and not feature_gates.is_enabled("PodLogsQuerySplitStreams", kube):
-        field_errors.append(errors.forbidden("stream", "may not be specified"))
+        field_errors.append(errors.forbidden(ROOT / "stream", "may not be specified"))
     if field_errors:
         raise invalid(GroupResource("", "PodLogOptions"), pod, field_errors, kube)
     return LogOptions(

@@ -10,6 +10,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
@@ -46,12 +47,12 @@ class ConfigMapStrategy(BuiltinStrategy):
         for field in ("data", "binaryData"):
             for key in obj.get(field, ()):
                 for message in names.config_key(key):
-                    yield errors.invalid(f"{field}[{key}]", key, message)
+                    yield errors.invalid((ROOT / field).key(key), key, message)
                 if field == "data" and key in binary:
-                    yield errors.invalid(f"{field}[{key}]", key, "duplicate of key present in binaryData")
+                    yield errors.invalid((ROOT / field).key(key), key, "duplicate of key present in binaryData")
         size = len("".join(data.values()).encode("utf-8", "surrogatepass")) + decoded_size(binary)
         if size > MAX_DATA_BYTES:
-            yield errors.too_long("[]", MAX_DATA_BYTES, self.kube)
+            yield errors.too_long(ROOT.key(""), MAX_DATA_BYTES, self.kube)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -64,7 +65,7 @@ def validate_immutable_data(new: JsonObject, old: JsonObject, *fields: str) -> I
     if old.get("immutable"):
         for field in ("immutable", *fields):
             if new.get(field) != old.get(field):
-                yield errors.forbidden(field, "field is immutable when `immutable` is set")
+                yield errors.forbidden(ROOT / field, "field is immutable when `immutable` is set")
 
 
 def decoded_size(data: Mapping[str, str]) -> int:

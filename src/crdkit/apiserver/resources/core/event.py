@@ -101,18 +101,18 @@ class EventStrategy(BuiltinStrategy):
         else:
             namespace_matches = involved or namespace in ("default", "kube-system")
         if not namespace_matches:
-            yield errors.invalid("involvedObject.namespace", involved, "does not match event.namespace")
+            yield errors.invalid(ROOT / "involvedObject" / "namespace", involved, "does not match event.namespace")
         if is_legacy:
             return
         controller = obj["reportingComponent"]
         if not controller:
-            yield errors.required(self.controller_field)
+            yield errors.required(ROOT / self.controller_field)
         yield from QUALIFIED_NAME(controller, ROOT / self.controller_field, self.scope)
         for field, limit in _MAX_BYTES.items():
             if not obj.get(field) and field != "message":
-                yield errors.required(field)
+                yield errors.required(ROOT / field)
             if len(obj.get(field, "").encode("utf-8", "surrogatepass")) > limit:
-                yield errors.invalid(field, "", f"can have at most {limit} characters")
+                yield errors.invalid(ROOT / field, "", f"can have at most {limit} characters")
 
     @override
     def selectable_fields(self) -> Mapping[str, FieldGetter]:

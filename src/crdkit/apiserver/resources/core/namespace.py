@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors, time
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import SPEC
+from crdkit.apimachinery.meta.paths import SPEC, STATUS
 from crdkit.apimachinery.meta.status import forbidden
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names, objectmeta
@@ -75,7 +75,7 @@ class NamespaceStrategy(BuiltinStrategy):
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         expected, state = (TERMINATING, "not empty") if new["metadata"].get("deletionTimestamp") else (ACTIVE, "empty")
         if (phase := new["status"]["phase"]) != expected:
-            yield errors.invalid("status.Phase", phase, f"may only be '{expected}' if `deletionTimestamp` is {state}")
+            yield errors.invalid(STATUS / "Phase", phase, f"may only be '{expected}' if `deletionTimestamp` is {state}")
 
     @override
     def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:

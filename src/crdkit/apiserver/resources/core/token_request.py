@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors, time
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import SPEC
+from crdkit.apimachinery.meta.paths import METADATA, SPEC
 from crdkit.apimachinery.meta.status import GroupResource, bad_request, conflict, internal_error, invalid, not_found
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -32,7 +32,7 @@ async def create_token(store: Store, _resource: Resource, ctx: WriteContext, obj
         raise internal_error("this server has no ServiceAccount token issuer")
     if obj["metadata"].setdefault("name", ctx.request.name) != ctx.request.name:
         error = errors.invalid(
-            "metadata.name", obj["metadata"]["name"], "must match the service account name if specified"
+            METADATA / "name", obj["metadata"]["name"], "must match the service account name if specified"
         )
         raise invalid(_TOKEN_REQUEST, ctx.request.name, [error], store.kube)
     account = _get(tokens, SERVICE_ACCOUNT, ctx.request.namespace, ctx.request.name)["metadata"]

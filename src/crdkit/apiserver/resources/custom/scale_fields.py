@@ -6,9 +6,11 @@ from collections.abc import Iterator, Sequence
 from typing import Final, TypeVar
 
 from crdkit.apiextensions.crd.model import Scale
+from crdkit.apiextensions.schema.field_paths import scale_field
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 
 _INT32_MAX: Final = (1 << 31) - 1
@@ -46,7 +48,7 @@ def with_value(obj: JsonObject, path: str, value: Json) -> JsonObject:
     Only the dicts along the path are copied, and missing ones are created. Raises `AccessError` if the path leads
     through something other than a dict.
     """
-    *parents, leaf = _split(path)
+    *parents, leaf = list(map(str, scale_field(path)))
     result = current = dict(obj)
     for depth, name in enumerate(parents, 1):
         child = current.get(name, {})
@@ -65,12 +67,12 @@ def validate_replicas(obj: JsonObject, path: str) -> Iterator[FieldError]:
     try:
         replicas = get_int(obj, path) or 0
     except AccessError as error:
-        yield errors.invalid(path, 0, str(error))
+        yield errors.invalid(_error_path(path), 0, str(error))
         return
     if replicas < 0:
-        yield errors.invalid(path, replicas, "should be a non-negative integer")
+        yield errors.invalid(_error_path(path), replicas, "should be a non-negative integer")
     elif replicas > _INT32_MAX:
-        yield errors.invalid(path, replicas, f"should be less than or equal to {_INT32_MAX}")
+        yield errors.invalid(_error_path(path), replicas, f"should be less than or equal to {_INT32_MAX}")
 
 
 def validate_status(obj: JsonObject, paths: Scale) -> Iterator[FieldError]:
@@ -79,16 +81,17 @@ def validate_status(obj: JsonObject, paths: Scale) -> Iterator[FieldError]:
     try:
         get_selector(obj, paths)
     except AccessError as error:
-        yield errors.invalid(paths.label_selector_path or "", "", str(error))
+        yield errors.invalid(_error_path(paths.label_selector_path or ""), "", str(error))
 
 
-def _split(path: str) -> list[str]:
-    return path.removeprefix(".").split(".")
+def _error_path(path: str) -> FieldPath:
+    """Return the path for an error, in which kube-apiserver keeps the leading dot."""
+    return FieldPath(path.split("."))
 
 
 def _get(obj: JsonObject, path: str, expected: type[T]) -> T | None:
     value: Json = obj
-    names = _split(path)
+    names = list(map(str, scale_field(path)))
     for depth, name in enumerate(names, 1):
         if value is not None and type(value) is not dict:
             raise _type_error(names[:depth], value, "map[string]interface{}")

@@ -95,7 +95,7 @@ class CustomStrategy(Strategy):
     def _validate_type(self, obj: JsonObject) -> Iterator[FieldError]:
         for field, expected in (("kind", self.info.kind), ("apiVersion", self.info.api_version)):
             if obj.get(field) != expected:
-                yield errors.invalid(field, obj.get(field) or "", f"must be {expected}")
+                yield errors.invalid(ROOT / field, obj.get(field) or "", f"must be {expected}")
 
     def _validate_metadata(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         if old is not None:

@@ -61,7 +61,7 @@ def _validate_domain(name: str, path: FieldPath, scope: Scope) -> Iterator[Field
 
 def _validate_family(version: int, string: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     if (address := parse_ip(string)) and address.version != version:
-        yield errors.invalid(path.parent or path, string, f"must be an IPv{version} address")
+        yield errors.invalid(path.parent, string, f"must be an IPv{version} address")
     yield from validate_routable_ip(string, path, scope)
 
 

@@ -10,6 +10,7 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import GroupResource
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names, objectmeta
@@ -79,12 +80,12 @@ class EventStrategy(core_event.EventStrategy):
         )
         yield from _validate_series(event.get("series"))
         if event.get("eventTime") is None:
-            yield errors.required("eventTime")
+            yield errors.required(ROOT / "eventTime")
         if (event_type := event.get("type", "")) not in ("Normal", "Warning"):
-            yield errors.invalid("type", "", f"has invalid value: {event_type}")
+            yield errors.invalid(ROOT / "type", "", f"has invalid value: {event_type}")
         for field in ("firstTimestamp", "lastTimestamp", "count", "source"):
             if event.get(field):
-                yield errors.invalid(field, "", "needs to be unset")
+                yield errors.invalid(ROOT / field, "", "needs to be unset")
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -94,7 +95,7 @@ class EventStrategy(core_event.EventStrategy):
             yield from _validate_series(new.get("series"))
         for field in _IMMUTABLE:
             if new.get(field) != old.get(field):
-                path = self.controller_field if field == "reportingComponent" else field
+                path = ROOT / (self.controller_field if field == "reportingComponent" else field)
                 yield errors.invalid(path, _error_value(field, new.get(field)), "field is immutable")
 
     @override
@@ -116,9 +117,9 @@ def _validate_series(series: JsonObject | None) -> Iterator[FieldError]:
     if series is None:
         return
     if series.get("count", 0) < 2:
-        yield errors.invalid("series.count", "", "should be at least 2")
+        yield errors.invalid(ROOT / "series" / "count", "", "should be at least 2")
     if series.get("lastObservedTime") is None:
-        yield errors.required("series.lastObservedTime")
+        yield errors.required(ROOT / "series" / "lastObservedTime")
 
 
 def _error_value(field: str, value: Json) -> Json:

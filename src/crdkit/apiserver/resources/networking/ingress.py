@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import SPEC, FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.scheme.error_values import error_value
@@ -107,7 +107,7 @@ class IngressStrategy(BuiltinStrategy):
         annotated = annotations_of(obj).get(CLASS_ANNOTATION)
         if annotated is not None and obj["spec"].get("ingressClassName", annotated) != annotated:
             detail = "must match `ingressClassName` when both are specified"
-            yield errors.invalid(f"annotations.{CLASS_ANNOTATION}", annotated, detail)
+            yield errors.invalid(ROOT / "annotations" / CLASS_ANNOTATION, annotated, detail)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:

@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.escalation import EscalationChecker
 from crdkit.apiserver.registry.request import Request
@@ -88,7 +88,7 @@ class RoleBindingStrategy(RbacStrategy):
         if new["roleRef"] != old["roleRef"]:
             go_names = {"apiGroup": "APIGroup", "kind": "Kind", "name": "Name"}
             yield errors.invalid(
-                "roleRef", internal_struct("rbac.RoleRef", new["roleRef"], go_names), "cannot change roleRef"
+                ROOT / "roleRef", internal_struct("rbac.RoleRef", new["roleRef"], go_names), "cannot change roleRef"
             )
 
 

@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.paths import METADATA, ROOT
 from crdkit.apimachinery.meta.status import forbidden
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
@@ -53,15 +53,17 @@ class PriorityClassStrategy(BuiltinStrategy):
         if obj["metadata"].get("name", "").startswith("system-"):
             if mismatch := _system_class_mismatch(obj):
                 detail = "priority class names with 'system-' prefix are reserved for system use only"
-                yield errors.forbidden("metadata.name", f"{detail}. error: {mismatch}")
+                yield errors.forbidden(METADATA / "name", f"{detail}. error: {mismatch}")
         elif obj["value"] > _MAX_USER_PRIORITY:
-            yield errors.forbidden("value", f"maximum allowed value of a user defined priority is {_MAX_USER_PRIORITY}")
+            yield errors.forbidden(
+                ROOT / "value", f"maximum allowed value of a user defined priority is {_MAX_USER_PRIORITY}"
+            )
         yield from _FIELDS(obj, ROOT, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         if new["value"] != old["value"]:
-            yield errors.forbidden("value", "may not be changed in an update.")
+            yield errors.forbidden(ROOT / "value", "may not be changed in an update.")
         yield from self.validate_unchanged(new, old, "preemptionPolicy")
 
     @override

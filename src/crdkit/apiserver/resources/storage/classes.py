@@ -10,7 +10,7 @@ from typing_extensions import override
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.registry.tables.table import NAME
@@ -69,7 +69,9 @@ def _validate_distinct_terms(terms: list[JsonObject], path: FieldPath, _scope: S
 
 def _forbid_updates(new: JsonObject, old: JsonObject, fields: Iterable[str]) -> list[FieldError]:
     return [
-        errors.forbidden(name, f"updates to {name} are forbidden.") for name in fields if new.get(name) != old.get(name)
+        errors.forbidden(ROOT / name, f"updates to {name} are forbidden.")
+        for name in fields
+        if new.get(name) != old.get(name)
     ]
 
 

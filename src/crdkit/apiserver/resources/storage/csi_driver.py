@@ -84,5 +84,5 @@ class CSIDriverStrategy(BuiltinStrategy):
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
         for error in self.validate_unchanged(new, old, "spec.attachRequired"):
-            yield replace(error, path="spec.attachedRequired")  # kube-apiserver misspells the field.
+            yield replace(error, path=SPEC / "attachedRequired")  # kube-apiserver misspells the field.
         yield from self.validate_unchanged(new, old, "spec.volumeLifecycleModes")

@@ -12,7 +12,7 @@ from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import STATUS
+from crdkit.apimachinery.meta.paths import SPEC, STATUS
 from crdkit.apimachinery.meta.status import GroupResource
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import column, object_name
@@ -49,16 +49,16 @@ class StorageVersionMigrationStrategy(BuiltinStrategy):
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
         if new["spec"] != old["spec"]:
-            yield errors.invalid("spec", {"Resource": new["spec"]["resource"]}, "field is immutable")
+            yield errors.invalid(SPEC, {"Resource": new["spec"]["resource"]}, "field is immutable")
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         conditions, version = new["status"].get("conditions"), new["status"].get("resourceVersion", "")
         if version and not _RESOURCE_VERSION.fullmatch(version):
-            yield errors.invalid("status.resourceVersion", version, f"resource version is not well formed: {version}")
+            yield errors.invalid(STATUS / "resourceVersion", version, f"resource version is not well formed: {version}")
         yield from validate_conditions(conditions or [], _CONDITIONS, self.scope)
         if old["status"].get("resourceVersion", "") not in ("", version):
-            yield errors.invalid("status.resourceVersion", version, "field is immutable")
+            yield errors.invalid(STATUS / "resourceVersion", version, "field is immutable")
         for message in _contradictions(new, old):
             yield errors.invalid(_CONDITIONS, conditions and [fmt.Ordered(item) for item in conditions], message)
 

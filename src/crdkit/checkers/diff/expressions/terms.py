@@ -11,6 +11,7 @@ import operator
 from collections.abc import Iterator
 from typing import Any, Final, TypeAlias
 
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.cel import ast
 from crdkit.cel.openapi.escaping import unescape
 from crdkit.cel.parser.parser import parse
@@ -43,15 +44,15 @@ def subterms(term: Term) -> Iterator[Term]:
             yield from subterms(part)
 
 
-def selection(term: Term) -> tuple[Term, tuple[str, ...]]:
-    """Split a CEL expression such as ``self.a.b`` into its start and its field names: ``(SELF, ("a", "b"))``."""
+def selection(term: Term) -> tuple[Term, FieldPath]:
+    """Split a CEL expression such as ``self.a.b`` into its start and the path of its field: ``self`` and ``a.b``."""
     if term[0] != "field":
-        return term, ()
+        return term, ROOT
     start, names = selection(term[1])
-    return start, (*names, term[2])
+    return start, names / term[2]
 
 
-def read_paths(term: Term) -> set[tuple[str, ...]]:
+def read_paths(term: Term) -> set[FieldPath]:
     """Return the fields of ``self`` or ``oldSelf`` that a CEL expression uses. The whole value has the empty path."""
     start, names = selection(term)
     if start in (SELF, OLD_SELF):

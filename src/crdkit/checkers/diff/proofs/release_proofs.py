@@ -9,15 +9,17 @@ from itertools import islice
 from typing import Final
 
 from crdkit.apiextensions.crd.model import CRDVersion
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.offload import run_sync
+from crdkit.apimachinery.meta.paths import ANY_ITEM, FieldPath, Wildcard, format_path
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, deep_equal
-from crdkit.apiserver.conversion.losses import find_losses
 from crdkit.apiserver.managedfields import kinds
+from crdkit.checkers.comparison import removed_fields
 from crdkit.checkers.diff.changes import Proof
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, format_schema_path, value_at
+from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
 
 _MAX_VALUES: Final = 5
@@ -25,7 +27,7 @@ _MANAGER: Final = "example"
 _TIME: Final = "2000-01-01T00:00:00Z"
 
 
-def read_stored(path: SchemaPath, old: Sampler, new: Sampler) -> Proof | None:
+def read_stored(path: FieldPath, old: Sampler, new: Sampler) -> Proof | None:
     """Prove that an object which is stored in a version loses the field at ``path``, or a part of it, when it is read.
 
     The server prunes a stored object with the schema of the version that it is stored in, even if that is unserved.
@@ -35,16 +37,15 @@ def read_stored(path: SchemaPath, old: Sampler, new: Sampler) -> Proof | None:
         return None
     for generate in (old.generator.minimal, old.generator.full):
         example = old.embed(path, generate(node))
-        before = value_at(_pruned(example, old.version), path)
-        after = value_at(_pruned(example, new.version), path)
-        is_lost = before is not ABSENT and (after is ABSENT or any(loss.removed for loss in find_losses(before, after)))
-        if is_lost and old.root.accepts(example):
-            outcome = f"pruned from the objects that are still stored as {old.version.name}: {format_schema_path(path)}"
+        before = paths.get(_pruned(example, old.version), path)
+        after = paths.get(_pruned(example, new.version), path)
+        if removed_fields(before, after) and old.root.accepts(example):
+            outcome = f"pruned from the objects that are still stored as {old.version.name}: {format_path(path)}"
             return Proof(example, outcome)
     return None
 
 
-def update_through(path: SchemaPath, source: Sampler, other: Sampler) -> Proof | None:
+def update_through(path: FieldPath, source: Sampler, other: Sampler) -> Proof | None:
     """Prove that a client of the version ``other`` deletes the field at ``path`` from an object of ``source``.
 
     The client reads the object and writes it back. Both versions belong to a CRD without a conversion webhook.
@@ -61,26 +62,26 @@ def update_through(path: SchemaPath, source: Sampler, other: Sampler) -> Proof |
         updated = other.write(read, read, subresource).object
         if updated is None:
             return None
-        before = value_at(_defaulted(example, source.version), path)
-        after = value_at(_defaulted(updated, source.crd.stored.storage_version), path)
+        before = paths.get(_defaulted(example, source.version), path)
+        after = paths.get(_defaulted(updated, source.crd.stored.storage_version), path)
         if before is not ABSENT and not deep_equal(before, after):
             request = "a status update" if subresource else "an update"
-            return Proof(example, f"pruned by {request} through {other.version.name}: {format_schema_path(path)}")
+            return Proof(example, f"pruned by {request} through {other.version.name}: {format_path(path)}")
     return None
 
 
-def apply_list(path: SchemaPath, old: Sampler, new: Sampler) -> Proof | None:
+def apply_list(path: FieldPath, old: Sampler, new: Sampler) -> Proof | None:
     """Prove that server-side apply starts to fail for an object that has an item in the list at ``path``."""
-    if old.root.find((*path, Element.ITEM)) is None:
+    if old.root.find(path / ANY_ITEM) is None:
         return None
-    example = old.with_field((*path, Element.ITEM))
+    example = old.with_field(path / ANY_ITEM)
     if not old.root.accepts(example) or _apply_error(example, old.version):
         return None
     error = _apply_error(_pruned(example, new.version), new.version)
     return Proof(example, f"rejected by server-side apply: {error}") if error else None
 
 
-def apply_again(path: SchemaPath, first: Sampler, second: Sampler) -> Proof | None:
+def apply_again(path: FieldPath, first: Sampler, second: Sampler) -> Proof | None:
     """Prove that the default at ``path`` makes server-side apply fail for an object that does not set the field.
 
     The object is applied in the version ``first``, and then in ``second``, which may belong to a later release.
@@ -105,24 +106,24 @@ def apply_again(path: SchemaPath, first: Sampler, second: Sampler) -> Proof | No
     return Proof(example, outcome, subresource=subresource)
 
 
-def defaults_that_set(path: SchemaPath, root: Node) -> list[SchemaPath]:
+def defaults_that_set(path: FieldPath, root: Node) -> list[FieldPath]:
     """Return the paths of the defaults that give the field at ``path`` a value: its own, and those of its parents."""
-    paths = []
+    defaults = []
     for depth in range(1, len(path) + 1):
         node = root.find(path[:depth])
         if node and node.schema.has_default and _contains(node, node.schema.default, path[depth:]):
-            paths.append(path[:depth])
-    return paths
+            defaults.append(path[:depth])
+    return defaults
 
 
-def _contains(node: Node, value: Json, path: SchemaPath) -> bool:
+def _contains(node: Node, value: Json, path: FieldPath) -> bool:
     """Return whether a value of the schema ``node`` has something at ``path``, in any of its list items or map keys."""
     if not path:
         return True
     match path[0], value:
-        case Element.ITEM, list():
+        case Wildcard.ANY_ITEM, list():
             parts = value
-        case Element.VALUE, dict():
+        case Wildcard.ANY_KEY, dict():
             parts = [part for name, part in value.items() if name not in node.properties]
         case str(name), dict() if name in value:
             parts = [value[name]]

@@ -10,11 +10,13 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Final, TypeAlias
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.checkers.diff.expressions.terms import COMPARISONS, OLD_SELF, SELF, Term, selection, subterms
 from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import Node, value_at
+from crdkit.checkers.samples.nodes import Node
 
 _MAX_CANDIDATES: Final = 12
 _MAX_STEPS: Final = 500
@@ -143,7 +145,7 @@ class _Builder:
     def _value(self, field: Term, values: _Values) -> Json:
         """Return the value of a field, or a minimal one if it is not set."""
         variable, path = selection(field)
-        value = value_at(values[variable], path)
+        value = paths.get(values[variable], path)
         node = self._node(field)
         assert node is not None
         return self._generator.minimal(node) if value is ABSENT else value
@@ -159,4 +161,4 @@ class _Builder:
         if not isinstance(fields, dict):  # A field without a type may have been given a scalar.
             fields = {}
         edited = {key: item for key, item in (fields | {name: value}).items() if item is not ABSENT}
-        return self._assign(parent, self._generator.repair(node, edited, (name,), _REPAIR_ATTEMPTS), values)
+        return self._assign(parent, self._generator.repair(node, edited, ROOT / name, _REPAIR_ATTEMPTS), values)

@@ -6,11 +6,13 @@ from collections.abc import Callable, Iterator
 from itertools import chain, islice, product
 from typing import Final
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.diff.changes import Probe, Proof
 from crdkit.checkers.diff.proofs.violations import violating_values
 from crdkit.checkers.dry_run.result import ValidationResult
-from crdkit.checkers.samples.nodes import Node, format_schema_path, value_at
+from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
 
 _MAX_TRANSITION_VALUES: Final = 25
@@ -116,15 +118,14 @@ def _outcome(probe: Probe, new: Sampler, stored: JsonObject, after: ValidationRe
     The example was written once with each CRD. The old CRD produced ``stored``, and the new one produced ``after``.
     """
     # The example may also run into other changes; their errors would only distract.
-    prefix = format_schema_path(probe.path).replace("[*]", "[0]")
-    errors = [error for error in after.errors if error.path.startswith(prefix)] or after.errors
+    errors = [error for error in after.errors if paths.matches(probe.path, error.location)] or after.errors
     rejection = "" if after.accepted else f"rejected: {'; '.join(map(str, errors))}"
     if probe.violates:
         return rejection
     if new.root.find(probe.path) is None:
         return f"pruned: {', '.join(after.unknown_fields)}" if after.unknown_fields else rejection
-    old_value, new_value = value_at(stored, probe.path), value_at(after.object, probe.path)
+    old_value, new_value = paths.get(stored, probe.path), paths.get(after.object, probe.path)
     if old_value is None and new_value is not None:
-        return rejection or f"pruned: the null in {format_schema_path(probe.path)}"
+        return rejection or f"pruned: the null in {format_path(probe.path)}"
     is_lost = after.accepted and old_value is not ABSENT and new_value is ABSENT
-    return f"pruned: {format_schema_path(probe.path)}" if is_lost else ""
+    return f"pruned: {format_path(probe.path)}" if is_lost else ""

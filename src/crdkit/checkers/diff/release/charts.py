@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from pathlib import PurePosixPath
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.manifests import files, git, sources
@@ -31,13 +32,13 @@ def moves_in_chart(name: str, old: Sequence[Document], new: Sequence[Document]) 
             "the CRD moved from the chart's templates to crds/, so helm upgrade deletes it with all its objects; "
             f"first release the template with the annotation {_RESOURCE_POLICY}: keep"
         )
-        return [Change(name, None, ".", Verdict.BREAKING, message)]
+        return [Change(name, None, ROOT, Verdict.BREAKING, message)]
     if is_template and not old_templates and any(map(_is_install_only, old)):
         message = (
             "the CRD moved from the chart's crds/ to its templates, so helm upgrade fails with "
             '"invalid ownership metadata"; have users upgrade with --take-ownership'
         )
-        return [Change(name, None, ".", Verdict.REVIEW, message)]
+        return [Change(name, None, ROOT, Verdict.REVIEW, message)]
     return []
 
 
@@ -53,7 +54,7 @@ def skipped_by_upgrade(name: str, copies: Sequence[Document], *, is_added: bool)
         f"helm upgrade skips the chart's crds/ directory, so existing installations {effect}; "
         "have users apply the CRDs first"
     )
-    return [Change(name, None, ".", Verdict.REVIEW, message)]
+    return [Change(name, None, ROOT, Verdict.REVIEW, message)]
 
 
 def _is_template(document: Document) -> bool:

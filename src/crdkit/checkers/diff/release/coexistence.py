@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import ANY_KEY, FieldPath
 from crdkit.checkers.diff.changes import Aspect, Change, Proof, Verdict
 from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.release.mismatches import DESCRIPTIONS, Mismatch, differing_aspects, find_mismatches
 from crdkit.checkers.diff.release.versions import is_in_use, storage_sampler
 from crdkit.checkers.dry_run.crd import CRD
-from crdkit.checkers.samples.nodes import Element, SchemaPath, format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
 
 _EFFECTS: Final = {
@@ -73,7 +73,7 @@ def _describe(mismatch: Mismatch, old_storage: Sampler) -> Change:
     if own and stored:
         difference = f"{name} has {DESCRIPTIONS[aspect](own)} but {storage_name} has {DESCRIPTIONS[aspect](stored)}"
         return _change(mismatch, f"{difference}, so {_EFFECTS[aspect]}")
-    part = "the arbitrary fields" if path[-1] is Element.VALUE else "this field"
+    part = "the arbitrary fields" if path[-1] is ANY_KEY else "this field"
     has_data = old_storage.root.find(path) is not None
     if own and has_data:
         proof = release_proofs.update_through(path, other, storage)
@@ -93,7 +93,7 @@ def _change(mismatch: Mismatch, message: str, proof: Proof | None = None) -> Cha
     return Change(
         mismatch.other.crd.name,
         mismatch.other.version.name,
-        format_schema_path(path[:-1] if is_lacking and path[-1] is Element.VALUE else path),
+        path.parent if is_lacking and path[-1] is ANY_KEY else path,
         Verdict.BREAKING if proof else Verdict.REVIEW,
         message,
         proof,
@@ -103,7 +103,7 @@ def _change(mismatch: Mismatch, message: str, proof: Proof | None = None) -> Cha
     )
 
 
-def _conflicting_defaults(mismatch: Mismatch) -> list[SchemaPath]:
+def _conflicting_defaults(mismatch: Mismatch) -> list[FieldPath]:
     """Return the paths of the storage version's defaults that give objects a value which the other cannot hold."""
     if mismatch.aspect not in (Aspect.REMOVAL, Aspect.TYPE):
         return []
@@ -115,8 +115,8 @@ def _has_new_default(mismatch: Mismatch, old: CRD, old_defaults: Sequence[Mismat
     version = mismatch.other.version
     if not (version.served or old.stored.version(version.name)) or not _conflicting_defaults(mismatch):
         return False
-    paths = (known.path for known in old_defaults if known.other.version.name == version.name)
-    return not any(path == mismatch.path[: len(path)] for path in paths)
+    known = (earlier.path for earlier in old_defaults if earlier.other.version.name == version.name)
+    return not any(map(mismatch.path.is_within, known))
 
 
 def _default_change(mismatch: Mismatch) -> Change:

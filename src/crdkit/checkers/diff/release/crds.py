@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from crdkit.apiextensions.crd.model import CRDVersion
+from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
-from crdkit.checkers.diff.changes import Change, Proof, Verdict, compatible_if
+from crdkit.checkers.diff.changes import Change, Proof, Verdict, compatible_if, version_path
 from crdkit.checkers.diff.release.additions import added_sets, missing_settings
 from crdkit.checkers.diff.release.coexistence import new_mismatches
 from crdkit.checkers.diff.release.versions import VersionComparison
@@ -70,43 +71,43 @@ def _added_versions(old: CRD, new: CRD, problems: list[Change]) -> Iterator[Chan
         has_problems = bool(problems) if version.storage else version.name in affected
         if (is_new or is_newly_served) and not has_problems:
             message = "version added" if is_new else "version is now served"
-            yield Change(new.name, None, f"spec.versions[{version.name}]", Verdict.COMPATIBLE, message)
+            yield Change(new.name, None, version_path(version.name), Verdict.COMPATIBLE, message)
 
 
 def _names(old: CRD, new: CRD) -> Iterator[Change]:
     before, after = old.stored.names, new.stored.names
     for path, verdict, old_value, new_value in (
-        ("spec.scope", Verdict.BREAKING, old.stored.scope, new.stored.scope),
-        ("spec.names.kind", Verdict.BREAKING, before.kind, after.kind),
-        ("spec.names.listKind", Verdict.BREAKING, before.list_kind, after.list_kind),
-        ("spec.names.singular", Verdict.REVIEW, before.singular, after.singular),
+        (SPEC / "scope", Verdict.BREAKING, old.stored.scope, new.stored.scope),
+        (SPEC / "names" / "kind", Verdict.BREAKING, before.kind, after.kind),
+        (SPEC / "names" / "listKind", Verdict.BREAKING, before.list_kind, after.list_kind),
+        (SPEC / "names" / "singular", Verdict.REVIEW, before.singular, after.singular),
     ):
         if old_value != new_value:
-            yield Change(new.name, None, path, verdict, describe(path.rpartition(".")[2], old_value, new_value))
+            yield Change(new.name, None, path, verdict, describe(str(path[-1]), old_value, new_value))
     for name, old_names, new_names in (
         ("shortNames", before.short_names, after.short_names),
         ("categories", before.categories, after.categories),
     ):
         if set(old_names) != set(new_names):
             message = describe(name, old_names or None, new_names or None)
-            yield Change(new.name, None, f"spec.names.{name}", compatible_if(set(old_names) < set(new_names)), message)
+            yield Change(new.name, None, SPEC / "names" / name, compatible_if(set(old_names) < set(new_names)), message)
 
 
 def _storage(old: CRD, new: CRD) -> Iterator[Change]:
     before, after = old.stored.storage_version.name, new.stored.storage_version.name
     if before != after:
         message = f"the storage version changed from {before} to {after}; existing objects need a migration"
-        yield Change(new.name, None, f"spec.versions[{after}].storage", Verdict.REVIEW, message)
+        yield Change(new.name, None, version_path(after) / "storage", Verdict.REVIEW, message)
     if old.stored.version(after) is None:
         message = (
             f"this release cannot be rolled back: it adds {after} and stores objects in it, so a cluster then rejects "
             f"the old CRD; add {after} in one release, and make it the storage version in the next"
         )
-        yield Change(new.name, None, f"spec.versions[{after}].storage", Verdict.REVIEW, message)
+        yield Change(new.name, None, version_path(after) / "storage", Verdict.REVIEW, message)
     if _conversion(old) != _conversion(new):
         before, after = old.stored.conversion["strategy"], new.stored.conversion["strategy"]
         message = "the conversion webhook changed" if before == after else describe("strategy", before, after)
-        yield Change(new.name, None, "spec.conversion", Verdict.REVIEW, message)
+        yield Change(new.name, None, SPEC / "conversion", Verdict.REVIEW, message)
 
 
 def _conversion(crd: CRD) -> JsonObject:
@@ -123,7 +124,7 @@ def _withdrawn(
 
     This is breaking if clients could use the version, or if objects are still stored in it.
     """
-    path = f"spec.versions[{version.name}]"
+    path = version_path(version.name)
     if version.served:
         message = "version is no longer served" if new.stored.version(version.name) else "served version removed"
         return Change(new.name, None, path, Verdict.BREAKING, message, _prove_not_served(old, new, version.name))

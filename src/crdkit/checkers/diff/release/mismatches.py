@@ -8,12 +8,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Step, Wildcard
 from crdkit.checkers.diff.changes import Aspect
 from crdkit.checkers.diff.release.versions import storage_sampler
 from crdkit.checkers.diff.schema.constraints import show
 from crdkit.checkers.diff.schema.schemas import merge_type, type_name
 from crdkit.checkers.dry_run.crd import CRD
-from crdkit.checkers.samples.nodes import ANY, Element, Node, SchemaPath
+from crdkit.checkers.samples.nodes import ANY, Node
 from crdkit.checkers.samples.sampler import Sampler
 
 DESCRIPTIONS: Final[dict[Aspect, Callable[[Node], str]]] = {
@@ -33,7 +34,7 @@ class Mismatch(NamedTuple):
 
     other: Sampler
     storage: Sampler
-    path: SchemaPath
+    path: FieldPath
     aspect: Aspect
 
 
@@ -45,16 +46,17 @@ def find_mismatches(crd: CRD) -> Iterator[Mismatch]:
     for version in crd.stored.versions:
         if not version.storage:
             other = Sampler(crd, version.name)
-            for path, aspect in _differences(other.root, storage.root, ()):
+            for path, aspect in _differences(other.root, storage.root, ROOT):
                 yield Mismatch(other, storage, path, aspect)
 
 
-def _differences(own: Node | None, stored: Node | None, path: SchemaPath) -> Iterator[tuple[SchemaPath, Aspect]]:
+def _differences(own: Node | None, stored: Node | None, path: FieldPath) -> Iterator[tuple[FieldPath, Aspect]]:
     aspects = differing_aspects(own, stored)
     yield from ((path, aspect) for aspect in aspects)
     if own and stored and own.schema is not ANY and Aspect.TYPE not in aspects:
-        for step in (*(stored.properties | own.properties), *Element):
-            yield from _differences(own.child(step), stored.child(step), (*path, step))
+        steps: list[Step] = [*(stored.properties | own.properties), *Wildcard]
+        for step in steps:
+            yield from _differences(own.child(step), stored.child(step), path / step)
 
 
 def differing_aspects(own: Node | None, stored: Node | None) -> list[Aspect]:

@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
-from crdkit.checkers.diff.changes import Aspect, Change, Difference, Probe, Proof, Verdict, compatible_if
+from crdkit.apiextensions.schema.field_paths import scale_field
+from crdkit.apimachinery.meta.paths import ROOT, STATUS, FieldPath
+from crdkit.checkers.diff.changes import Aspect, Change, Difference, Probe, Proof, Verdict, compatible_if, version_path
 from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.proofs.writes import prove
 from crdkit.checkers.diff.schema.declarations import declaration
 from crdkit.checkers.diff.schema.embedded_types import followed_type
 from crdkit.checkers.diff.schema.schemas import compare_schemas, is_set_of_objects
 from crdkit.checkers.dry_run.crd import CRD
-from crdkit.checkers.samples.nodes import SchemaPath, format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
 
+SCALE: Final = ROOT / "subresources" / "scale"
+STATUS_SUBRESOURCE: Final = ROOT / "subresources" / "status"
 _INVALID_REPLICAS = (-1, 2**31, "example")
 
 
@@ -84,7 +88,7 @@ class VersionComparison:
         return Change(
             new.crd.name,
             new.version.name,
-            format_schema_path(difference.path),
+            difference.path,
             verdict,
             difference.message,
             proof,
@@ -117,7 +121,7 @@ class VersionComparison:
             return False
         return not self._may_be_forbidden(difference.path)
 
-    def _may_be_forbidden(self, path: SchemaPath) -> bool:
+    def _may_be_forbidden(self, path: FieldPath) -> bool:
         """Return whether a constraint of a parent, such as ``!has(self.a)``, may have kept a field from being set."""
         mentioned: set[str] = set()
         for depth, step in enumerate(path):
@@ -129,8 +133,8 @@ class VersionComparison:
                 return True
         return False
 
-    def _setting(self, name: str, verdict: Verdict, message: str, proof: Proof | None = None) -> Change:
-        path = f"spec.versions[{self._new.version.name}].{name}"
+    def _setting(self, setting: FieldPath, verdict: Verdict, message: str, proof: Proof | None = None) -> Change:
+        path = version_path(self._new.version.name).join(setting)
         if verdict is Verdict.BREAKING and not self._old.version.served:
             verdict = Verdict.REVIEW
         return Change(self._new.crd.name, None, path, verdict, message, proof)
@@ -139,38 +143,42 @@ class VersionComparison:
         old, new = self._old.version, self._new.version
         if old.deprecated != new.deprecated:
             message = "now deprecated: clients get a warning" if new.deprecated else "no longer deprecated"
-            yield self._setting("deprecated", Verdict.COMPATIBLE, message)
+            yield self._setting(ROOT / "deprecated", Verdict.COMPATIBLE, message)
         if old.columns != new.columns:
-            yield self._setting("additionalPrinterColumns", Verdict.COMPATIBLE, "printer columns changed")
+            yield self._setting(ROOT / "additionalPrinterColumns", Verdict.COMPATIBLE, "printer columns changed")
         for path in old.selectable_fields:
             if path not in new.selectable_fields:
-                yield self._setting("selectableFields", Verdict.BREAKING, f"field selectors can no longer use {path}")
+                yield self._setting(
+                    ROOT / "selectableFields", Verdict.BREAKING, f"field selectors can no longer use {path}"
+                )
         for path in new.selectable_fields:
             if path not in old.selectable_fields:
-                yield self._setting("selectableFields", Verdict.COMPATIBLE, f"field selectors can now use {path}")
+                yield self._setting(
+                    ROOT / "selectableFields", Verdict.COMPATIBLE, f"field selectors can now use {path}"
+                )
 
     def _status(self) -> Iterator[Change]:
         old, new = self._old, self._new
         if old.version.has_status and not new.version.has_status:
-            yield self._setting("subresources.status", Verdict.BREAKING, "the status subresource was removed")
+            yield self._setting(STATUS_SUBRESOURCE, Verdict.BREAKING, "the status subresource was removed")
         elif new.version.has_status and not old.version.has_status:
             message = "the status subresource was added, so other writes ignore the status"
             if old.root.child("status"):
-                proof = prove(Probe(("status",)), old, new)
-                yield self._setting("subresources.status", Verdict.BREAKING, message, proof)
+                proof = prove(Probe(STATUS), old, new)
+                yield self._setting(STATUS_SUBRESOURCE, Verdict.BREAKING, message, proof)
             else:
-                yield self._setting("subresources.status", Verdict.COMPATIBLE, message)
+                yield self._setting(STATUS_SUBRESOURCE, Verdict.COMPATIBLE, message)
 
     def _scale(self) -> Iterator[Change]:
         old, new = self._old.version.scale, self._new.version.scale
         if old == new:
             return
         if new is None:
-            yield self._setting("subresources.scale", Verdict.BREAKING, "the scale subresource was removed")
+            yield self._setting(SCALE, Verdict.BREAKING, "the scale subresource was removed")
             return
         moved = old and any(before and before != after for before, after in zip(old, new, strict=True))
         message = "the paths of the scale subresource changed" if old else "the scale subresource was added"
-        yield self._setting("subresources.scale", compatible_if(not moved), message)
+        yield self._setting(SCALE, compatible_if(not moved), message)
         for json_path in new:
             if json_path and json_path not in (old or ()):
                 yield from self._scale_field(json_path, is_selector=json_path == new.label_selector_path)
@@ -181,7 +189,7 @@ class VersionComparison:
         On every write, the server requires a replica count to be a non-negative int32 and a selector to be a string.
         The old schema may have allowed other values at ``json_path``, such as -1 at ``.spec.replicas``.
         """
-        path = tuple(json_path.removeprefix(".").split("."))
+        path = scale_field(json_path)
         node = self._old.root.find(path)
         if node is None:
             return

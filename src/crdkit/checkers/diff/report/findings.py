@@ -7,12 +7,14 @@ from dataclasses import replace
 from fnmatch import fnmatchcase
 from typing import Final
 
-from crdkit.checkers.diff.changes import NAMED_VERSION, Change, Verdict
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.diff.objects import AffectedObject
 from crdkit.checkers.diff.schema.declarations import Entry
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.report.fields import manifest_path, matches_any
-from crdkit.checkers.report.findings import Finding, Severity, Subject
+from crdkit.checkers.manifests.lines import schema_path
+from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 
 _ADVICE: Final = {
     "breaking": "A request that worked with the old CRD is rejected or loses fields.",
@@ -21,14 +23,16 @@ _ADVICE: Final = {
 }
 
 
-def is_ignored(change: Change, paths: Sequence[str], versions: Sequence[str]) -> bool:
-    """Return whether a change is to one of ``versions``, or to a field at or below one of ``paths``.
+def is_ignored(change: Change, fields: Sequence[FieldPath], versions: Sequence[str]) -> bool:
+    """Return whether a change is to one of ``versions``, or to a field at or below one of ``fields``.
 
-    In both, ``*`` matches any text. ``paths`` do not hide a failure of the whole object.
+    Both are patterns. ``fields`` do not hide a failure of the whole object.
     """
     if (version := change.affected_version) and any(fnmatchcase(version, pattern) for pattern in versions):
         return True
-    return bool(change.version) and not change.fails_apply and matches_any(change.path, paths)
+    if not change.version or change.fails_apply:
+        return False
+    return any(paths.matches(pattern, change.path) for pattern in fields)
 
 
 def crd_subject(name: str, document: Document) -> Subject:
@@ -40,10 +44,9 @@ def change_finding(change: Change, document: Document) -> Finding:
     """Return the finding for a change that is not compatible, located in the CRD's manifest."""
     severity = Severity.ERROR if change.verdict is Verdict.BREAKING else Severity.WARNING
     message = f"{change.message} (in {change.version})" if change.version else change.message
-    line = document.line(_manifest_path(change, document))
+    line = document.line(schema_path(change.version, change.path) if change.version else change.path)
     subject = crd_subject(change.crd, document)
-    field = "" if change.path == "." else change.path
-    return Finding(subject, line, severity, field, message, change.label, _ADVICE[change.label])
+    return Finding(subject, line, severity, field_text(change.path), message, change.label, _ADVICE[change.label])
 
 
 def entry_finding(entry: Entry, documents: Mapping[str, Document]) -> Finding:
@@ -66,15 +69,3 @@ def object_finding(obj: AffectedObject) -> Finding:
     subject = Subject(file, 0, f"{obj.kind} {obj.name}")
     effect, *details = obj.describe()
     return Finding(subject, int(line), Severity.ERROR, "", f"{effect}: {'; '.join(details)}", "affected-object")
-
-
-def _manifest_path(change: Change, document: Document) -> str:
-    if change.version:
-        return manifest_path(document.value, change.version, change.path)
-    version = change.affected_version
-    if version is None:
-        return change.path
-    names = [entry.get("name") for entry in document.value.get("spec", {}).get("versions", ())]
-    if version not in names:
-        return "spec.versions"
-    return NAMED_VERSION.sub(f"spec.versions[{names.index(version)}]", change.path)

@@ -6,10 +6,11 @@ import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
-from itertools import groupby, takewhile
+from itertools import dropwhile, groupby, takewhile
 from typing import Final
 
 from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, format_path
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.diff.changes import Change, Proof, Verdict
 from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
@@ -17,7 +18,7 @@ from crdkit.checkers.diff.report import findings
 from crdkit.checkers.diff.schema.declarations import Entry, Place, group
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.report import escaping
-from crdkit.checkers.report.findings import Finding, Report
+from crdkit.checkers.report.findings import Finding, Report, field_text
 from crdkit.checkers.report.formats import (
     WHOLE_IN_JSON,
     MarkdownItem,
@@ -156,10 +157,11 @@ def _headline(entry: Entry) -> str:
 def _common_path(places: Sequence[Place]) -> str:
     """Return the path of all places, or else a pattern for the end that they share, such as ``*.tls.name``, or ""."""
     if all(place.path == places[0].path for place in places):
-        return "" if places[0].path == "." else places[0].path
-    columns = zip(*(reversed(place.path.split(".")) for place in places), strict=False)
-    shared = [names[0] for names in takewhile(lambda names: len(set(names)) == 1, columns)]
-    return ".".join(["*", *reversed(shared)]) if shared else ""
+        return field_text(places[0].path)
+    columns = zip(*(reversed(place.path) for place in places), strict=False)
+    shared = [steps[0] for steps in takewhile(lambda steps: len(set(steps)) == 1, columns)]
+    ending = list(dropwhile(lambda step: step is ANY_ITEM, reversed(shared)))
+    return format_path((ROOT / ANY_KEY).join(ending)) if ending else ""
 
 
 def _listed_places(entry: Entry) -> list[str]:
@@ -168,8 +170,8 @@ def _listed_places(entry: Entry) -> list[str]:
     heading = _heading(entry)
     if len(places) == 1:
         return []
-    if all(place.heading == heading and place.path != "." for place in places):
-        return [place.path for place in places]
+    if all(place.heading == heading and place.path for place in places):
+        return [format_path(place.path) for place in places]
     return list(map(str, places))
 
 

@@ -11,12 +11,13 @@ from typing import Final
 
 from crdkit.apiextensions.schema.formats.recognized import is_recognized
 from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_if
 from crdkit.checkers.diff.expressions.patterns import check_inclusion
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import Node, SchemaPath
+from crdkit.checkers.samples.nodes import Node
 
 _SIZES: Final = {
     "min_length": ("minLength", "string"),
@@ -60,7 +61,7 @@ def _digest(text: str) -> str:
 class Constraints:
     """Compares one field's bounds, pattern, format, enum and similar keywords between an old and a new schema."""
 
-    def __init__(self, old: Node, new: Node, path: SchemaPath) -> None:
+    def __init__(self, old: Node, new: Node, path: FieldPath) -> None:
         self._old = old
         self._new = new
         self._path = path

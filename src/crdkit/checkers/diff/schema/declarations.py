@@ -7,10 +7,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.diff.changes import Aspect, Change, Difference
 from crdkit.checkers.diff.schema.schemas import type_name
-from crdkit.checkers.samples.nodes import Node, format_schema_path
+from crdkit.checkers.samples.nodes import Node
 
 _FIELD_ASPECTS: Final = (Aspect.ADDITION, Aspect.REMOVAL, Aspect.REQUIRED, Aspect.DEFAULT)
 """The aspects that belong to a field of an object, and not to the field's type."""
@@ -27,7 +28,7 @@ def declaration(difference: Difference, old: Node, new: Node) -> str:
     if node and node.properties and difference.aspect not in _FIELD_ASPECTS:
         return repr(sorted(node.properties))
     last_field = max((index for index, step in enumerate(path) if isinstance(step, str)), default=0)
-    return f"{format_schema_path(path[last_field:])} {type_name(node.schema) if node else 'undeclared'}"
+    return f"{format_path(path[last_field:])} {type_name(node.schema) if node else 'undeclared'}"
 
 
 class Place(NamedTuple):
@@ -35,7 +36,7 @@ class Place(NamedTuple):
 
     crd: str
     versions: tuple[str, ...]
-    path: str
+    path: FieldPath
 
     @property
     def heading(self) -> str:
@@ -43,7 +44,7 @@ class Place(NamedTuple):
         return f"{self.crd} {', '.join(self.versions)}".rstrip()
 
     def __str__(self) -> str:
-        return self.heading if self.path == "." else f"{self.heading}: {self.path}"
+        return f"{self.heading}: {format_path(self.path)}" if self.path else self.heading
 
 
 @dataclass(frozen=True)
@@ -60,7 +61,7 @@ class Entry:
     @property
     def places(self) -> list[Place]:
         """The distinct fields that changed."""
-        versions: dict[tuple[str, str], list[str]] = {}
+        versions: dict[tuple[str, FieldPath], list[str]] = {}
         for change in self.changes:
             names = versions.setdefault((change.crd, change.path), [])
             if change.version and change.version not in names:
@@ -75,20 +76,22 @@ class Entry:
 
     def as_json(self) -> JsonObject:
         """Return the entry as ``crdkit diff -o json`` prints it."""
-        places = [{"crd": change.crd, "version": change.version, "path": change.path} for change in self.changes]
+        places = [
+            {"crd": change.crd, "version": change.version, "path": format_path(change.path)} for change in self.changes
+        ]
         return self.first.as_json() | {"places": places}
 
 
 def group(changes: Iterable[Change]) -> list[Entry]:
     """Combine the changes that have the same verdict and message, and the same declaration or the same path."""
-    declarations: dict[tuple[str, ...], str] = {}
+    declarations: dict[tuple[object, ...], str] = {}
     groups: dict[tuple[str, ...], list[Change]] = defaultdict(list)
     for change in changes:
         effect = change.label, change.message, change.kubernetes_type
         place = *effect, change.crd, change.path
         # The versions of a CRD often declare a type with slightly different fields, so the first one decides.
         if place not in declarations:
-            declarations[place] = change.declaration or change.path
+            declarations[place] = change.declaration or format_path(change.path)
         key = *effect, declarations[place]
         groups[key].append(change)
     return list(map(Entry, groups.values()))

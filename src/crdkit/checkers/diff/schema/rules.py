@@ -7,6 +7,7 @@ from dataclasses import replace
 from itertools import product
 from typing import NamedTuple
 
+from crdkit.apimachinery.meta.paths import FieldPath, Wildcard
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_if
 from crdkit.checkers.diff.expressions.implication import is_implied
@@ -22,7 +23,7 @@ from crdkit.checkers.diff.expressions.terms import (
     subterms,
 )
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import Element, Node, SchemaPath
+from crdkit.checkers.samples.nodes import Node
 
 
 class _Rule(NamedTuple):
@@ -44,7 +45,7 @@ class _Edit(NamedTuple):
 
 
 def compare_rules(
-    old: Node, new: Node, path: SchemaPath, altered: set[str], was_immutable: Callable[[], bool]
+    old: Node, new: Node, path: FieldPath, altered: set[str], was_immutable: Callable[[], bool]
 ) -> Iterator[Difference]:
     """Yield the CEL rules of a field that the new schema adds, replaces, removes, or gives different error details.
 
@@ -110,7 +111,7 @@ def _most_similar(rule: _Rule, others: list[_Rule]) -> _Rule | None:
 
     def is_related(other: _Rule) -> bool:
         pairs = product(read_paths(rule.term), read_paths(other.term))
-        return any(path[: len(other_path)] == other_path[: len(path)] for path, other_path in pairs)
+        return any(path.is_within(other_path) or other_path.is_within(path) for path, other_path in pairs)
 
     return max(filter(is_related, others), key=similarity, default=None)
 
@@ -156,7 +157,7 @@ def _equality_differs(old: Node, new: Node) -> bool:
     """Return whether a list, or one among its elements, has another list type, which decides if order matters."""
     if (old.schema.list_type or "atomic") != (new.schema.list_type or "atomic"):
         return True
-    elements = ((old.children.get(step), new.children.get(step)) for step in Element)
+    elements = ((old.children.get(step), new.children.get(step)) for step in Wildcard)
     return any(before and after and _equality_differs(before, after) for before, after in elements)
 
 
@@ -179,7 +180,7 @@ def _hints(old: Node, specs: Sequence[JsonObject]) -> Hints:
     return hints
 
 
-def _probe(old: Node, new: Node, path: SchemaPath, rules: dict[_Rule, JsonObject]) -> Probe:
+def _probe(old: Node, new: Node, path: FieldPath, rules: dict[_Rule, JsonObject]) -> Probe:
     with_rules = new.replace(validations=tuple(rules.values()))
     without_rules = new.replace(validations=())
     replaced = [known for known in old.schema.validations if known not in new.schema.validations]

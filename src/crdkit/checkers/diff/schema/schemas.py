@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, STATUS, FieldPath, Step, Wildcard
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.diff.changes import Aspect, Difference, Probe, Verdict, compatible_if
@@ -14,7 +15,7 @@ from crdkit.checkers.diff.expressions.terms import OLD_SELF, SELF, Term, parse_t
 from crdkit.checkers.diff.schema.constraints import Constraints, describe, show
 from crdkit.checkers.diff.schema.rules import compare_rules
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import ANY, Element, Node, SchemaPath, Step
+from crdkit.checkers.samples.nodes import ANY, Node
 
 _UNKNOWN_FIELD: Final = "unknownField"
 _WIDER_TYPES: Final = {"integer": ("number", "int-or-string"), "string": ("int-or-string",)}
@@ -24,7 +25,7 @@ _CEL_FORMATS: Final = frozenset({"byte", "date", "date-time", "duration"})
 
 def compare_schemas(old: Node, new: Node) -> list[Difference]:
     """Return the differences between the old and the new schema of a CRD version, ignoring descriptions."""
-    return list(_Comparison(old, new, (), ()).differences())
+    return list(_Comparison(old, new, ROOT, ()).differences())
 
 
 def is_set_of_objects(schema: Structural) -> bool:
@@ -47,7 +48,7 @@ class _Comparison:
 
     old: Node
     new: Node
-    path: SchemaPath
+    path: FieldPath
     ancestors: tuple[Node, ...]
     old_ancestors: tuple[Node, ...] = ()
     altered: set[str] = field(default_factory=set)
@@ -105,7 +106,7 @@ class _Comparison:
         the result for that name is 0 if the rule is on the root and 1 if it is on ``spec``.
         """
         for depth, node in enumerate((*self.ancestors, self.new)):
-            only_elements = all(isinstance(step, Element) for step in self.path[depth:])
+            only_elements = all(isinstance(step, Wildcard) for step in self.path[depth:])
             sees_elements = node.schema.validations or node.schema.max_properties is not None
             if names & node.hints.fields or (only_elements and sees_elements):
                 return depth
@@ -123,7 +124,7 @@ class _Comparison:
         nodes = [changed, self.new] if changed else [self.new]
         return Probe(self.path, lambda value, _: not any(node.accepts(value) for node in nodes), hints or Hints())
 
-    def _observer_probe(self, names: set[str], path: SchemaPath, keyword: str) -> Probe | None:
+    def _observer_probe(self, names: set[str], path: FieldPath, keyword: str) -> Probe | None:
         """Return a `Probe` for finding an example object that changes to the fields in ``names`` break indirectly.
 
         For example, a field's new default can violate a CEL rule or ``oneOf`` of its parent. Returns None if no such
@@ -209,17 +210,17 @@ class _Comparison:
         for name in new.required:
             if name not in old.required:
                 probe = Probe(self.path, _lacks(name), Hints({name, *old.hints.fields}, old.hints.constants))
-                yield Difference((*self.path, name), Verdict.REVIEW, "now required", probe, aspect=Aspect.REQUIRED)
+                yield Difference(self.path / name, Verdict.REVIEW, "now required", probe, aspect=Aspect.REQUIRED)
         for name in old.required:
             if name not in new.required and new.child(name):
-                yield Difference((*self.path, name), Verdict.COMPATIBLE, "no longer required", aspect=Aspect.REQUIRED)
+                yield Difference(self.path / name, Verdict.COMPATIBLE, "no longer required", aspect=Aspect.REQUIRED)
         if not self.path and "status" in set(new.schema.required) - {*old.schema.required, *new.required}:
             # The status subresource removes even a defaulted status from a create.
-            yield Difference(("status",), Verdict.REVIEW, "now required", Probe((), _lacks("status")))
+            yield Difference(STATUS, Verdict.REVIEW, "now required", Probe(ROOT, _lacks("status")))
 
     def _fields(self) -> Iterator[Difference]:
         for name in self.old.properties | self.new.properties:
-            old, new, path = self.old.child(name), self.new.child(name), (*self.path, name)
+            old, new, path = self.old.child(name), self.new.child(name), self.path / name
             if new is None:
                 self.altered.add(name)
                 yield Difference(path, Verdict.REVIEW, "field removed", Probe(path), aspect=Aspect.REMOVAL)
@@ -234,7 +235,7 @@ class _Comparison:
         old, new = (node.schema.properties.get(name, ANY).default for node in (self.old, self.new))
         if deep_equal(old, new):
             return
-        path, message = (*self.path, name), describe("default", old, new)
+        path, message = self.path / name, describe("default", old, new)
         if self.old.child(name) is None:
             message = f"field added with the default {show(new)}"
         if name in self.old.required:  # every valid object sets the field itself
@@ -247,14 +248,14 @@ class _Comparison:
     def _elements(self) -> Iterator[Difference]:
         old, new = self.old, self.new
         if old.items and new.items:
-            yield from self._descend(Element.ITEM, old.items, new.items)
+            yield from self._descend(ANY_ITEM, old.items, new.items)
         elif new.items and type_name(old.schema) == "any":
             yield Difference(self.path, Verdict.REVIEW, "a schema for list items was added")
         if old.values and new.values:
-            yield from self._descend(Element.VALUE, old.values, new.values)
+            yield from self._descend(ANY_KEY, old.values, new.values)
         elif old.values:
             self._mark_altered()
-            probe = Probe((*self.path, _UNKNOWN_FIELD))
+            probe = Probe(self.path / _UNKNOWN_FIELD)
             message = "fields other than the properties are no longer kept"
             yield Difference(self.path, Verdict.REVIEW, message, probe, aspect=Aspect.REMOVAL)
         elif new.values and old.schema.type == "object":
@@ -263,7 +264,7 @@ class _Comparison:
             yield Difference(self.path, Verdict.REVIEW, "unknown fields are now rejected instead of pruned")
 
     def _descend(self, step: Step, old: Node, new: Node) -> Iterator[Difference]:
-        child = _Comparison(old, new, (*self.path, step), (*self.ancestors, self.new), (*self.old_ancestors, self.old))
+        child = _Comparison(old, new, self.path / step, (*self.ancestors, self.new), (*self.old_ancestors, self.old))
         yield from child.differences()
         self.altered |= child.altered
 
@@ -274,12 +275,12 @@ def _with_common_rules(old: Node, new: Node) -> Node:
     return old.replace(validations=tuple(rule for rule in old.schema.validations if parse_term(rule["rule"]) in kept))
 
 
-def _copy_keyword(target: Structural, source: Structural, path: SchemaPath, keyword: str) -> Structural:
+def _copy_keyword(target: Structural, source: Structural, path: FieldPath, keyword: str) -> Structural:
     """Return ``target`` with the value that ``source`` has for one keyword of the nested field at ``path``."""
     match path:
-        case (Element.ITEM, *_) if target.items:
+        case (Wildcard.ANY_ITEM, *_) if target.items:
             return replace(target, items=_copy_keyword(target.items, source.items or ANY, path[1:], keyword))
-        case (Element.VALUE, *_) if target.values:
+        case (Wildcard.ANY_KEY, *_) if target.values:
             values = _copy_keyword(target.values, source.values or ANY, path[1:], keyword)
             return replace(target, additional_properties=values)
         case (str(name), *_):

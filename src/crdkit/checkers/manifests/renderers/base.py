@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import ClassVar, Final, NamedTuple
 
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, Source
@@ -140,7 +141,7 @@ def failed_build(file: Path, sources: Sequence[Path], message: str) -> Build:
     return Build(file=file, sources=sources, run=run)
 
 
-def failure(owner: Document, message: str, field: str = "metadata.name") -> Build:
+def failure(owner: Document, message: str, field: FieldPath = METADATA / "name") -> Build:
     """Return a build that reports why an object cannot deploy others, at the line of one of its fields."""
     error = owner.error(field, message)
     return replace(failed_build(files.locate(owner.file), (), message), locate=lambda _: error)
@@ -149,4 +150,4 @@ def failure(owner: Document, message: str, field: str = "metadata.name") -> Buil
 def at_line(file: str, line: int, document: Document) -> Document:
     """Return a rendered object with all its fields attributed to one line of a file."""
     duplicates = tuple(replace(duplicate, line=line) for duplicate in document.duplicates)
-    return replace(document, file=file, source=Source(b"", line), list_path="", duplicates=duplicates)
+    return replace(document, file=file, source=Source(b"", line), list_path=ROOT, duplicates=duplicates)

@@ -10,9 +10,10 @@ from typing import Final, NamedTuple
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import value_at
-from crdkit.checkers.manifests import documents, fields, files
+from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import group_kind
@@ -132,7 +133,7 @@ def _is_ansible_templates(directory: Path) -> bool:
 
 def _declared_names(test: JsonObject, tool: _TestTool) -> Iterator[str]:
     """Yield the patterns of the files that a test definition names as its own."""
-    for path, value in fields.scalars(test):
+    for path, value in paths.scalars(test):
         if set(path).isdisjoint(tool.fields):
             continue
         name = str(value)

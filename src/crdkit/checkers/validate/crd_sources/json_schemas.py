@@ -6,8 +6,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests import fields
+from crdkit.apimachinery.meta.values import string_at, without
 from crdkit.checkers.manifests.identity import GroupKind
 
 _MARKER: Final = "crdkit/source"
@@ -66,9 +65,7 @@ def _structural(schema: Json) -> Json:
         node[keyword] = _structural(node[keyword])
     for keyword in node.keys() & {"allOf", "anyOf", "oneOf", "not"}:
         # A CRD cannot close the alternatives of a schema.
-        node[keyword] = fields.without(
-            node[keyword], lambda name, item: (name, item) == ("additionalProperties", False)
-        )
+        node[keyword] = without(node[keyword], lambda name, item: (name, item) == ("additionalProperties", False))
     return node
 
 

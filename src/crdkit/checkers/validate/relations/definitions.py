@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from pathlib import PurePath
 
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import exclusions
 from crdkit.checkers.manifests.identity import defined_kind
@@ -35,9 +36,9 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
             continue
         message = f"also defined at {previous.document.file}:{previous.document.line()}"
         if not step.is_context:
-            yield step.finding("", message)
+            yield step.finding(ROOT, message)
         elif previous.document.value != document.value and previous.document.source is not document.source:
-            yield step.finding("", f"{message}; the last definition is used")
+            yield step.finding(ROOT, f"{message}; the last definition is used")
 
 
 def _applied_with(file: str) -> str:
@@ -63,4 +64,4 @@ def installed_too_early(steps: Sequence[Step], checked: Sequence[Step]) -> Itera
             continue
         if all(crd.role is Role.CHECKED and crd.document.template == own[0].template for crd in crds):
             message = f"Helm cannot install it together with its CRD from {own[0].template}; move that to crds/"
-            yield relation_finding(step, "kind", message)
+            yield relation_finding(step, ROOT / "kind", message)

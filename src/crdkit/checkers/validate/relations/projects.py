@@ -11,6 +11,7 @@ from pathlib import PurePath
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests import globs
@@ -29,7 +30,7 @@ _PROJECT: Final = GroupKind("argoproj.io", "AppProject")
 class _Requirement(NamedTuple):
     """Something that an object needs its project to permit, and the field that asks for it."""
 
-    field: str
+    field: FieldPath
     description: str
     is_permitted: Callable[[Json], bool]
     """Takes the spec of the project."""
@@ -100,15 +101,17 @@ def _requirements(
 
 
 def _application_requirements(application: JsonObject) -> Iterator[_Requirement]:
-    listed = {f"spec.sources[{index}]": item for index, item in enumerate(items_at(application, "spec", "sources"))}
-    for path, source in (listed or {"spec.source": value_at(application, "spec", "source")}).items():
+    listed = {
+        (SPEC / "sources").index(index): item for index, item in enumerate(items_at(application, "spec", "sources"))
+    }
+    for path, source in (listed or {SPEC / "source": value_at(application, "spec", "source")}).items():
         if url := string_at(source, "repoURL"):
-            yield _Requirement(f"{path}.repoURL", f"the repository {url}", partial(_permits_source, url))
+            yield _Requirement(path / "repoURL", f"the repository {url}", partial(_permits_source, url))
     destination = value_at(application, "spec", "destination")
     if cluster := string_at(destination, "name") or string_at(destination, "server"):
         namespace = string_at(destination, "namespace")
         description = f'the destination {cluster} with the namespace "{namespace}"'
-        yield _Requirement("spec.destination", description, partial(_permits_destination, destination, namespace))
+        yield _Requirement(SPEC / "destination", description, partial(_permits_destination, destination, namespace))
 
 
 def _object_requirements(step: Step, application: JsonObject, is_namespaced: bool | None) -> Iterator[_Requirement]:
@@ -117,12 +120,12 @@ def _object_requirements(step: Step, application: JsonObject, is_namespaced: boo
     def permits_kind(project: Json) -> bool:
         return any(_permits_kind(step, project, is_namespaced=scope) for scope in scopes)
 
-    yield _Requirement("kind", f"the kind {step.key.group_kind}", permits_kind)
+    yield _Requirement(ROOT / "kind", f"the kind {step.key.group_kind}", permits_kind)
     destination = value_at(application, "spec", "destination")
     namespace = string_at(step.document.value, "metadata", "namespace")
     if is_namespaced and namespace not in ("", string_at(destination, "namespace")):
         permits = partial(_permits_destination, destination, namespace)
-        yield _Requirement("metadata.namespace", f'the namespace "{namespace}"', permits)
+        yield _Requirement(METADATA / "namespace", f'the namespace "{namespace}"', permits)
 
 
 def _permits_source(url: str, project: Json) -> bool:

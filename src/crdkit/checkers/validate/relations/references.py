@@ -10,6 +10,8 @@ from itertools import chain
 from pathlib import PurePath
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests.origin import Tool
@@ -21,9 +23,9 @@ _FLUX: Final = ".toolkit.fluxcd.io"
 _ARGO: Final = "argoproj.io"
 _MIN_SIMILARITY: Final = 0.85
 _SOURCE_FIELDS: Final = {
-    "Kustomization": ("spec.sourceRef",),
-    "HelmRelease": ("spec.chart.spec.sourceRef", "spec.chartRef"),
-    "HelmChart": ("spec.sourceRef",),
+    "Kustomization": (SPEC / "sourceRef",),
+    "HelmRelease": (SPEC / "chart" / "spec" / "sourceRef", SPEC / "chartRef"),
+    "HelmChart": (SPEC / "sourceRef",),
 }
 
 
@@ -71,7 +73,7 @@ def findings(steps: Sequence[Step]) -> Iterator[Finding]:
                 message += f"; did you mean {intended}?"
             elif not of_kind or of_kind == [_identity(step)] or any("${" in str(other) for other in of_kind):
                 continue
-            yield Finding(step.subject, step.document.line(field), Severity.WARNING, field, message)
+            yield Finding(step.subject, step.document.line(field), Severity.WARNING, str(field), message)
     for members in grouped(referrers, lambda step: step.overlay).values():
         owner_files = {step.document.owner.file for step in members if step.document.owner}
         roots = [step for step in referrers if step.overlay.is_plain and step.document.file in owner_files]
@@ -101,32 +103,32 @@ def _defines(step: Step) -> Iterator[_Target]:
         yield _Target("Kustomization", namespace, name)
 
 
-def _references(step: Step) -> Iterator[tuple[str, _Target]]:
+def _references(step: Step) -> Iterator[tuple[FieldPath, _Target]]:
     """Yield the field and the target of each reference in an object."""
     value = step.document.value
     own = _identity(step)
     if step.key.group_kind == (_ARGO, "Application"):
         project = string_at(value, "spec", "project")
         if project not in ("", "default"):  # Argo CD creates that one.
-            yield "spec.project", _Target("AppProject", "", project)  # The namespace of Argo CD is not known.
+            yield SPEC / "project", _Target("AppProject", "", project)  # The namespace of Argo CD is not known.
         return
     for field in _SOURCE_FIELDS.get(own.kind, ()):
-        reference = value_at(value, *field.split("."))
+        reference = paths.get(value, field)
         if string_at(reference, "name"):
             yield field, _target(string_at(reference, "kind"), reference, own)
     # Secrets are often only in the cluster, whatever others the input has.
-    for field in ("spec.valuesFrom", "spec.postBuild.substituteFrom"):
-        for index, reference in enumerate(items_at(value, *field.split("."))):
+    for field in (SPEC / "valuesFrom", SPEC / "postBuild" / "substituteFrom"):
+        for index, reference in enumerate(items_at(paths.get(value, field))):
             if string_at(reference, "kind") == "ConfigMap" and value_at(reference, "optional") is not True:
-                yield f"{field}[{index}]", _target("ConfigMap", reference, own)
+                yield field.index(index), _target("ConfigMap", reference, own)
     yield from _dependencies(step)
 
 
-def _dependencies(step: Step) -> Iterator[tuple[str, _Target]]:
+def _dependencies(step: Step) -> Iterator[tuple[FieldPath, _Target]]:
     own = _identity(step)
     for index, reference in enumerate(items_at(step.document.value, "spec", "dependsOn")):
         if string_at(reference, "name"):
-            yield f"spec.dependsOn[{index}]", _target(own.kind, reference, own)
+            yield (SPEC / "dependsOn").index(index), _target(own.kind, reference, own)
 
 
 def _target(kind: str, reference: Json, referrer: _Target) -> _Target:
@@ -154,7 +156,7 @@ def _cycles(steps: Sequence[Step]) -> Iterator[Finding]:
             ready = _Event(target, is_ready=True)
             if ready in prerequisites[applied] and applied in _reachable(ready, prerequisites):
                 message = f"{target} waits for this object in turn, so neither is ever deployed"
-                yield replace(relation_finding(step, field, message), field=field)
+                yield replace(relation_finding(step, field, message), field=str(field))
 
 
 def _order(step: Step) -> Iterator[tuple[_Event, _Event]]:

@@ -5,28 +5,20 @@ The result errs on the side of reading: a value that is compared or passed to a 
 
 from __future__ import annotations
 
-import enum
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from typing import Final, NamedTuple, TypeAlias
 
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, FieldPath, Wildcard
 from crdkit.cel import ast, macros
 from crdkit.cel.openapi.escaping import unescape
 from crdkit.cel.parser.parser import parse
 
 
-class _Wildcard(enum.Enum):
-    ANY_INDEX = enum.auto()
-    ANY_INDEX_OR_KEY = enum.auto()
-
-
-_Pattern: TypeAlias = tuple[str | _Wildcard, ...]
-
-
 class _Reference(NamedTuple):
-    """A part of the object that an expression may evaluate to, inside ``depth`` lists that the expression builds."""
+    """A field of the object that an expression may evaluate to, inside ``depth`` lists that the expression builds."""
 
-    pattern: _Pattern
+    pattern: FieldPath
     depth: int = 0
 
 
@@ -34,13 +26,13 @@ _References: TypeAlias = frozenset[_Reference]
 _Scope: TypeAlias = Mapping[str, _References]
 
 _NOTHING: Final[_References] = frozenset()
-_OBJECT: Final = frozenset({_Reference(())})
-_NAMESPACE: Final = frozenset({_Reference(("metadata", "namespace"))})
+_OBJECT: Final = frozenset({_Reference(ROOT)})
+_NAMESPACE: Final = frozenset({_Reference(METADATA / "namespace")})
 _ROOTS: Final = {
     **dict.fromkeys(("self", "oldSelf", "object", "oldObject"), _OBJECT),
     "namespaceObject": _NAMESPACE,
     "request.namespace": _NAMESPACE,
-    "request.name": frozenset({_Reference(("metadata", "name"))}),
+    "request.name": frozenset({_Reference(METADATA / "name")}),
 }
 _MACROS: Final = {macro.key: macro for macro in (*macros.STANDARD, *macros.OPTIONAL, *macros.TWO_VARIABLES)}
 _PASS_THROUGH: Final = ("dyn", "of", "optional.of", "or", "orValue", "value")
@@ -53,10 +45,10 @@ class Reads:
     """The fields whose values an expression may read, and those for which it matters only whether they are set."""
 
     def __init__(self) -> None:
-        self.values: set[_Pattern] = set()
-        self.presence: set[_Pattern] = set()
+        self.values: set[FieldPath] = set()
+        self.presence: set[FieldPath] = set()
 
-    def includes(self, path: Sequence[str | int], *, is_present: bool) -> bool:
+    def includes(self, path: FieldPath, *, is_present: bool) -> bool:
         """Return whether the result may depend on the field at ``path``. ``has()`` counts only for an absent one."""
         if any(_overlaps(pattern, path) for pattern in self.values):
             return True
@@ -80,17 +72,20 @@ def find(expressions: tuple[str, ...], variables: tuple[tuple[str, str], ...] = 
     return analysis.reads
 
 
-def _overlaps(pattern: _Pattern, path: Sequence[str | int]) -> bool:
-    """Return whether a pattern matches a path, one of its ancestors or one of its descendants."""
-    for expected, part in zip(pattern, path, strict=False):
-        is_index = expected is _Wildcard.ANY_INDEX and isinstance(part, int)
-        if not is_index and expected not in (part, _Wildcard.ANY_INDEX_OR_KEY):
+def _overlaps(pattern: FieldPath, path: FieldPath) -> bool:
+    """Return whether a pattern matches a path, one of its ancestors or one of its descendants.
+
+    `ANY_KEY` also matches an index, since an expression such as ``self[x]`` does not show which of the two it selects.
+    """
+    for expected, step in zip(pattern, path, strict=False):
+        is_index = expected is ANY_ITEM and isinstance(step, int)
+        if not is_index and expected not in (step, ANY_KEY):
             return False
     return True
 
 
 class _Analysis:
-    """Follows the parts of an object through expressions, and records in ``reads`` how they are used."""
+    """Follows the fields of an object through expressions, and records in ``reads`` how they are used."""
 
     def __init__(self, variables: dict[str, str]) -> None:
         self.reads = Reads()
@@ -144,20 +139,20 @@ class _Analysis:
             self._variables[name] = self.visit(parse(expression, _MACROS).root, _ROOTS)
         return self._variables.get(name, _NOTHING)
 
-    def _children(self, parents: _References, step: str | _Wildcard) -> _References:
+    def _children(self, parents: _References, step: str | Wildcard) -> _References:
         """Return the fields or items that ``step`` selects, and record that their presence matters."""
         children = set()
         for pattern, depth in parents:
             if depth:
                 children.add(_Reference(pattern, depth - 1))
             else:
-                children.add(_Reference((*pattern, step)))
-                self.reads.presence.add((*pattern, step))
+                children.add(_Reference(pattern / step))
+                self.reads.presence.add(pattern / step)
         return frozenset(children)
 
     def _read_size(self, references: _References) -> None:
         """Record that a string is read, or which items or keys a list or map has, but not their values."""
-        self._children(references, _Wildcard.ANY_INDEX_OR_KEY)
+        self._children(references, ANY_KEY)
 
     def _call(self, node: ast.Call, scope: _Scope) -> _References:
         operands = node.operands()
@@ -166,7 +161,7 @@ class _Analysis:
             if isinstance(key, ast.Literal) and isinstance(key.value, str):
                 return self._select(container, key.value, scope)
             self.read_values(self.visit(key, scope))
-            return self._children(self.visit(container, scope), _Wildcard.ANY_INDEX_OR_KEY)
+            return self._children(self.visit(container, scope), ANY_KEY)
         if node.function == "_?_:_":
             self.read_values(self.visit(operands[0], scope))
             return self._visit_all(operands[1:], scope)
@@ -189,7 +184,7 @@ class _Analysis:
     def _loop_values(self, containers: _References) -> _References:
         """Return what ``in`` or a macro with one variable goes through: the items of a list, but a map's keys."""
         self._read_size(containers)
-        return self._children(containers, _Wildcard.ANY_INDEX)
+        return self._children(containers, ANY_ITEM)
 
     def _loop(self, node: ast.Comprehension, scope: _Scope) -> _References:
         containers = self.visit(node.range, scope)
@@ -197,7 +192,7 @@ class _Analysis:
         inner = {**scope, node.accumulator: initial}
         if node.second_variable:
             inner[node.variable] = _NOTHING
-            inner[node.second_variable] = self._children(containers, _Wildcard.ANY_INDEX_OR_KEY)
+            inner[node.second_variable] = self._children(containers, ANY_KEY)
         else:
             inner[node.variable] = self._loop_values(containers)
         self.read_values(self.visit(node.condition, inner))

@@ -11,12 +11,13 @@ from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.errors import ErrorKind
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, scalars
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.manifests import variables
-from crdkit.checkers.manifests.fields import Steps, dotted, field_path, scalars
 
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
 _TEXTS: Final = ("a", "0", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")
@@ -52,9 +53,9 @@ class Target(NamedTuple):
 class _Attempt(NamedTuple):
     """The response to one set of guesses. ``caused`` has the errors that are evidently due to each guess."""
 
-    guesses: dict[Steps, Json]
+    guesses: dict[FieldPath, Json]
     result: ValidationResult
-    caused: dict[Steps, list[ValidationError]]
+    caused: dict[FieldPath, list[ValidationError]]
 
     @property
     def progress(self) -> _Progress:
@@ -77,7 +78,7 @@ class _Attempt(NamedTuple):
         nulls = [guess is None for guess in self.guesses.values()]
         return self.progress, set(self.caused), len(self.other_errors), nulls
 
-    def rank(self, path: Steps) -> tuple[int, ...]:
+    def rank(self, path: FieldPath) -> tuple[int, ...]:
         """Return a key that is lower for a better guess at ``path``. A null is a last resort."""
         return self.progress, self.guesses[path] is None, path in self.caused, len(self.caused), len(self.other_errors)
 
@@ -92,7 +93,7 @@ class Search:
         self._target = target
         self._manifest: JsonObject = self._with_guessed_keys(manifest)
         self._known = dict(scalars(self._manifest))
-        self._unknown: dict[Steps, list[str]] = {}
+        self._unknown: dict[FieldPath, list[str]] = {}
         """The known text around the unknown parts of each value."""
         for path, value in list(self._known.items()):
             if not isinstance(value, str) or path in (("apiVersion",), ("kind",)):
@@ -104,7 +105,7 @@ class Search:
                 self._unknown[path] = marked.split(_GAP)
                 del self._known[path]
         self._attempts: list[_Attempt] = []
-        self.fields = list(map(field_path, self._unknown))
+        self.fields = list(self._unknown)
         """The paths of the unknown values."""
         self.guessed = self._manifest
         """After `run`, the manifest with the best guesses."""
@@ -132,7 +133,7 @@ class Search:
             warnings = [warning for warning in warnings if warning in as_written.warnings]
         return replace(best.result, errors=self._certain_errors(best), warnings=warnings)
 
-    def _candidates(self, path: Steps, existing: dict[Steps, Json]) -> list[Json]:
+    def _candidates(self, path: FieldPath, existing: dict[FieldPath, Json]) -> list[Json]:
         """Return the values to try in a field: its present one, typical ones, and those of fields that it may match."""
         if path[-1] in _CLASS_FIELDS and path not in existing:
             return [None]
@@ -143,7 +144,7 @@ class Search:
         texts = _DATA_TEXTS if path[0] == "data" else _TEXTS
         for text in texts:
             candidates.append(text.join(parts) if any(parts) else text)
-        unique_number = _FIRST_UNIQUE_NUMBER + self.fields.index(field_path(path))
+        unique_number = _FIRST_UNIQUE_NUMBER + self.fields.index(path)
         related = []
         for other, value in self._known.items():
             has_same_name = other[-1] == path[-1]
@@ -152,7 +153,7 @@ class Search:
                 related.append(value)
         return candidates + self._fitting(path, [*_SCALARS, unique_number, *related[:_MAX_SEARCHED]])
 
-    def _fitting(self, path: Steps, values: Iterable[Json]) -> list[Json]:
+    def _fitting(self, path: FieldPath, values: Iterable[Json]) -> list[Json]:
         """Return the values that have the known start and end of an unknown one."""
         parts = self._unknown[path]
         if not any(parts):
@@ -160,7 +161,7 @@ class Search:
         strings = [value for value in values if isinstance(value, str)]
         return [string for string in strings if string.startswith(parts[0]) and string.endswith(parts[-1])]
 
-    async def _improved(self, best: _Attempt, path: Steps, guesses: list[Json]) -> _Attempt:
+    async def _improved(self, best: _Attempt, path: FieldPath, guesses: list[Json]) -> _Attempt:
         """Try the guesses for one field until the object is accepted with one of them, and return the best attempt."""
         for guess in guesses:  # The list grows by the values that errors name, such as those of an enum.
             if best.result.accepted and best.guesses[path] is not None:
@@ -203,9 +204,9 @@ class Search:
             return []
         return errors
 
-    async def _try(self, guesses: dict[Steps, Json]) -> _Attempt:
+    async def _try(self, guesses: dict[FieldPath, Json]) -> _Attempt:
         result = await self._target.send(self._filled(guesses), final=False)
-        caused: dict[Steps, list[ValidationError]] = {}
+        caused: dict[FieldPath, list[ValidationError]] = {}
         for error in result.errors:
             for path, guess in guesses.items():
                 is_present = guess is not None
@@ -215,13 +216,10 @@ class Search:
         self._attempts.append(attempt)
         return attempt
 
-    def _filled(self, guesses: dict[Steps, Json]) -> JsonObject:
+    def _filled(self, guesses: dict[FieldPath, Json]) -> JsonObject:
         result: JsonObject = deep_copy(self._manifest)
         for path, value in guesses.items():
-            parent: Json = result
-            for part in path[:-1]:
-                parent = parent[part]
-            parent[path[-1]] = value
+            result = paths.replace(result, path, value)
         return result
 
     def _guess(self, text: str, guess: str) -> str:
@@ -243,22 +241,19 @@ def _is_text(guess: Json) -> bool:
     return isinstance(guess, str) and " " in guess
 
 
-def _is_about(error: ValidationError, path: Steps, guess: Json = None) -> bool:
+def _is_about(error: ValidationError, path: FieldPath, guess: Json = None) -> bool:
     """Return whether an error is in a field, or in an enclosing map and has the field's ``guess`` as its value."""
     if error.value == path[-1] and isinstance(error.value, str) and guess != error.value:
         return False  # The fault is in the key.
     if _is_text(guess) and error.reason == ErrorKind.TYPE_INVALID.reason:
         return False
-    own = dotted(field_path(path)).replace("stringData.", "data.", 1)
-    reported = dotted(error.location)
-    if reported == own:
+    own = (ROOT / "data").join(path[1:]) if path[0] == "stringData" else path
+    if error.location == own or (guess is None and error.location.is_within(own)):
         return True
-    if guess is None and reported.startswith(own):  # Below a scalar, this would be a longer key that starts alike.
-        return True
-    return own.startswith(reported) and error.value == str(guess)
+    return own.is_within(error.location) and error.value == str(guess)
 
 
-def is_read(error: ValidationError, path: Steps, *, is_present: bool) -> bool:
+def is_read(error: ValidationError, path: FieldPath, *, is_present: bool) -> bool:
     """Return whether the CEL rule or the policy that has caused an error may read the value at a path."""
     check = error.check
     if not check.expressions:
@@ -266,11 +261,10 @@ def is_read(error: ValidationError, path: Steps, *, is_present: bool) -> bool:
     from crdkit.checkers.validate.unknown_values import cel_reads  # noqa: PLC0415 (start-up time)
 
     reads = cel_reads.find(check.expressions, check.variables)
-    roots = {dotted(check.path)}
+    roots = {check.path}
     if check.policy and path[0] == "metadata":  # A pod gets its name and its namespace from its workload.
-        roots.add("")
-    starts = [length for length in range(len(path) + 1) if dotted(field_path(path[:length])) in roots]
-    return any(reads.includes(path[start:], is_present=is_present) for start in starts)
+        roots.add(ROOT)
+    return any(reads.includes(path[len(root) :], is_present=is_present) for root in roots if path.is_within(root))
 
 
 def _identity(error: ValidationError) -> tuple[object, ...]:

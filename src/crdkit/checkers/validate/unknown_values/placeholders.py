@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.manifests import variables
@@ -23,7 +24,7 @@ class Outcome(NamedTuple):
 
     result: ValidationResult
     unchecked: Unchecked | None = None
-    warnings: Sequence[tuple[str, str]] = ()
+    warnings: Sequence[tuple[FieldPath, str]] = ()
     guessed: JsonObject | None = None
 
 
@@ -50,7 +51,7 @@ async def check(document: Document, target: guesses.Target) -> Outcome:
 async def _check_encrypted(document: Document, target: guesses.Target) -> Outcome:
     manifest = {name: value for name, value in document.value.items() if name != "sops"}
     search = guesses.Search(manifest, document.unresolved or frozenset(), target, is_encrypted=True)
-    encrypted = ", ".join(search.fields) or "keys"
+    encrypted = ", ".join(map(format_path, search.fields)) or "keys"
     return Outcome(await search.run(), Unchecked(Reason.NEEDS_CLUSTER, f"encrypted with SOPS: {encrypted}"))
 
 
@@ -58,10 +59,10 @@ async def _check_unresolved(document: Document, literal: ValidationResult, targe
     """Check an object with variables that have no value, and warn if that drops an error."""
     names = document.unresolved or frozenset()
     search = guesses.Search(document.value, names, target)
-    reason = Unchecked(Reason.NEEDS_VARIABLE, ", ".join(search.fields) or "keys")
+    reason = Unchecked(Reason.NEEDS_VARIABLE, ", ".join(map(format_path, search.fields)) or "keys")
     result = literal if literal.accepted else await search.run()
     settings = " ".join(f"--substitute {name}=VALUE" for name in sorted(names))
-    warning = next(iter(search.fields), ""), f"not checked: {reason} (use {settings})"
+    warning = next(iter(search.fields), ROOT), f"not checked: {reason} (use {settings})"
     return Outcome(result, reason, [warning] if result.errors != literal.errors else [], search.guessed)
 
 
@@ -71,5 +72,7 @@ async def _check_with_defaults(document: Document, literal: ValidationResult, ta
     if result.errors == literal.errors:
         return Outcome(result)
     if document.origin.substitution is Substitution.POST_BUILD:
-        return Outcome(result, None, [("", "needs variable substitution, but its Flux Kustomization has no postBuild")])
+        return Outcome(
+            result, None, [(ROOT, "needs variable substitution, but its Flux Kustomization has no postBuild")]
+        )
     return Outcome(result, Unchecked(Reason.NEEDS_VARIABLE, "its default is assumed"))

@@ -21,6 +21,7 @@ from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import EMPTY, FieldSet
 from crdkit.apiserver.managedfields.typed.list_items import InvalidListItem
 from crdkit.apiserver.managedfields.typed.schema import Type
+from crdkit.checkers.comparison import CONVERTIBLE_METADATA
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.versions.migration.managed_fields import (
     is_empty_at,
@@ -30,7 +31,7 @@ from crdkit.checkers.versions.migration.managed_fields import (
     version_name,
 )
 from crdkit.checkers.versions.migration.merge_types import fits_merge_types, merge_types_differ
-from crdkit.checkers.versions.migration.object_fields import CONVERTIBLE_METADATA, Field, list_fields
+from crdkit.checkers.versions.migration.object_fields import Field, list_fields
 from crdkit.checkers.versions.migration.ownership import Ownership, resolve_ownership
 from crdkit.checkers.versions.migration.probes import Prober, Source
 from crdkit.checkers.versions.migration.sources import Observations, OldFields
@@ -140,18 +141,18 @@ class EntryConverter:
     def _convert_by_dry_runs(self, path: str, obj: JsonObject) -> Conversion:
         for _ in range(_ATTEMPTS):
             empty = self._read_empty_fields(path, obj)
-            shape = self._shape(obj, empty)
+            signature = self._signature(obj, empty)
             uid = obj["metadata"]["uid"]
-            if shape in self._known:
-                return _conversion(obj, self._known[shape])
+            if signature in self._known:
+                return _conversion(obj, self._known[signature])
             try:
                 ownership = self._probe(path, obj, empty)
             except ApiError as error:
                 ownership = self._same_paths(obj, f"{UNDETERMINED}: {error}")
             obj = self._client.call("GET", path)
-            if self._shape(obj, empty) == shape and obj["metadata"]["uid"] == uid:
+            if self._signature(obj, empty) == signature and obj["metadata"]["uid"] == uid:
                 if not ownership.undetermined:  # That may be due to this object's values.
-                    self._known[shape] = ownership
+                    self._known[signature] = ownership
                 return _conversion(obj, ownership)
         return _conversion(obj, self._same_paths(obj, f"{UNDETERMINED}: other clients keep changing the object"))
 
@@ -173,10 +174,10 @@ class EntryConverter:
     def _fields(self, obj: JsonObject) -> list[Field]:
         return list_fields(obj, self._types[self._api_version], self._schemas[self._api_version])
 
-    def _shape(self, obj: JsonObject, empty: Sequence[Source]) -> bytes:
+    def _signature(self, obj: JsonObject, empty: Sequence[Source]) -> bytes:
         """Return a hash of an object's fields and managers, its enum values, and which values are empty or false."""
         fields = [
-            [field.pointer, *field.path, field.value if field.schema.enum else bool(field.value)]
+            [str(field.location), *field.path, field.value if field.schema.enum else bool(field.value)]
             for field in self._fields(obj)
         ]
         entries = [
@@ -221,7 +222,7 @@ def _conversion(obj: JsonObject, ownership: Ownership) -> Conversion:
 
 
 def _fixed_metadata(fields: FieldSet) -> FieldSet:
-    """Return the part of a FieldsV1 set that is the same in all versions, such as finalizers."""
+    """Return the fields of a FieldsV1 set that are the same in all versions, such as finalizers."""
     convertible = sets.from_paths(*(("f:metadata", f"f:{name}") for name in CONVERTIBLE_METADATA))
     metadata = {"f:metadata": fields["f:metadata"]} if "f:metadata" in fields else EMPTY
     return sets.difference(metadata, convertible, recursive=True)

@@ -10,12 +10,14 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.defaulting import Defaulter
+from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ANY_ITEM, METADATA, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, mapping_at
+from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
+from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_zero
 from crdkit.checkers.remote.client import Client
-from crdkit.checkers.samples.nodes import Node, format_schema_path
-from crdkit.checkers.versions.comparison import Difference, Outcome, compare, describe, is_zero
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER
 
 _EFFECTS: Final = {
@@ -37,9 +39,9 @@ class Problem(NamedTuple):
 
 
 class DryRun(NamedTuple):
-    """An object in the API version with the schema ``root``, as it is read now and after it has been written."""
+    """An object in the API version with the ``schema``, as it is read now and after it has been written."""
 
-    root: Node
+    schema: Structural
     before: JsonObject
     after: JsonObject
 
@@ -47,16 +49,16 @@ class DryRun(NamedTuple):
     def defaulted(self) -> JsonObject:
         """The object before the write, with the defaults that it lacks if it is stored in another version."""
         obj: JsonObject = deep_copy(self.before)
-        Defaulter(self.root.schema).apply(obj)
+        Defaulter(self.schema).apply(obj)
         return obj
 
 
-def write_dry_run(client: Client, path: str, root: Node) -> DryRun:
+def write_dry_run(client: Client, path: str, schema: Structural) -> DryRun:
     """Save the object at the URL path ``path`` unchanged, in a dry run. Raises `ApiError`."""
     before = client.call("GET", path)
     patch = {"metadata": {"resourceVersion": before["metadata"]["resourceVersion"]}}
     after = client.call("PATCH", f"{path}?dryRun=All&fieldManager={FIELD_MANAGER}", patch, content_type=MERGE_PATCH)
-    return DryRun(root, before, after)
+    return DryRun(schema, before, after)
 
 
 def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
@@ -64,13 +66,14 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
 
     ``written`` is the dry run in the version that the migration writes.
     """
-    defaults = [difference.after for difference in compare(written.root, written.before, written.defaulted)]
-    for difference in compare(dry_run.root, dry_run.defaulted, dry_run.after):
+    defaults = [difference.after for difference in compare_resources(written.before, written.defaulted, written.schema)]
+    for difference in compare_resources(dry_run.defaulted, dry_run.after, dry_run.schema):
         if difference.outcome is Outcome.EQUIVALENT or _is_conversion_data(difference, written.before):
             continue
-        is_default = difference.part.value is ABSENT and difference.after in defaults
-        message = f"{format_schema_path(difference.part.field)} {_EFFECTS[difference.outcome]}"
-        detail = describe(difference.part, difference.after)
+        is_default = difference.before is ABSENT and difference.after in defaults
+        field = FieldPath(ANY_ITEM if isinstance(step, int) else step for step in difference.path)
+        message = f"{format_path(field)} {_EFFECTS[difference.outcome]}"
+        detail = str(difference)
         if len(detail) > _MAX_DETAIL_LENGTH:
             detail = f"{detail[:_MAX_DETAIL_LENGTH]}..."
         yield Problem(message, detail, is_warning=is_default or _is_usually_harmless(difference))
@@ -78,14 +81,14 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
 
 def _is_conversion_data(difference: Difference, converted: JsonObject) -> bool:
     """Return whether an annotation has changed that the webhook consumes in one direction, and writes in the other."""
-    path = difference.part.path
-    if path[:2] != ("metadata", "annotations") or difference.outcome is not Outcome.CHANGED:
+    path = difference.path
+    if path.parent != METADATA / "annotations" or difference.outcome is not Outcome.CHANGED:
         return False
-    return path[2] not in mapping_at(converted, "metadata", "annotations")
+    return paths.get(converted, path) is ABSENT
 
 
 def _is_usually_harmless(difference: Difference) -> bool:
     """Return whether a zero value is omitted or added, as every Go client does, or a list with keys is reordered."""
     if difference.outcome is not Outcome.AMBIGUOUS:
         return False
-    return is_zero(difference.part.value) or is_zero(difference.after) or isinstance(difference.after, list)
+    return is_zero(difference.before) or is_zero(difference.after) or isinstance(difference.after, list)

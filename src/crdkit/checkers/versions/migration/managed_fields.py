@@ -14,6 +14,7 @@ from crdkit.apiserver.managedfields import entries
 from crdkit.apiserver.managedfields.entries import ManagedFields, ManagerId, VersionedSet
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
+from crdkit.checkers.comparison import is_empty_or_zero
 
 
 def entry_versions(obj: JsonObject) -> set[str]:
@@ -52,7 +53,7 @@ def replace_entries(obj: JsonObject, converted: Mapping[ManagerId, FieldSet]) ->
 
 
 def present_fields(fields: FieldSet, value: Json) -> FieldSet:
-    """Return the part of a FieldsV1 set that exists in ``value``."""
+    """Return the fields of a FieldsV1 set that exist in ``value``."""
     kept: FieldSet = {}
     for key, children in fields.items():
         if key == sets.SELF:
@@ -65,11 +66,11 @@ def present_fields(fields: FieldSet, value: Json) -> FieldSet:
 
 
 def is_empty_at(obj: JsonObject, path: Path) -> bool:
-    """Return whether the field at a managedFields path is absent, null, empty, zero or false."""
+    """Return whether the field at a managedFields path is absent, empty or zero."""
     value: Json = obj
     for key in path:
         value = _select(value, key)
-    return value is ABSENT or not value
+    return is_empty_or_zero(value)
 
 
 def _select(value: Json, key: str) -> Json:

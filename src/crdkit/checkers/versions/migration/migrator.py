@@ -10,7 +10,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import field, replace
+from dataclasses import field
 from functools import cached_property
 from http import HTTPStatus
 from typing import Final, NamedTuple, TypeVar
@@ -20,13 +20,12 @@ from crdkit.apiextensions.crd.schemas import version_schema
 from crdkit.apiextensions.schema import structural
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta.conditions import is_true
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
 from crdkit.checkers.remote.client import ApiError, Client
-from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter, uses_webhook
 from crdkit.checkers.versions.migration.lost_values import Problem, find_changed_values, write_dry_run
 from crdkit.checkers.versions.migration.managed_fields import entry_versions
@@ -116,10 +115,10 @@ def predict_losses(crd: JsonObject) -> list[str]:
         ]
     if crd["spec"].get("preserveUnknownFields"):
         return []
-    schemas = _schemas(crd)
+    schemas = _version_schemas(crd)
     targets = dict.fromkeys(filter(None, (storage_version(crd), _write_version(crd))))
     return [
-        f"{path} would be lost: it is in {source} but not in {target}"
+        f"{format_path(path)} would be lost: it is in {source} but not in {target}"
         for source in _stored_versions(crd)
         for target in targets
         for path in find_pruned_fields(schemas[source], schemas[target])
@@ -159,9 +158,8 @@ class Migration:
         self._converter = EntryConverter(client, crd, self._version, kept=(self._version, storage_version(crd)))
 
     @cached_property
-    def _roots(self) -> dict[str, Node]:
-        schemas = _schemas(self.crd)
-        return {name: Node(replace(schema, embedded_resource=True), DEFAULT) for name, schema in schemas.items()}
+    def _schemas(self) -> dict[str, Structural]:
+        return _version_schemas(self.crd)
 
     def check(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[Problem, list[str]]:
         """Return the reasons why values or field managers could be lost, each with the objects that it applies to.
@@ -208,7 +206,7 @@ class Migration:
         readable = [version for version in _served_versions(self.crd) if version in _stored_versions(self.crd)]
         try:
             dry_runs = {
-                version: write_dry_run(self._client, self._path(reference, version), self._roots[version])
+                version: write_dry_run(self._client, self._path(reference, version), self._schemas[version])
                 for version in dict.fromkeys([*readable, self._version])
             }
         except ApiError as error:
@@ -289,7 +287,7 @@ def _reference(crd: JsonObject, obj: JsonObject) -> ObjectReference:
     return ObjectReference(meta.get("namespace", ""), meta["name"], meta["resourceVersion"], others)
 
 
-def _schemas(crd: JsonObject) -> dict[str, Structural]:
+def _version_schemas(crd: JsonObject) -> dict[str, Structural]:
     return {version["name"]: structural.build(version_schema(version) or {}) for version in crd["spec"]["versions"]}
 
 

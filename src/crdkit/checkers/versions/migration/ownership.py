@@ -8,13 +8,13 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.managedfields.entries import APPLY, ManagerId
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
+from crdkit.checkers.comparison import is_empty_or_zero
 from crdkit.checkers.versions.migration.object_fields import (
     Field,
     contains,
     declared_type,
     enclosing_item,
     is_item_or_key,
-    is_zero,
 )
 from crdkit.checkers.versions.migration.probes import Source
 from crdkit.checkers.versions.migration.sources import Observations, OldFields, SourcesByPath, find_sources
@@ -98,7 +98,7 @@ def _may_have_moved(empty: Source, target: Field, old: OldFields) -> bool:
         return False
     if target.path[0] == "f:metadata":  # Webhooks and admission add labels and annotations.
         return False
-    if not is_zero(target.value):
+    if not is_empty_or_zero(target.value):
         return True
     type_ = declared_type(old.types[empty.api_version], empty.path)
     return type_ is not None and type_.scalar is not None and type_.scalar == target.scalar

@@ -11,6 +11,7 @@ from http import HTTPStatus
 from itertools import islice
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import value_at
@@ -19,8 +20,9 @@ from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import Path
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH
 from crdkit.checkers.remote.client import ApiError, Client
+from crdkit.checkers.samples.scalars import other_values
 from crdkit.checkers.versions.migration.managed_fields import read_entries
-from crdkit.checkers.versions.migration.object_fields import Field, other_values
+from crdkit.checkers.versions.migration.object_fields import Field
 
 FIELD_MANAGER: Final = "crdkit-migrate-storage"
 _MAX_VALUES: Final = 200
@@ -131,7 +133,7 @@ class Prober:
 
     def _remove(self, field: Field) -> Effects | None:
         try:
-            lost = self._lost_fields(self._patch([{"op": "remove", "path": field.pointer}]))
+            lost = self._lost_fields(self._patch([{"op": "remove", "path": paths.json_pointer(field.location)}]))
         except ApiError:
             return None
         return None if lost is None else Effects(removed=lost.removed - self._always_lost.removed)

@@ -11,13 +11,15 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath, format_path
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.managedfields import kinds
 from crdkit.apiserver.managedfields.manager import FieldManager
-from crdkit.checkers.samples.nodes import Node, SchemaPath, format_schema_path
-from crdkit.checkers.versions.fields import replaced, subfields, whole
+from crdkit.checkers.samples.nodes import Node
+from crdkit.checkers.versions.tester.fields import whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
 from crdkit.checkers.versions.tester.routes import Route
@@ -43,18 +45,18 @@ class Applies:
         """Leave out, in turn, each subfield of ``node`` that a stored object always has, and return the failures."""
         generator = self._generator
         field = generator.paths[node]
-        names = [name for name in subfields(node) if isinstance(name, str) and self._can_be_missing(field, name)]
+        names = [name for name in node.subfields if isinstance(name, str) and self._can_be_missing(field, name)]
         if not names:
             return []
         generated = generator.around(node, generator.shallow(node))
         if generated is None or not self._route.accepts(generated):
             return []
         obj = self._route.decode(generated)
-        second_objects = [obj, *(self._without(obj, (*field, name)) for name in names)]
+        second_objects = [obj, *(self._without(obj, field / name) for name in names)]
         complete_error, *errors = await self._apply(obj, second_objects, field)
         if complete_error:
-            return [await self._prove(obj, ())]
-        return [await self._prove(obj, (*field, name)) for name, error in zip(names, errors, strict=True) if error]
+            return [await self._prove(obj, ROOT)]
+        return [await self._prove(obj, field / name) for name, error in zip(names, errors, strict=True) if error]
 
     async def test_without_metadata(self) -> Proof | None:
         """Let a field manager that owns a label change to the other version, and return the failure if there is one.
@@ -66,7 +68,7 @@ class Applies:
         if example is None:
             return None
         plain = route.decode(example)
-        labeled = replaced(plain, ("metadata", "labels"), {"app": "example"})
+        labeled = paths.replace(plain, METADATA / "labels", {"app": "example"})
         converted, error = await self._change_version(plain, labeled)
         _, other_error = await self._change_version(plain, plain)
         if not error or other_error:  # A failure that does not need the label has a finding of its own.
@@ -79,13 +81,13 @@ class Applies:
             Step(Verb.APPLY, source, labeled, "and a label"),
             Step(Verb.APPLY, other, converted, "and that label"),
         )
-        return Proof(Problem(Rule.METADATA_REQUIRED, ("metadata",), message, error), example, steps)
+        return Proof(Problem(Rule.METADATA_REQUIRED, METADATA, message, error), example, steps)
 
     def _small_object(self) -> JsonObject | None:
         """Return a small valid object with a field that its creator can own, or None if there is none."""
         generator = self._generator
         for node, field in generator.paths.items():
-            if field and field[0] != "status" and not subfields(node) and not generator.is_excluded(node):
+            if field and field[0] != "status" and not node.subfields and not generator.is_excluded(node):
                 obj = generator.around(node, generator.minimal(node))
                 if obj and self._route.accepts(obj):
                     return obj
@@ -101,13 +103,13 @@ class Applies:
         self._main.create(live, "creator", _TIME)
         try:
             live = await self._main.apply(live, applied, "applier", force=True, now=_TIME)
-            stored = replaced(trip.views[0], ("metadata", "managedFields"), live["metadata"].get("managedFields"))
+            stored = paths.replace(trip.views[0], METADATA / "managedFields", live["metadata"].get("managedFields"))
             await self._other.apply(stored, converted, "applier", force=True, now=_TIME)
         except StatusError as error:
             return converted, str(error)
         return converted, ""
 
-    def _can_be_missing(self, parent: SchemaPath, name: str) -> bool:
+    def _can_be_missing(self, parent: FieldPath, name: str) -> bool:
         """Return whether a subfield is in every stored object, but not in every object that is converted."""
         nodes = list(self._ancestors(parent))
         node = nodes[-1]
@@ -118,17 +120,17 @@ class Applies:
         is_atomic = any(other.schema.map_type == "atomic" or _is_atomic_list(other) for other in nodes)
         return (name in node.required or bool(node.schema.validations)) and not is_key and not is_atomic
 
-    def _ancestors(self, field: SchemaPath) -> Iterator[Node]:
+    def _ancestors(self, field: FieldPath) -> Iterator[Node]:
         for length in range(len(field) + 1):
             node = self._generator.root.find(field[:length])
             assert node is not None
             yield node
 
-    def _without(self, obj: JsonObject, field: SchemaPath) -> JsonObject:
+    def _without(self, obj: JsonObject, field: FieldPath) -> JsonObject:
         part = next((part for part in whole(self._generator.root, obj).walk() if part.field == field), None)
-        return replaced(obj, part.path, ABSENT) if part else obj
+        return paths.replace(obj, part.path, ABSENT) if part else obj
 
-    async def _apply(self, first: JsonObject, second_objects: list[JsonObject], field: SchemaPath) -> list[str]:
+    async def _apply(self, first: JsonObject, second_objects: list[JsonObject], field: FieldPath) -> list[str]:
         """Apply an object, and then each of several others over it. Return the error or "" for each of those.
 
         ``field`` selects the subresource. A failure of the route itself is not reported again.
@@ -155,11 +157,11 @@ class Applies:
                 errors.append(str(error))
         return errors
 
-    def _manager(self, field: SchemaPath) -> FieldManager:
+    def _manager(self, field: FieldPath) -> FieldManager:
         is_status = field[:1] == ("status",) and self._route.source.version.has_status
         return self._status if is_status else self._main
 
-    async def _prove(self, obj: JsonObject, field: SchemaPath) -> Proof:
+    async def _prove(self, obj: JsonObject, field: FieldPath) -> Proof:
         """Return the proof that an apply fails without ``field``, or even with all fields if that is empty."""
         route = self._route
 
@@ -180,7 +182,7 @@ class Applies:
         detail = "again"
         if field:
             message = f"the conversion fails without this field, which breaks {effect}"
-            detail = f"again, without {format_schema_path(field)}"
+            detail = f"again, without {format_path(field)}"
         created = (await route.run(smallest)).views[:1]
         steps = (
             Step(Verb.CREATE, other, next(iter(created), None), "(the example, converted)"),

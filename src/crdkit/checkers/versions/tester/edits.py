@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
-from crdkit.checkers.samples.nodes import SchemaPath, format_schema_path
-from crdkit.checkers.versions.comparison import show
-from crdkit.checkers.versions.fields import Part, replaced, subfields, whole
+from crdkit.checkers.comparison import show
+from crdkit.checkers.versions.tester.fields import Part, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
 from crdkit.checkers.versions.tester.routes import Route, Trip
@@ -21,7 +22,7 @@ from crdkit.checkers.versions.tester.shrinking import shrink
 class Edit(NamedTuple):
     """One ``field`` to edit, and the function that returns its new value, or its old one if it does not apply."""
 
-    field: SchemaPath
+    field: FieldPath
     change: Callable[[Part], Json]
 
 
@@ -79,7 +80,7 @@ class Edits:
         if self._origin is self._route:
             steps += self._route.visit_steps()
         steps.append(
-            Step(Verb.UPDATE, version, result.edited, f"with {show(result.value)} in {format_schema_path(edit.field)}")
+            Step(Verb.UPDATE, version, result.edited, f"with {show(result.value)} in {format_path(edit.field)}")
         )
         return Proof(result.problem, smallest, (*steps, *self._route.visit_steps(), Step(Verb.GET, version)))
 
@@ -94,7 +95,7 @@ class Edits:
         return view
 
     def _other_value(self, part: Part) -> Json:
-        if subfields(part.node):
+        if part.node.subfields:
             return part.value
         return next((value for value in self._generator.usable(part.node) if value != part.value), part.value)
 
@@ -118,7 +119,7 @@ class Edits:
             return []
         edited = view
         for part in parts:
-            edited = replaced(edited, part.path, values[part.path])
+            edited = paths.replace(edited, part.path, values[part.path])
         route = self._route
         version = route.source.version
         is_status = parts[0].path[0] == "status" and version.has_status
@@ -140,8 +141,8 @@ class Edits:
 
     async def _restored(self, parts: list[Part], edited: JsonObject, trip: Trip) -> list[Part]:
         """Return the edited ``parts`` that have their old value after a trip, but only because of an annotation."""
-        paths = [difference.part.path for difference in self._route.differences(edited, trip)]
-        different = [part for part in parts if any(path[: len(part.path)] == part.path for path in paths)]
+        changed = [difference.path for difference in self._route.differences(edited, trip)]
+        different = [part for part in parts if any(path.is_within(part.path) for path in changed)]
         restored = self._with_old_value(different, trip)
         if not restored:
             return []
@@ -158,7 +159,7 @@ class Edits:
         return [part for part in parts if returned.get(part.path, ABSENT) == part.value]
 
     async def _run_without_annotations(self, obj: JsonObject) -> Trip:
-        return await self._route.run(replaced(obj, ("metadata", "annotations"), {}))
+        return await self._route.run(paths.replace(obj, METADATA / "annotations", {}))
 
     def _reverted(self, part: Part, value: Json) -> Problem:
         edited_in = self._route.source.version.name
@@ -184,5 +185,5 @@ def _without_last_item(part: Part) -> Json:
 def _removed(part: Part) -> Json:
     """Return `ABSENT` for an optional field whose removal has a meaning, and the value of any other part."""
     is_removable = part.is_optional and isinstance(part.field[-1], str) and not part.node.schema.has_default
-    is_top_section = len(part.path) == 1 and bool(subfields(part.node))
+    is_top_section = len(part.path) == 1 and bool(part.node.subfields)
     return ABSENT if is_removable and part.value and not is_top_section else part.value

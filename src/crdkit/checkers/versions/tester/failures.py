@@ -10,14 +10,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.checkers.versions.comparison import show
-from crdkit.checkers.versions.fields import Part, replaced, subfields, whole
+from crdkit.checkers.comparison import show
+from crdkit.checkers.samples.distinct_values import SYNTAXES, Syntax, Values
+from crdkit.checkers.versions.tester.fields import Part, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule
 from crdkit.checkers.versions.tester.routes import Failure, Route
 from crdkit.checkers.versions.tester.shrinking import shrink
-from crdkit.checkers.versions.tester.values import SYNTAXES, Syntax, Values, is_free_form
 
 _MAX_PARTS: Final = 60
 """An object that is larger after shrinking fails for no single reason."""
@@ -33,7 +35,8 @@ class _Repair(NamedTuple):
     """Whether they are values that the schema or a sample names, such as a default."""
 
     def apply(self, obj: JsonObject, index: int = 0) -> JsonObject:
-        return replaced(obj, self.part.path, self.values.ordinary[index])
+        repaired: JsonObject = paths.replace(obj, self.part.path, self.values.ordinary[index])
+        return repaired
 
 
 class Diagnosis:
@@ -46,13 +49,13 @@ class Diagnosis:
     def unexplained(self, obj: JsonObject, failure: Failure) -> Proof:
         """Return the proof of a failure whose cause is not known."""
         message = f"the conversion {failure.direction} fails"
-        return self._proof(Problem(Rule.CONVERSION_FAILS, (), message, failure.message), obj)
+        return self._proof(Problem(Rule.CONVERSION_FAILS, ROOT, message, failure.message), obj)
 
     async def explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> list[Proof]:
         """Return a proof for each field that makes the conversion of ``obj`` fail as it did."""
         if await self._failure(obj) is None:
             message = f"the conversion {failure.direction} fails only sometimes for the same object"
-            return [self._proof(Problem(Rule.CONVERSION_FAILS, (), message, failure.message), obj)]
+            return [self._proof(Problem(Rule.CONVERSION_FAILS, ROOT, message, failure.message), obj)]
         is_stable = await self._has_stable_message(obj, failure)
 
         async def fails_alike(candidate: JsonObject) -> bool:
@@ -64,7 +67,7 @@ class Diagnosis:
         # An error often quotes the value, which is then the first to be tried alone.
         strings = [part for part in whole(self._generator.root, obj).walk() if isinstance(part.value, str)]
         quoted = [part for part in strings if part.value in failure.message]
-        hint = max(quoted, key=lambda part: len(part.value)).path if quoted else ()
+        hint = max(quoted, key=lambda part: len(part.value)).path if quoted else ROOT
         smallest = await shrink(self._generator, obj, fails_alike, hint)
         failure = await self._failure(smallest) or failure
         parts = list(whole(self._generator.root, smallest).walk())
@@ -99,7 +102,7 @@ class Diagnosis:
         """Describe a failure that goes away without the made-up undeclared fields, or return None for another."""
         top = whole(self._generator.root, obj)
         for part in filter(undeclared_path, (top, *top.walk())):
-            obj = replaced(obj, undeclared_path(part), ABSENT)
+            obj = paths.replace(obj, undeclared_path(part), ABSENT)
             if await self._failure(obj) is None:
                 return _unparsable(part, failure, "convert undeclared fields, or stop preserving them")
         return None
@@ -130,7 +133,7 @@ class Diagnosis:
     def _repairs(self, obj: JsonObject, parts: list[Part]) -> Iterator[_Repair]:
         """Yield the changes to try, the most likely first: made-up values, then absent fields, then other values."""
         generator = self._generator
-        scalars = [part for part in reversed(parts) if not subfields(part.node)]
+        scalars = [part for part in reversed(parts) if not part.node.subfields]
         scalars.sort(key=lambda part: generator.has_tested(part.node, part.value))
         made_up = [part for part in scalars if generator.is_made_up(part)]
         for part in made_up:
@@ -141,7 +144,7 @@ class Diagnosis:
         for part in made_up:
             yield from self._named_values(part)
         for parent in (whole(generator.root, obj), *parts):
-            for name in subfields(parent.node):
+            for name in parent.node.subfields:
                 child = parent.child(name) if isinstance(name, str) and isinstance(parent.value, dict) else None
                 if child and child.value is ABSENT:
                     yield _Repair(child, Values([generator.minimal(child.node)], [], []))
@@ -150,7 +153,7 @@ class Diagnosis:
                 yield from self._other_values(part)
                 yield from self._named_values(part)
         for part in parts:
-            if subfields(part.node) and not part.node.properties and len(part.value or ()) != 1:
+            if part.node.subfields and not part.node.properties and len(part.value or ()) != 1:
                 yield _Repair(part, Values([generator.shallow(part.node)], [], []))
 
     def _other_values(self, part: Part) -> Iterator[_Repair]:
@@ -160,7 +163,7 @@ class Diagnosis:
             yield from (_Repair(part, Values([value], [], [])) for value in others)
         elif others:
             yield _Repair(part, Values(others[:1], [], []))
-        if is_free_form(part.node):
+        if part.node.is_free_form:
             yield from (_Repair(part, Values([value], [], [])) for value in values.unusual if value != part.value)
 
     def _named_values(self, part: Part) -> Iterator[_Repair]:
@@ -191,7 +194,7 @@ class Diagnosis:
                 return [
                     repair
                     for repair in repairs
-                    if await self._failure(replaced(repaired, repair.part.path, repair.part.value))
+                    if await self._failure(paths.replace(repaired, repair.part.path, repair.part.value))
                 ]
         return []
 
@@ -246,10 +249,10 @@ class Diagnosis:
 
     async def _depends_on_value(self, obj: JsonObject, part: Part, failure: Failure) -> bool:
         """Return whether another made-up value in a part gives another error. That of a structure always could."""
-        if is_free_form(part.node):
+        if part.node.is_free_form:
             return True
         others = [value for value in self._generator.values(part.node).ordinary if value != part.value]
-        return bool(others) and await self._failure(replaced(obj, part.path, others[0])) != failure
+        return bool(others) and await self._failure(paths.replace(obj, part.path, others[0])) != failure
 
 
 def _unparsable(part: Part, failure: Failure, advice: str) -> Problem:
@@ -260,6 +263,6 @@ def _unparsable(part: Part, failure: Failure, advice: str) -> Problem:
 def _condition(part: Part) -> str:
     if part.value is ABSENT:
         return "is absent"
-    if part.value and subfields(part.node):
+    if part.value and part.node.subfields:
         return "has several items"
     return f"is {show(part.value)}"

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.checkers.report.findings import Severity
-from crdkit.checkers.samples.nodes import SchemaPath
-from crdkit.checkers.versions.fields import is_within
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.route_test import RouteTest
 
@@ -46,7 +45,7 @@ def _distinct(test: RouteTest) -> Iterator[Proof]:
     lost = _lost_fields(test)
     for proof in test.proofs.values():
         problem = proof.problem
-        if problem.rule is Rule.RESULT_PRUNED and any(is_within(other, problem.field) for other in lost):
+        if problem.rule is Rule.RESULT_PRUNED and any(other.is_within(problem.field) for other in lost):
             continue
         if problem.rule in (Rule.AMBIGUOUS_VALUE, Rule.ZERO_VALUE_LOST) and problem.field in lost:
             continue
@@ -57,7 +56,7 @@ def _distinct(test: RouteTest) -> Iterator[Proof]:
             yield proof
 
 
-def _lost_fields(test: RouteTest) -> list[SchemaPath]:
+def _lost_fields(test: RouteTest) -> list[FieldPath]:
     return [proof.problem.field for proof in test.proofs.values() if proof.problem.rule is Rule.VALUE_LOST]
 
 
@@ -78,7 +77,7 @@ def _marks(test: RouteTest, proof: Proof) -> Iterator[Hashable]:
                 yield frozenset((key, problem.key))
 
 
-def _declaration(test: RouteTest, problem: Problem, field: SchemaPath) -> Hashable:
+def _declaration(test: RouteTest, problem: Problem, field: FieldPath) -> Hashable:
     """Return the name of a field and of those beside it, which are the same wherever a shared type is used."""
     sampler = test.route.samplers[1 if problem.rule in ABOUT_THE_RESULT else 0]
     parent = sampler.root.find(field[:-1])
@@ -87,11 +86,11 @@ def _declaration(test: RouteTest, problem: Problem, field: SchemaPath) -> Hashab
     return field[-1:], tuple(parent.properties)
 
 
-def _lost_section(test: RouteTest, field: SchemaPath) -> SchemaPath:
+def _lost_section(test: RouteTest, field: FieldPath) -> FieldPath:
     """Return the outermost field around ``field`` of which every exercised subfield is lost."""
     lost = set(_lost_fields(test))
     while len(field) > 1:
-        inside = (other for other in test.generator.exercised if is_within(other, field[:-1]))
+        inside = (other for other in test.generator.exercised if other.is_within(field[:-1]))
         if not all(any(other[:length] in lost for length in range(len(other) + 1)) for other in inside):
             break
         field = field[:-1]

@@ -8,6 +8,8 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.conversion.function import ConversionFunction
@@ -16,7 +18,7 @@ from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.limits import LimitReached
 from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
 from crdkit.checkers.manifests.identity import display_name, group_kind
-from crdkit.checkers.report.fields import manifest_path, matches_any
+from crdkit.checkers.manifests.lines import schema_path
 from crdkit.checkers.report.findings import Finding, Report, Subject
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import Progress
@@ -111,7 +113,7 @@ class Results:
                 raise NoInput(f"{document.file}:{document.line()}: {error}") from error
         return targets
 
-    def report(self, ignored_fields: Sequence[str], accepted: Callable[[list[Finding]], list[bool]]) -> Report:
+    def report(self, ignored_fields: Sequence[FieldPath], accepted: Callable[[list[Finding]], list[bool]]) -> Report:
         """Return the report, with one finding for each cause.
 
         It leaves out the findings at or below ``ignored_fields``, and those for which ``accepted`` returns True.
@@ -124,7 +126,7 @@ class Results:
             for finding in tested.findings:
                 if RULES[finding.rule] in (Rule.NOT_TESTED, Rule.TIME_LIMIT):  # A baseline must not hide these.
                     report.findings.append(_finding(target, finding))
-                elif not (finding.field and matches_any(finding.field, ignored_fields)):
+                elif not (finding.path and _is_ignored(finding.path, ignored_fields)):
                     relevant.append((target, finding))
         is_accepted = accepted([_finding(target, finding) for target, finding in relevant])
         remaining = [entry for entry, is_known in zip(relevant, is_accepted, strict=True) if not is_known]
@@ -137,9 +139,15 @@ class Results:
         return report
 
 
-def _add_gaps(report: Report, target: _Target, tested: ConversionReport, ignored_fields: Sequence[str]) -> None:
+def _is_ignored(field: FieldPath, patterns: Sequence[FieldPath]) -> bool:
+    return any(paths.matches(pattern, field) for pattern in patterns)
+
+
+def _add_gaps(report: Report, target: _Target, tested: ConversionReport, ignored_fields: Sequence[FieldPath]) -> None:
     """Record what the test of a CRD has not covered."""
-    missing = [field for field in tested.not_exercised if not matches_any(field.partition(" ")[2], ignored_fields)]
+    missing = [
+        label for label in tested.not_exercised if not _is_ignored(paths.parse(label.partition(" ")[2]), ignored_fields)
+    ]
     if missing:
         report.partial[target.subject] = [Unchecked(Reason.NOT_EXERCISED, field) for field in missing]
         report.add_hint(f"not exercised in {target.subject.name}: {abbreviate(missing, _LISTED_FIELDS)}")
@@ -152,7 +160,7 @@ def _add_gaps(report: Report, target: _Target, tested: ConversionReport, ignored
 
 def _finding(target: _Target, finding: ConversionFinding) -> Finding:
     rule = RULES[finding.rule]
-    line = target.document.line(manifest_path(target.document.value, finding.version, finding.field))
+    line = target.document.line(schema_path(finding.version, finding.path))
     return Finding(
         target.subject,
         line,

@@ -5,10 +5,9 @@ from __future__ import annotations
 import enum
 from typing import Final, NamedTuple, TypeAlias
 
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.findings import Severity
-from crdkit.checkers.samples.nodes import SchemaPath
-from crdkit.checkers.versions.fields import Path
 
 
 class Rule(enum.Enum):
@@ -146,7 +145,7 @@ class Step(NamedTuple):
         return f"{self.verb.value.format(self.version)} {self.detail}".rstrip()
 
 
-Key: TypeAlias = tuple[Rule, SchemaPath, str]
+Key: TypeAlias = tuple[Rule, FieldPath, str]
 """The rule, field and message that identify a `Problem`."""
 
 
@@ -158,10 +157,10 @@ class Problem(NamedTuple):
     """
 
     rule: Rule
-    field: SchemaPath
+    field: FieldPath
     message: str
     result: str
-    path: Path = ()
+    path: FieldPath = ROOT
 
     @property
     def key(self) -> Key:

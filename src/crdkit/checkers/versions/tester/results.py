@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import replace
 
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import escaping, formats
@@ -34,6 +35,8 @@ class ConversionFinding:
     cause: int = -1
     also: tuple[str, ...] = ()
     """The other fields with the same cause, where one finding stands for all. Not part of the public API."""
+    path: FieldPath = ROOT
+    """The ``field`` as data. Not part of the public API."""
 
     @property
     def details(self) -> JsonObject:

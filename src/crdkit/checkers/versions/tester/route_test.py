@@ -6,12 +6,13 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.comparison import Outcome
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import Progress
-from crdkit.checkers.samples.nodes import Node, SchemaPath
-from crdkit.checkers.versions.comparison import Outcome
-from crdkit.checkers.versions.fields import all_fields, is_within
+from crdkit.checkers.samples.distinct_values import SYNTAXES
+from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.tester.applies import Applies
 from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.failures import Diagnosis
@@ -19,7 +20,6 @@ from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.routes import Failure, Route, Trip
 from crdkit.checkers.versions.tester.shrinking import shrink
-from crdkit.checkers.versions.tester.values import SYNTAXES
 
 _STYLES: Final = (
     *[FULL] * 4,
@@ -43,7 +43,7 @@ _Item = TypeVar("_Item")
 
 def count_steps(root: Node) -> int:
     """Return about how often a `RouteTest` advances the progress, if its first version has the schema ``root``."""
-    return len(_STYLES) + len(_UNUSUAL_STYLES) + 2 * len(list(all_fields(root)))
+    return len(_STYLES) + len(_UNUSUAL_STYLES) + 2 * len(list(root.descendants()))
 
 
 class RouteTest:
@@ -58,9 +58,9 @@ class RouteTest:
         self.proofs: Final[dict[Key, Proof]] = {}
         self.converted = 0
         """The number of objects that came back."""
-        self.equivalent: Final[set[SchemaPath]] = set()
+        self.equivalent: Final[set[FieldPath]] = set()
         """The fields in which a value came back in another form with the same meaning."""
-        self._filled: set[SchemaPath] = set()
+        self._filled: set[FieldPath] = set()
         """The fields that have had a value in a `Route.first_result`."""
         self._has_unusual_values = False
         self._samples = samples
@@ -110,7 +110,7 @@ class RouteTest:
                 continue
             for edit in await edits.failing_edits(obj):
                 reported = (field for rule, field, _ in self.proofs if rule in explaining)
-                if not any(is_within(edit.field, field) for field in reported) and (
+                if not any(edit.field.is_within(field) for field in reported) and (
                     proof := await edits.prove(obj, edit)
                 ):
                     self.proofs.setdefault(proof.problem.key, proof)
@@ -160,7 +160,7 @@ class RouteTest:
         self.converted += 1
         self.generator.record(obj)
         differences = self.route.differences(obj, trip)
-        self.equivalent.update(part.field for outcome, part, _ in differences if outcome is Outcome.EQUIVALENT)
+        self.equivalent.update(other.field for other in differences if other.outcome is Outcome.EQUIVALENT)
         problems = await self.route.losses(obj, trip, is_generated=is_generated) + self.route.invalid_results(obj, trip)
         self._note_filled(trip)
         new = {problem.key: problem for problem in problems if problem.key not in self.proofs}

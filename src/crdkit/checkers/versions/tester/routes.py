@@ -9,18 +9,18 @@ from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.conversion.converter import convert_and_prune
+from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_empty_or_zero
 from crdkit.checkers.dry_run.result import ValidationError
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.checkers.samples.built_in_types import has_built_in_default
-from crdkit.checkers.samples.nodes import SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.comparison import Difference, Outcome, compare, describe, is_blank
-from crdkit.checkers.versions.fields import Part, Path, locate, whole
 from crdkit.checkers.versions.tester.conversions import TimedConverter
+from crdkit.checkers.versions.tester.fields import Part, whole
 from crdkit.checkers.versions.tester.problems import Problem, Rule, Step, Verb
 
 _DIFFERENCES: Final = {
@@ -52,7 +52,7 @@ class Trip:
 
     views: list[JsonObject] = field(default_factory=list)
     """The object as a client would read it after each conversion."""
-    pruned: list[str] = field(default_factory=list)
+    pruned: list[FieldPath] = field(default_factory=list)
     """The paths that were pruned from the first view."""
     failure: Failure | None = None
 
@@ -111,7 +111,7 @@ class Route:
 
     def differences(self, obj: JsonObject, trip: Trip) -> list[Difference]:
         """Compare an object with the result of its trip, which must not have failed."""
-        return list(compare(self.source.root, self.decode(obj), trip.views[-1]))
+        return list(compare_resources(self.decode(obj), trip.views[-1], self.source.root.schema))
 
     def invalid_results(self, obj: JsonObject, trip: Trip) -> list[Problem]:
         """Return what the other version prunes or rejects, for a trip that has not failed."""
@@ -122,50 +122,48 @@ class Route:
         differences = [other for other in self.differences(obj, trip) if other.outcome is not Outcome.EQUIVALENT]
         defaulted = await self._defaulted(obj, differences)
         problems = []
-        for outcome, part, after in differences:
-            rule, message = _DIFFERENCES[outcome]
-            if part.path in defaulted and part.value is ABSENT:
+        for difference in differences:
+            path = difference.path
+            rule, message = _DIFFERENCES[difference.outcome]
+            if path in defaulted and difference.before is ABSENT:
                 rule = Rule.DEFAULT_ADDED
                 message = "gets a default in {}"
-            elif part.path in defaulted and self._is_unset_in_kubernetes(part, after):
+            elif path in defaulted and self._is_unset_in_kubernetes(difference):
                 rule, message = _DIFFERENCES[Outcome.AMBIGUOUS]
-            elif part.path in defaulted:
+            elif path in defaulted:
                 rule = Rule.ZERO_VALUE_LOST
                 message = "the default replaces a zero or empty value in {}"
-            elif is_generated and part.path[0] != "metadata" and len(part.path) > len(part.field):
+            elif is_generated and path[0] != "metadata" and len(path) > len(difference.field):
                 rule = Rule.UNUSUAL_VALUE
                 message = "made-up fields in it do not survive {}"
-            problems.append(Problem(rule, part.field, message.format(self.name), describe(part, after), part.path))
+            problems.append(Problem(rule, difference.field, message.format(self.name), str(difference), path))
         return problems
 
-    def _is_unset_in_kubernetes(self, part: Part, after: Json) -> bool:
+    def _is_unset_in_kubernetes(self, difference: Difference) -> bool:
         """Return whether an empty string in an embedded built-in type got the default that Kubernetes gives it too."""
-        if part.value != "" or after not in (ABSENT, part.node.schema.default):
+        if difference.before != "" or difference.after not in (ABSENT, difference.schema.default):
             return False
-        return has_built_in_default(self.source.root, part.field)
+        return has_built_in_default(self.source.root, difference.field)
 
-    async def _defaulted(self, obj: JsonObject, differences: list[Difference]) -> set[Path]:
+    async def _defaulted(self, obj: JsonObject, differences: list[Difference]) -> set[FieldPath]:
         """Return the paths at which a default, and not the conversion, has replaced an absent, empty or zero value."""
-        blank = [other for other in differences if other.part.value is ABSENT or is_blank(other.part.value)]
-        paths = {part.path for outcome, part, _ in blank if outcome is Outcome.LOST and part.node.schema.has_default}
-        replaced = {part.path for outcome, part, _ in blank if outcome in (Outcome.ADDED, Outcome.CHANGED)}
+        unset = [difference for difference in differences if is_empty_or_zero(difference.before)]
+        omitted = {other.path for other in unset if other.outcome is Outcome.LOST and other.schema.has_default}
+        replaced = _replaced_fields(unset)
         if not replaced:
-            return paths
+            return omitted
         plain = await self.run(obj, defaults=False)
         if plain.failure:
-            return paths
-        remaining = [
-            other for other in self.differences(obj, plain) if other.outcome in (Outcome.ADDED, Outcome.CHANGED)
-        ]
-        return paths | (replaced - {other.part.path for other in remaining})
+            return omitted
+        return omitted | (replaced - _replaced_fields(self.differences(obj, plain)))
 
     def _pruned(self, trip: Trip) -> Iterator[Problem]:
         target = self.samplers[1]
         message = f"the conversion from {self.versions[0].name} returns this field, which {target.version.name} lacks"
         for path in trip.pruned:
-            part = locate(whole(target.root, trip.views[0]), path)
+            part = whole(target.root, trip.views[0]).find(path)
             # Server-side apply accepts any field in an object without properties, such as Go's creationTimestamp.
-            if part.node.properties and not path.startswith("metadata."):
+            if part.node.properties and not path.is_within(METADATA):
                 yield Problem(
                     Rule.RESULT_PRUNED, part.field, message, f".{path}: field not declared in schema", part.path
                 )
@@ -178,7 +176,7 @@ class Route:
     def _rejected(self, obj: JsonObject, trip: Trip) -> Iterator[Problem]:
         target = self.samplers[self._first_served()]
         result = self.first_result(trip)
-        errors = [(locate(result, error.path), error) for error in write_errors(target, result.value)]
+        errors = [(result.find(error.location), error) for error in write_errors(target, result.value)]
         if not errors:
             return
         parts = whole(self.source.root, self.decode(obj)).walk()
@@ -193,7 +191,7 @@ class Route:
             else:
                 yield self.rejection(part.field, str(error))._replace(path=part.path)
 
-    def rejection(self, field: SchemaPath, error: str) -> Problem:
+    def rejection(self, field: FieldPath, error: str) -> Problem:
         """Return the problem that the conversion is to blame for an invalid ``field`` in the `first_result`."""
         target = self.versions[self._first_served()]
         message = f"the conversion from {self.versions[0].name} returns an object that {target.name} rejects"
@@ -223,6 +221,10 @@ class Route:
         if any(version.storage for version in self.versions):
             return []
         return [Step(Verb.STORE, self.other.version.name)]
+
+
+def _replaced_fields(differences: list[Difference]) -> set[FieldPath]:
+    return {difference.path for difference in differences if difference.outcome in (Outcome.ADDED, Outcome.CHANGED)}
 
 
 def _is_passed_on(part: Part, arbitrary: list[Json]) -> bool:

@@ -5,16 +5,19 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TypeAlias
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Step
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.comparison import CONVERTIBLE_METADATA
 from crdkit.checkers.samples.nodes import Node
-from crdkit.checkers.versions.fields import Part, Path, replaced, whole
+from crdkit.checkers.versions.tester.fields import Part, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 
 Condition: TypeAlias = Callable[[JsonObject], Awaitable[bool]]
 """Says whether an object is valid and shows the problem."""
 
 
-async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, hint: Path = ()) -> JsonObject:
+async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, hint: FieldPath = ROOT) -> JsonObject:
     """Return a copy of ``obj`` from which no optional field, item or key can be removed without losing ``shows``.
 
     Values that do not matter become ordinary ones from ``generator``. ``hint`` is the path of the value that probably
@@ -22,7 +25,7 @@ async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, 
     """
     root = generator.root
     shrinker = _Shrinker(root, obj, shows)
-    metadata = {name: value for name, value in obj["metadata"].items() if name not in ("labels", "annotations")}
+    metadata = {name: value for name, value in obj["metadata"].items() if name not in CONVERTIBLE_METADATA}
     # The value may depend on others nearby, so more and more of what is around it stays.
     for length in range(len(hint), 0, -1):
         if await shrinker.attempt(_only(whole(root, obj), hint[:length]) | {"metadata": metadata}):
@@ -30,22 +33,22 @@ async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, 
     while True:  # Removing one field can make another unnecessary.
         previous = shrinker.obj
         await shrinker.attempt(previous | {"metadata": metadata})
-        await shrinker.reduce(())
+        await shrinker.reduce(ROOT)
         if shrinker.obj is previous:
             break
     for part in whole(root, previous).walk():
         ordinary = generator.ordinary_value(part)
         if ordinary is not part.value:
-            await shrinker.attempt(replaced(shrinker.obj, part.path, ordinary))
+            await shrinker.attempt(paths.replace(shrinker.obj, part.path, ordinary))
     return shrinker.obj
 
 
-def _only(part: Part, path: Path) -> Json:
+def _only(part: Part, path: FieldPath) -> Json:
     """Return the value of a part with only what the schema demands, and the value at ``path`` in the whole object."""
     children = part.children()
     if part.path == path or not children:
         return part.value
-    kept = [child for child in children if child.path == path[: len(child.path)] or not child.is_optional]
+    kept = [child for child in children if path.is_within(child.path) or not child.is_optional]
     if isinstance(part.value, list):
         return [_only(child, path) for child in kept or children[: part.node.schema.min_items or 0]]
     fields = {child.path[-1] for child in children}
@@ -70,7 +73,7 @@ class _Shrinker:
         self.obj = candidate
         return True
 
-    async def reduce(self, path: Path) -> None:
+    async def reduce(self, path: FieldPath) -> None:
         """Remove as much as possible from the value at ``path``."""
         optional = [child.path[-1] for child in self._part(path).children() if child.is_optional]
         if len(optional) > 1:
@@ -78,10 +81,10 @@ class _Shrinker:
         for child in self._part(path).children():
             await self.reduce(child.path)
         # A part with something needed in it is needed too, which saves an attempt at each level of a deep object.
-        if len(optional) == 1 and not any(inner.is_optional for inner in self._part((*path, *optional)).walk()):
+        if len(optional) == 1 and not any(inner.is_optional for inner in self._part(path.join(optional)).walk()):
             await self._remove(path, optional)
 
-    async def _remove(self, path: Path, keys: list[str | int]) -> None:
+    async def _remove(self, path: FieldPath, keys: list[Step]) -> None:
         """Remove some keys or indexes from the value at ``path``: all at once if possible, or else in halves."""
         if not keys:
             return
@@ -91,16 +94,11 @@ class _Shrinker:
             smaller = [item for index, item in enumerate(value) if index not in keys]
         else:
             smaller = {key: item for key, item in value.items() if key not in keys}
-        if await self.attempt(replaced(self.obj, path, smaller) if path else smaller) or len(keys) == 1:
+        if await self.attempt(paths.replace(self.obj, path, smaller)) or len(keys) == 1:
             return
         middle = len(keys) // 2
         await self._remove(path, keys[middle:])  # The later items go first, so that the other indexes stay right.
         await self._remove(path, keys[:middle])
 
-    def _part(self, path: Path) -> Part:
-        part = whole(self._root, self.obj)
-        for key in path:
-            child = part.child(key)
-            assert child is not None
-            part = child
-        return part
+    def _part(self, path: FieldPath) -> Part:
+        return whole(self._root, self.obj).find(path)

@@ -11,6 +11,7 @@ from itertools import islice
 from typing import Final, TypeAlias
 
 from crdkit.apimachinery.meta.offload import run_sync
+from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import value_at
 from crdkit.apiserver.conversion.converter import Converter, NoneConverter
@@ -18,11 +19,9 @@ from crdkit.apiserver.conversion.function import ConversionFunction, FunctionCon
 from crdkit.checkers import limits
 from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
 from crdkit.checkers.limits import TIME_LIMIT_SECONDS
-from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.report.findings import Severity, field_text
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
-from crdkit.checkers.samples.nodes import SchemaPath, format_schema_path
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.fields import all_fields, subfields
 from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreachable
 from crdkit.checkers.versions.tester.grouping import group_by_cause
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, Proof, Rule
@@ -189,8 +188,8 @@ class ConversionTest:
 
     def _coverage(self) -> tuple[list[str], list[str], list[str]]:
         """Return the fields that were exercised on all routes, the others, and those with equivalent values."""
-        routes: Counter[tuple[str, SchemaPath]] = Counter()
-        changed_form: set[tuple[str, SchemaPath]] = set()
+        routes: Counter[tuple[str, FieldPath]] = Counter()
+        changed_form: set[tuple[str, FieldPath]] = set()
         for (name, *_), test in self._tests.items():
             routes.update((name, field) for field in test.generator.exercised)
             changed_form.update((name, field) for field in test.equivalent)
@@ -198,11 +197,11 @@ class ConversionTest:
         not_exercised = []
         equivalent = []
         for name in self.crd.versions:
-            for field, node in all_fields(self._samplers[name].root):
-                label = f"{name} {format_schema_path(field)}"
+            for field, node in self._samplers[name].root.descendants():
+                label = f"{name} {format_path(field)}"
                 if (name, field) in changed_form:
                     equivalent.append(label)
-                if subfields(node):
+                if node.subfields:
                     continue
                 if routes[name, field] == self._count_routes(name):
                     exercised.append(label)
@@ -230,15 +229,15 @@ def _findings(tests: _Tests, deadline: float) -> list[ConversionFinding]:
 def _finding(test: RouteTest, proof: Proof, cause: int) -> ConversionFinding:
     problem = proof.problem
     version = test.route.versions[1 if problem.rule in ABOUT_THE_RESULT else 0]
-    field = format_schema_path(problem.field) if problem.field else ""
     return ConversionFinding(
         problem.rule.id,
         problem.rule.severity,
         version.name,
-        field,
+        field_text(problem.field),
         problem.message,
         proof.example,
         proof.steps,
         problem.result,
         cause,
+        path=problem.field,
     )

@@ -6,6 +6,7 @@ from typing import Any
 
 import click
 
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.checkers import limits
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Severity
@@ -30,6 +31,7 @@ from crdkit.cli import conversion, inputs, options, reporting
 @click.option(
     "--ignore-field",
     multiple=True,
+    type=options.FIELD_PATH,
     metavar="PATTERN",
     help="Ignore findings at or below a field, such as status. Repeatable.",
 )
@@ -43,7 +45,7 @@ def test(
     *,
     paths: tuple[str, ...],
     reading: ReadOptions,
-    ignore_field: tuple[str, ...],
+    ignore_field: tuple[FieldPath, ...],
     fail_on: options.FailOn,
     output: str,
     verbose: bool,

@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.version import KubeVersion
 
 LABEL_PREFIX: Final = "pod-security.kubernetes.io/"
@@ -58,6 +59,6 @@ def validate_labels(labels: Mapping[str, str]) -> Iterator[FieldError]:
     for mode in ("enforce", "audit", "warn"):
         level, version = LABEL_PREFIX + mode, f"{LABEL_PREFIX}{mode}-version"
         if level in labels and labels[level] not in LEVELS:
-            yield errors.invalid(f"metadata.labels[{level}]", labels[level], f"must be one of {', '.join(LEVELS)}")
+            yield errors.invalid((METADATA / "labels").key(level), labels[level], f"must be one of {', '.join(LEVELS)}")
         if version in labels and not _VERSION.fullmatch(labels[version]):
-            yield errors.invalid(f"metadata.labels[{version}]", labels[version], 'must be "latest" or "v1.x"')
+            yield errors.invalid((METADATA / "labels").key(version), labels[version], 'must be "latest" or "v1.x"')

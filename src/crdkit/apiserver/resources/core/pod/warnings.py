@@ -61,7 +61,7 @@ def _all_warnings(pod: JsonObject, root: FieldPath, kube: KubeVersion) -> Iterat
     containers = containers_with_paths(spec, path)
     yield from _scheduling_warnings(spec, path, kube)
     if annotations := pod["metadata"].get("annotations"):
-        for key, message in _annotation_warnings(annotations, spec, is_template=root is not ROOT):
+        for key, message in _annotation_warnings(annotations, spec, is_template=root != ROOT):
             yield f"{root / 'metadata'}.annotations[{key}]: {message}"
     yield from _volume_warnings(spec, path)
     yield from _merge_key_warnings(spec, path)

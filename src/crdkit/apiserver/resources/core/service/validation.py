@@ -142,7 +142,7 @@ def _validate_source_ranges(new: JsonObject, old: JsonObject | None, scope: Scop
     stored = set(_source_ranges(old)[1] if old else ())
     for index, cidr in enumerate(ranges):
         if cidr not in stored:
-            yield from validate_cidr(cidr.strip(), path.index(index) if path.parent is SPEC else path, scope)
+            yield from validate_cidr(cidr.strip(), path.index(index) if path.parent == SPEC else path, scope)
 
 
 def _validate_load_balancer_class(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:

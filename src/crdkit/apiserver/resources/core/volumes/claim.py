@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.quantity import Quantity
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
@@ -96,7 +96,7 @@ def _validate_class_annotation(new: JsonObject, old: JsonObject) -> Iterator[Fie
     value, previous = annotated_class(new) or "", annotated_class(old) or ""
     moved = not value and "storageClassName" not in old["spec"] and new["spec"].get("storageClassName") == previous
     if value != previous and not moved:
-        yield errors.invalid(f"metadata.annotations.{CLASS_ANNOTATION}", value, "field is immutable")
+        yield errors.invalid(METADATA / "annotations" / CLASS_ANNOTATION, value, "field is immutable")
 
 
 def _validate_resize_states(states: JsonObject, path: FieldPath, _scope: Scope) -> list[FieldError]:
@@ -170,7 +170,9 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
             )
         size, capacity = requested_size(new), quantity(_capacity(old["status"]))
         if size.compare(requested_size(old)) < 0 and size.compare(capacity) <= 0:
-            yield errors.forbidden("spec.resources.requests.storage", "field can not be less than status.capacity")
+            yield errors.forbidden(
+                SPEC / "resources" / "requests" / "storage", "field can not be less than status.capacity"
+            )
         yield from immutable("string", spec["volumeMode"], old["spec"]["volumeMode"], ROOT / "volumeMode", self.kube)
         name = spec.get("volumeAttributesClassName")
         cleared = not name and name != old["spec"].get("volumeAttributesClassName")

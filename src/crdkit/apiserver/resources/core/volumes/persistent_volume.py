@@ -10,7 +10,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors, time
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.scheme.error_values import error_value
@@ -156,7 +156,7 @@ class PersistentVolumeStrategy(BuiltinStrategy):
         yield from _validate_source_constraints(obj)
         if _MOUNT_OPTIONS in annotations_of(obj) and obj["spec"].keys() & WITHOUT_MOUNT_ANNOTATION:
             yield errors.forbidden(
-                f"metadata.annotations.{_MOUNT_OPTIONS}", "may not specify mount options for this volume type"
+                METADATA / "annotations" / _MOUNT_OPTIONS, "may not specify mount options for this volume type"
             )
 
     @override
@@ -173,7 +173,9 @@ class PersistentVolumeStrategy(BuiltinStrategy):
         yield from immutable("string", spec["volumeMode"], old_spec["volumeMode"], ROOT / "volumeMode", self.kube)
         if "nodeAffinity" in old_spec and not _keeps_affinity(spec, old_spec):
             value = error_value("*core.v1.VolumeNodeAffinity", spec.get("nodeAffinity"), self.kube)
-            yield errors.invalid("nodeAffinity", value, "field is immutable, except for updating from beta label to GA")
+            yield errors.invalid(
+                ROOT / "nodeAffinity", value, "field is immutable, except for updating from beta label to GA"
+            )
         if "volumeAttributesClassName" in old_spec.keys() - spec.keys():
             yield errors.forbidden(SPEC / "volumeAttributesClassName", "update from non-nil value to nil is forbidden")
 
@@ -190,6 +192,8 @@ class PersistentVolumeStrategy(BuiltinStrategy):
                 "Instead, the recommended approach is to use dynamic provisioning."
             )
         for index, term in enumerate(_affinity_terms(spec)):
-            yield from term_warnings(term, (SPEC / "nodeAffinity.required.nodeSelectorTerms").index(index), self.kube)
+            yield from term_warnings(
+                term, (SPEC / "nodeAffinity" / "required" / "nodeSelectorTerms").index(index), self.kube
+            )
         if "flocker" not in spec and "quobyte" not in spec:  # These two cause warnings only in pods.
             yield from deprecated_source_warnings(spec, SPEC)

@@ -55,7 +55,9 @@ def validate_selector_matches(spec: JsonObject, path: FieldPath, scope: Scope) -
     selector, labels = spec.get("selector"), spec["template"]["metadata"].get("labels")
     if selector is None or not structured_selectors.matches(selector, labels or {}):
         value = error_value("map[string]string", labels, scope.kube)
-        yield errors.invalid(path / "template.metadata.labels", value, "`selector` does not match template `labels`")
+        yield errors.invalid(
+            path / "template" / "metadata" / "labels", value, "`selector` does not match template `labels`"
+        )
 
 
 def required_selector(kind: str, *checks: Check, malformed: str) -> Check:
@@ -84,7 +86,7 @@ def long_running(kind: str) -> Check:
         forbid("activeDeadlineSeconds", detail=f"activeDeadlineSeconds in {kind} is not Supported"),
         restartPolicy=one_of("Always"),
     )
-    return lambda spec, path, scope: pod_spec(spec["template"]["spec"], path / "template.spec", scope)
+    return lambda spec, path, scope: pod_spec(spec["template"]["spec"], path / "template" / "spec", scope)
 
 
 def replica_counts(*subsets: str, ready_label: str = "readyReplicas") -> Check:

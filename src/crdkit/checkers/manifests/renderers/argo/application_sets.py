@@ -14,6 +14,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at
@@ -50,20 +51,24 @@ class ApplicationSets(Deployer):
             for generator in items_at(owner.value, "spec", "generators"):
                 applications += self._generate(owner, generator)
         except DocumentError as error:
-            yield failure(owner, str(error), "spec.template")
+            yield failure(owner, str(error), SPEC / "template")
             return
         valid = []
         counts = Counter(string_at(application, "metadata", "name") for application in applications)
         for name, count in counts.items():
             if problems := names.dns1123_subdomain(name):
                 yield failure(
-                    owner, f'the Application name "{name}" is invalid: {problems[0]}', "spec.template.metadata.name"
+                    owner,
+                    f'the Application name "{name}" is invalid: {problems[0]}',
+                    SPEC / "template" / "metadata" / "name",
                 )
             elif count > 1:
-                yield failure(owner, f'{count} Applications are named "{name}"', "spec.template.metadata.name")
+                yield failure(
+                    owner, f'{count} Applications are named "{name}"', SPEC / "template" / "metadata" / "name"
+                )
             else:
                 valid.append(name)
-        place = f"{owner.list_path}.spec.template".lstrip(".")
+        place = owner.list_path / "spec" / "template"
         inputs = [
             Input(owner.file, replace(owner, value=application, list_path=place, duplicates=(), assumptions=()))
             for application in applications

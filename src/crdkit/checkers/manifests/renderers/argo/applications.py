@@ -13,6 +13,7 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests import documents, files, globs
@@ -53,8 +54,8 @@ class Applications(Deployer):
         options = [str(option) for option in items_at(spec, "syncPolicy", "syncOptions")]
         # Argo CD reads Force only from the annotation of an object.
         origin = origin._replace(sync_options=tuple(option for option in options if not option.startswith("Force=")))
-        listed = {f"spec.sources[{index}]": source for index, source in enumerate(items_at(spec, "sources"))}
-        for path, settings in (listed or {"spec.source": spec.get("source")}).items():
+        listed = {(SPEC / "sources").index(index): source for index, source in enumerate(items_at(spec, "sources"))}
+        for path, settings in (listed or {SPEC / "source": spec.get("source")}).items():
             if not isinstance(settings, dict):
                 raise NotChecked(Reason.UNSUPPORTED, "an Application without a source")
             if settings.get("ref") and not (settings.get("path") or settings.get("chart")):
@@ -139,7 +140,7 @@ class Applications(Deployer):
         for file, document in (item for path in paths for item in self.tree.read(path)):
             if isinstance(document, Document) and group_kind(document.value).group == "kustomize.config.k8s.io":
                 message = "Argo CD reads this directory as plain manifests, and would try to apply the kustomization"
-                yield Input(file, DocumentError(message, document.line("kind")))
+                yield Input(file, DocumentError(message, document.line(ROOT / "kind")))
             else:
                 yield Input(file, document)
 
@@ -152,7 +153,7 @@ def _managed_namespace(application: Document) -> Document | None:
     if not (labels and name and "CreateNamespace=true" in items_at(policy, "syncOptions")):
         return None
     value = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}
-    line = application.line("spec.syncPolicy.managedNamespaceMetadata")
+    line = application.line(SPEC / "syncPolicy" / "managedNamespaceMetadata")
     return Document(application.file, value, documents.Source(b"", line))
 
 

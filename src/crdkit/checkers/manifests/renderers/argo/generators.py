@@ -12,10 +12,11 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt, json, yaml
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests import documents, fields, globs
+from crdkit.checkers.manifests import documents, globs
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.renderers import installation, repositories
 from crdkit.checkers.manifests.renderers.argo.templates import Templates
@@ -74,7 +75,7 @@ class Generators:
         if not all(isinstance(element, dict) for element in elements):
             raise NoInput("each element of a list generator must be a mapping")
         if not self._templates.is_go:
-            for path, value in (pair for element in elements for pair in fields.scalars(element)):
+            for path, value in (pair for element in elements for pair in paths.scalars(element)):
                 if not isinstance(value, str) or len(path) != (2 if path[0] == "values" else 1):
                     raise NoInput(f"without goTemplate, the parameter {path[0]} of a list generator must be a string")
             elements = list(map(flattened, elements))
@@ -213,7 +214,7 @@ def _by_keys(parameter_sets: Sequence[JsonObject], keys: Sequence[str]) -> dict[
 
 def flattened(parameters: JsonObject) -> dict[str, str]:
     """Return parameters as strings, with names such as ``cluster.name``."""
-    return {".".join(map(str, path)): fmt.format_value(value) for path, value in fields.scalars(parameters)}
+    return {".".join(map(str, path)): fmt.format_value(value) for path, value in paths.scalars(parameters)}
 
 
 def _normalized(name: str) -> str:

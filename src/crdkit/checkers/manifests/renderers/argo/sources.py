@@ -10,6 +10,7 @@ from itertools import takewhile
 from pathlib import Path
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests import files, globs, sources
@@ -34,7 +35,7 @@ _COMMIT: Final = "abcdef0"
 class Source:
     """The source ``spec`` at a field ``path`` of an Application."""
 
-    def __init__(self, tree: Tree, application: Document, path: str, spec: JsonObject) -> None:
+    def __init__(self, tree: Tree, application: Document, path: FieldPath, spec: JsonObject) -> None:
         self.application = application
         self.spec = dict(spec)
         self.name = string_at(application.value, "metadata", "name")
@@ -103,9 +104,9 @@ class Source:
             except NotChecked as error:
                 missing_input = missing_input or Unchecked(Reason.NOT_IN_INPUT, f"{name}: {error.record}")
         if isinstance(inline := value_at(helm, "valuesObject"), dict):
-            values.append(releases.embedded(self.application, f"{self._path}.helm.valuesObject", inline))
+            values.append(releases.embedded(self.application, self._path / "helm" / "valuesObject", inline))
         elif text := string_at(helm, "values"):
-            values += releases.parse_embedded(self.application, f"{self._path}.helm.values", text)
+            values += releases.parse_embedded(self.application, self._path / "helm" / "values", text)
         return Release(
             chart=chart,
             tool=Tool.ARGO_CD,
@@ -123,7 +124,7 @@ class Source:
         return [
             releases.embedded(
                 self.application,
-                f"{self._path}.helm.parameters[{index}]",
+                (self._path / "helm" / "parameters").index(index),
                 {string_at(entry, "name"): self.expand(string_at(entry, "value"))},
             )
             for index, entry in enumerate(items_at(self.spec, "helm", "parameters"))

@@ -12,8 +12,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import items_at
-from crdkit.checkers.manifests import fields
+from crdkit.apimachinery.meta.values import items_at, mapped
 from crdkit.checkers.manifests.documents import DocumentError
 from crdkit.checkers.manifests.renderers.helm import template
 from crdkit.checkers.manifests.tree import Tree
@@ -178,4 +177,4 @@ def _strings(value: Json) -> Iterator[str]:
 
 
 def _with_texts(value: Json, texts: dict[str, str]) -> Json:
-    return fields.mapped(value, lambda text: texts.get(text, text))
+    return mapped(value, lambda text: texts.get(text, text))

@@ -15,6 +15,7 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests import files
@@ -58,7 +59,7 @@ class HelmReleases(Deployer):
             release = self._with_values_from(release, owner, reference, parameters)
         if isinstance(spec.get("values"), dict):
             release = replace(
-                release, values=[*release.values, releases.embedded(owner, "spec.values", spec["values"])]
+                release, values=[*release.values, releases.embedded(owner, SPEC / "values", spec["values"])]
             )
         release = replace(release, post_render=partial(_post_render, self.tree, spec, release))
         if release.unknown or "sops" in owner.value:
@@ -162,7 +163,7 @@ class HelmReleases(Deployer):
                 text = f"${{{variable}}}"
                 release = replace(release, unknown=release.unknown | {variable})
             if source:
-                parameters.append(releases.embedded(source, f"data.{key}", {path: text}))
+                parameters.append(releases.embedded(source, ROOT / "data" / key, {path: text}))
             return replace(release, flags=[*release.flags, _parameter_flag(reference, path, text)])
         if source is None or is_unknown:
             return replace(release, missing_input=release.missing_input or Unchecked(Reason.NEEDS_CLUSTER, name))
@@ -173,12 +174,12 @@ class HelmReleases(Deployer):
         tree = self.tree
         if source.source.data:
             field = "stringData" if "stringData" in source.value else "data"
-            return releases.parse_embedded(source, f"{field}.{key}", text)
+            return releases.parse_embedded(source, ROOT / field / key, text)
         nearby = tree.below(files.locate(source.file).parent)
         originals = [path for path in nearby if tree.content(path) == text.encode()]
         originals += [path for path in nearby if path.name == key]
         if not originals:
-            return releases.parse_embedded(source, "", text)
+            return releases.parse_embedded(source, ROOT, text)
         return releases.parse_values(text.encode(), tree.name(originals[0]), 1)
 
 

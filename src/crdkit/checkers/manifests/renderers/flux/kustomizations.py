@@ -16,6 +16,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files
@@ -97,7 +98,7 @@ class Kustomizations(Renderer):
         try:
             root, directory = repository.find(path)
         except NoInput as error:
-            yield failure(document, str(error), "spec.path")
+            yield failure(document, str(error), SPEC / "path")
             return
         if directory == root and not repository.is_own:
             raise NotChecked(Reason.OTHER_REPOSITORY, f"the root of {repository.url or 'its source'}")
@@ -222,7 +223,7 @@ def _undecrypted(owner: Document, inputs: list[Input]) -> Iterator[Input]:
     """Yield an error for each encrypted Secret, given that its Kustomization does not decrypt."""
     for document in documents.objects(inputs):
         if document.value.get("kind") == "Secret" and isinstance(document.value.get("sops"), dict):
-            yield document.error("", f"encrypted with SOPS, but {display_name(owner.value)} has no spec.decryption")
+            yield document.error(ROOT, f"encrypted with SOPS, but {display_name(owner.value)} has no spec.decryption")
 
 
 def _maybe_with_namespace(cause: Unchecked, document: Document) -> Document:

@@ -8,9 +8,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests import documents, fields, variables
+from crdkit.checkers.manifests import documents, variables
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.origin import Overlay, Substitution
 from crdkit.checkers.manifests.renderers import installation
@@ -108,7 +110,7 @@ class PostBuild:
         for name in values:
             if name != OTHERS and not (name.isascii() and name.isidentifier()):
                 message = f'Flux rejects the variable name "{name}"; it allows letters, digits and underscores'
-                yield self._kustomization.error("spec.postBuild", message)
+                yield self._kustomization.error(SPEC / "postBuild", message)
 
     def _unset_variables(self, inputs: list[Input], known: Collection[str]) -> Iterator[Input]:
         """Yield an error for each variable that has neither a value nor a default, unless it may get one elsewhere."""
@@ -118,8 +120,8 @@ class PostBuild:
                 if self._incomplete:
                     self._tree.coverage.mark(document, self._incomplete._replace(message=message))
                     continue
-                paths = (path for path, value in fields.scalars(document.value) if f"${{{name}" in str(value))
-                yield document.error(fields.field_path(next(paths, ())), message)
+                uses = (path for path, value in paths.scalars(document.value) if f"${{{name}" in str(value))
+                yield document.error(next(uses, ROOT), message)
 
 
 def _never_substituted(document: Document) -> Document:

@@ -9,9 +9,9 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json, yaml
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import value_at
-from crdkit.checkers.manifests import fields
+from crdkit.apimachinery.meta.values import mapped, value_at, without
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart, is_template
 from crdkit.checkers.manifests.renderers.helm.schemas import SCHEMA, is_schema
 from crdkit.checkers.manifests.renderers.helm.template import Command
@@ -47,9 +47,7 @@ def variables_for_schema(command: Command) -> Iterator[Alternative]:
     """Yield the command without the values that have a variable, so that the schema does not see a stand-in."""
     if names := _variables(command):
         is_unknown = command.stand_ins.is_in
-        values = [
-            fields.without(values, lambda name, item: is_unknown(name) or is_unknown(item)) for values in command.values
-        ]
+        values = [without(values, lambda name, item: is_unknown(name) or is_unknown(item)) for values in command.values]
         flags = [flag for flag in command.flags if not (flag.startswith("--set") and is_unknown(flag))]
         yield Alternative(
             Unchecked(Reason.NEEDS_VARIABLE, ", ".join(names)), replace(command, values=values, flags=flags)
@@ -64,7 +62,7 @@ def variables_for_templates(command: Command) -> Iterator[Alternative]:
     cause = Unchecked(Reason.NEEDS_VARIABLE, ", ".join(names))
     yield Alternative(cause, replace(command, stand_ins=command.stand_ins.as_host_names()))
     yield Alternative(cause, command.with_templates(_without_fail))
-    scalars = [value for values in command.values for _, value in fields.scalars(values)]
+    scalars = [value for values in command.values for _, value in paths.scalars(values)]
     texts = list(dict.fromkeys(filter(command.stand_ins.is_whole, scalars)))
     for group in (texts, *([text] for text in texts[:_MAX_PROBED] if len(texts) > 1)):
         for scalar in (True, 1):
@@ -96,11 +94,9 @@ def without_demands(command: Command) -> Command:
     changed = {}
     for name, content in command.package.items():
         if is_schema(name):
-            changed[name] = edited(content, partial(fields.without, is_removed=_is_demand))
+            changed[name] = edited(content, partial(without, is_removed=_is_demand))
             values_name = name.removesuffix(SCHEMA) + VALUES
-            changed[values_name] = edited(
-                command.package.get(values_name, b""), partial(fields.without, is_removed=_is_empty)
-            )
+            changed[values_name] = edited(command.package.get(values_name, b""), partial(without, is_removed=_is_unset))
     return command.with_files(changed).with_templates(lambda text: _REQUIRED.sub(b"and", _without_fail(text)))
 
 
@@ -115,7 +111,7 @@ def null_defaults(command: Command) -> Iterator[Alternative]:
 
 def accepting_any_keys(command: Command) -> Command:
     """Return a command whose schemas do not have ``additionalProperties``."""
-    edit = partial(fields.without, is_removed=lambda name, item: name == "additionalProperties" and item is False)
+    edit = partial(without, is_removed=lambda name, item: name == "additionalProperties" and item is False)
     return command.with_files({name: edited(data, edit) for name, data in command.package.items() if is_schema(name)})
 
 
@@ -132,7 +128,7 @@ def _is_demand(keyword: str, value: Json) -> bool:
     return keyword in _DEMANDS and not isinstance(value, dict)  # With a mapping, it is the name of a property.
 
 
-def _is_empty(_name: str, value: Json) -> bool:
+def _is_unset(_name: str, value: Json) -> bool:
     return value in (None, "")
 
 
@@ -158,4 +154,4 @@ def edited(content: bytes, edit: Callable[..., Json]) -> bytes:
 
 
 def _replaced(values: Json, old: Collection[str | None], new: Json) -> Json:
-    return fields.mapped(values, lambda value: new if value in old else value)
+    return mapped(values, lambda value: new if value in old else value)

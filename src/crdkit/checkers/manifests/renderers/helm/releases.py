@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests import documents, files, helm_values
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput, Source
@@ -46,7 +47,7 @@ def prepare(
     defaults = tree.objects(defaults_file) if defaults_file in tree.listing.found else []
 
     def trace(rendered: Sequence[Document]) -> Iterator[Input]:
-        line = owner.line("metadata.name")
+        line = owner.line(METADATA / "name")
         for document in rendered:
             tree.coverage.used.add(chart.source(document.template))
             placed = in_namespace(at_line(owner.file, line, document), namespace)
@@ -95,7 +96,7 @@ def parse_values(text: bytes, file: str, line: int) -> list[Document]:
     return result
 
 
-def parse_embedded(document: Document, path: str, text: str) -> list[Document]:
+def parse_embedded(document: Document, path: FieldPath, text: str) -> list[Document]:
     """Return the values in the text of a field. Raises `NoInput`.
 
     They have their own lines if the file has the text as a block, and otherwise all have the line of the field.
@@ -109,9 +110,9 @@ def parse_embedded(document: Document, path: str, text: str) -> list[Document]:
     return [replace(value, source=Source(b"", line)) for value in values]
 
 
-def embedded(document: Document, path: str, value: JsonObject) -> Document:
+def embedded(document: Document, path: FieldPath, value: JsonObject) -> Document:
     """Return the values in a field of a document, with their lines."""
-    return Document(document.file, value, document.source, f"{document.list_path}.{path}".lstrip("."))
+    return Document(document.file, value, document.source, document.list_path.join(path))
 
 
 def in_namespace(document: Document, namespace: str) -> Document:
@@ -128,5 +129,5 @@ def _locate(owner: Document, values: Sequence[Document], error: DocumentError) -
     if match := _SCHEMA_PATH.search(str(error)):
         keys = [*match[1].split("/")[1:], *filter(None, [match[2]])]
         place = helm_values.at(values, keys) if keys else None
-    file, line = place or (owner.file, owner.line("metadata.name"))
+    file, line = place or (owner.file, owner.line(METADATA / "name"))
     return Input(file, DocumentError(f"{display_name(owner.value)}: {error}", line))

@@ -9,10 +9,11 @@ from typing import Final
 from urllib.parse import unquote, urldefrag, urljoin, urlsplit
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.patch.json_patch import split_pointer
-from crdkit.checkers.manifests import fields, sources
+from crdkit.checkers.manifests import sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.renderers.helm.charts import Chart, Package
 from crdkit.checkers.manifests.tree import Tree
@@ -68,7 +69,7 @@ class _Bundler:
         self._tree = tree
         self._schema = schema
         self._base = string_at(schema, "$id")
-        identifiers = (str(value) for path, value in fields.scalars(schema) if path[-1:] == ("$id",))
+        identifiers = (str(value) for path, value in paths.scalars(schema) if path[-1:] == ("$id",))
         self._own_urls = {urldefrag(urljoin(self._base, identifier)).url for identifier in identifiers}
         self._numbers: dict[str, int] = {}
         self._parts: dict[str, Json] = {}
@@ -78,7 +79,7 @@ class _Bundler:
         schema = self._visit(self._schema, self._base, is_remote=False)
         if self._parts:
             schema[_BUNDLE] = self._parts
-        for path, value in fields.scalars(schema):
+        for path, value in paths.scalars(schema):
             if path and path[-1] in _REFERENCES and _is_unsafe(str(value)):
                 raise NotChecked(Reason.UNSUPPORTED, f"a schema that refers to {value}")
         text = json.encode(schema)

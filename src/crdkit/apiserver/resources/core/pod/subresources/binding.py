@@ -12,6 +12,7 @@ from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import GroupResource, bad_request, conflict, unknown
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import all_kinds
@@ -54,9 +55,9 @@ async def bind(store: Store, pods: Resource, ctx: WriteContext, binding: JsonObj
 
 def _validate_target(target: JsonObject) -> Iterator[FieldError]:
     if target.get("kind", "Node") != "Node":
-        yield errors.not_supported("target.kind", target["kind"], ("Node", "<empty>"))
+        yield errors.not_supported(ROOT / "target" / "kind", target["kind"], ("Node", "<empty>"))
     if "name" not in target:
-        yield errors.required("target.name")
+        yield errors.required(ROOT / "target" / "name")
 
 
 def _assign(binding: JsonObject, info: ResourceInfo, pod: JsonObject) -> None:

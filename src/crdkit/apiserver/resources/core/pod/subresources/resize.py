@@ -137,7 +137,7 @@ def _validate_same_containers(new: JsonObject, old: JsonObject) -> Iterator[Fiel
         for index, container_name in enumerate(after):
             if container_name != before[index]:
                 yield errors.forbidden(
-                    f"spec.{name}[{index}].name", f"{name} may not be renamed or reordered on resize"
+                    (SPEC / name).index(index) / "name", f"{name} may not be renamed or reordered on resize"
                 )
 
 
@@ -146,4 +146,4 @@ def _validate_memory_limit(new: JsonObject, old: JsonObject, path: FieldPath) ->
     restarts = {"resourceName": "memory", "restartPolicy": "RestartContainer"} in new.get("resizePolicy", ())
     if after and not restarts and (before is None or milli_value(after) < milli_value(before)):
         detail = f"memory limits cannot be {'decreased' if before else 'added'} unless resizePolicy is RestartContainer"
-        yield errors.forbidden(f"{path}.resources.limits[memory]", detail)
+        yield errors.forbidden((path / "resources" / "limits").key("memory"), detail)

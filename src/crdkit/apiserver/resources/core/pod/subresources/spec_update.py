@@ -9,6 +9,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.registry.metadata import reset_metadata
@@ -16,7 +17,7 @@ from crdkit.apiserver.registry.strategy import copy_field
 from crdkit.apiserver.resources.builtin.strategy import SubresourceStrategy
 from crdkit.apiserver.resources.core.pod.validation.spec import validate_pod
 
-WHOLE_POD: Final = "[]"
+WHOLE_POD: Final = ROOT.key("")
 """How kube-apiserver prints the empty field path of an error about the whole pod."""
 
 

@@ -108,7 +108,7 @@ def _addresses(go_type: str) -> Check:
 
 def _validate_primary_host_ip(status: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     if "hostIPs" in status and (first := status["hostIPs"][0]["ip"]) != status.get("hostIP", ""):
-        yield errors.invalid(f"{path}.hostIPs[0].ip", first, "must be equal to `hostIP`")
+        yield errors.invalid((path / "hostIPs").index(0) / "ip", first, "must be equal to `hostIP`")
 
 
 def _validate_claim_exists(name: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:

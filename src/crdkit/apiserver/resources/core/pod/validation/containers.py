@@ -94,7 +94,6 @@ def _validate_rules_have_policy(container: JsonObject, path: FieldPath, _scope: 
 
 
 def _validate_init_container(container: JsonObject, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
-    assert path.parent is not None
     # Init containers run one at a time, so they can share host ports.
     yield from _validate_host_ports([container], path.parent, scope)
     yield from (_SIDECAR if is_sidecar(container) else _RUN_TO_COMPLETION)(container, path, scope)

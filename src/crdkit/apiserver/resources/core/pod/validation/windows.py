@@ -51,7 +51,7 @@ def validate_host_process(spec: JsonObject, path: FieldPath, scope: PodScope) ->
         settings.append(setting)
         if default not in (None, setting):
             detail = f"pod hostProcess value must be identical if both are specified, was {fmt.format_value(default)}"
-            yield errors.invalid(f"{item_path}.securityContext.windowsOptions.hostProcess", setting, detail)
+            yield errors.invalid(item_path / "securityContext" / "windowsOptions" / "hostProcess", setting, detail)
     if not any(settings):
         return
     if not all(settings):

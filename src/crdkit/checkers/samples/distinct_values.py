@@ -1,4 +1,7 @@
-"""Makes up the values of single fields, such that no two fields have the same one."""
+"""Suggests values for single fields, such that no two fields have the same one and a mix-up of fields shows.
+
+The values of `scalars` are the same for every field, which makes a sample easy to read.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,7 @@ def _time(number: int) -> str:
 class Syntax(NamedTuple):
     """A syntax that a conversion may expect of a string although the schema does not say so.
 
-    ``example`` turns a number into a string, ``constraint`` says how a schema can demand the syntax, and ``format``
+    ``example`` turns a number into a string, ``constraint`` says how a schema can require the syntax, and ``format``
     is the OpenAPI format that does. ``unusual`` is a value that a conversion might parse and yet not keep.
     ``units`` has ordinary values in other units.
     """
@@ -86,17 +89,12 @@ class Values(NamedTuple):
     unusual: list[Json]
 
 
-def is_free_form(node: Node) -> bool:
-    """Return whether a field can hold any keys with any values."""
-    return node.values is not None and node.schema.values is None
-
-
 def is_arbitrary(node: Node, value: Json) -> bool:
     """Return whether a value is just one of many that a field allows: not zero, and not named by the schema."""
     schema = node.schema
     if schema.enum or value is None or value in (schema.default, schema.example, schema.minimum, schema.maximum):
         return False
-    if is_free_form(node):
+    if node.is_free_form:
         return schema.type != "object" or bool(value)
     return isinstance(value, str) or (type(value) in (int, float) and value != 0)
 
@@ -116,7 +114,7 @@ class ValueSource:
             boundary.append(None)
         if node.finite_values or schema.enum:
             return Values(_accepted(node, node.finite_values or schema.enum), _accepted(node, boundary), [])
-        if is_free_form(node):
+        if node.is_free_form:
             others = [[self._content(node)], f"text{self._next()}", [self._next()]]
             return Values(
                 _accepted(node, [self._content(node)]), _accepted(node, [{}, *boundary]), _accepted(node, others)

@@ -3,10 +3,10 @@
 import pytest
 
 import crdkit
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import ABSENT
-from crdkit.checkers.samples.nodes import format_schema_path
+from crdkit.checkers.comparison import compare_resources
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.comparison import compare
 from tests.support.checkers.conversions import QUANTITY
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
@@ -31,7 +31,7 @@ ITEM = struct({"name": string(), "port": integer()}, required=["name"])
 def differences(schema, before, after):
     root = Sampler(crdkit.load(manifest(version(struct({"x": schema})))), "v1").root
     objects = [widget({} if value is ABSENT else {"x": value}) for value in (before, after)]
-    return [(outcome.name, format_schema_path(part.field)) for outcome, part, _ in compare(root, *objects)]
+    return [(found.outcome.name, format_path(found.field)) for found in compare_resources(*objects, root.schema)]
 
 
 @pytest.mark.parametrize(

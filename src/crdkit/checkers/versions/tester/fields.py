@@ -1,0 +1,61 @@
+"""Relates the values in a custom resource to the fields of its schema."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, Step
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
+from crdkit.checkers.samples.nodes import Node
+
+
+class Part(NamedTuple):
+    """A ``value`` at a ``path`` in a custom resource, with the ``field`` of the schema and that field's ``node``."""
+
+    path: FieldPath
+    field: FieldPath
+    node: Node
+    value: Json
+    is_optional: bool = False
+
+    def child(self, key: Step) -> Part | None:
+        """Return the part under a key or index, whose value may be `ABSENT`, or None if the schema prunes it."""
+        step: Step = ANY_ITEM
+        if not isinstance(key, int):
+            step = key if key in self.node.properties else ANY_KEY
+        node = self.node.child(step)
+        if node is None:
+            return None
+        value = paths.get(self.value, ROOT / key)
+        return Part(self.path / key, self.field / step, node, value, key not in self.node.required)
+
+    def children(self) -> list[Part]:
+        """Return the parts directly inside this one that belong to the `Node.subfields`."""
+        steps = self.node.subfields
+        if not steps or not isinstance(self.value, dict | list):
+            return []
+        keys = self.value if isinstance(self.value, dict) else range(len(self.value))
+        return [child for key in keys if (child := self.child(key)) and child.field[-1] in steps]
+
+    def find(self, path: FieldPath) -> Part:
+        """Return the part at a path, whose value may be `ABSENT`. One that the schema lacks has its parent's node."""
+        part = self
+        for length, step in enumerate(path):
+            child = part.child(step)
+            if child is None:
+                return Part(self.path.join(path), part.field.join(path[length:]), part.node, ABSENT)
+            part = child
+        return part
+
+    def walk(self) -> Iterator[Part]:
+        """Yield every part inside this one, each before the parts inside it."""
+        for child in self.children():
+            yield child
+            yield from child.walk()
+
+
+def whole(root: Node, obj: JsonObject) -> Part:
+    """Return the part that is the whole custom resource ``obj``, whose schema is ``root``."""
+    return Part(ROOT, ROOT, root, obj)
