@@ -109,8 +109,8 @@ class Document:
 
     @property
     def is_approximate(self) -> bool:
-        """Whether the object was rendered with blanks in place of what a missing chart would supply."""
-        return any(assumption.leaves_blanks for assumption in self.assumptions)
+        """Whether the object was rendered with placeholders for what a missing chart would supply."""
+        return any(assumption.uses_placeholders for assumption in self.assumptions)
 
     @property
     def is_unused(self) -> bool:

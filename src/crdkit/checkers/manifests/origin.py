@@ -70,9 +70,9 @@ class Assumption(NamedTuple):
     """Something that crdkit has made up or does not know, and on which an error in an object may therefore depend.
 
     ``alternative`` is the object under another assumption. The errors that it has too are certain. With
-    ``leaves_blanks``, parts of the object are empty, so most of its errors are not worth a warning.
+    ``uses_placeholders``, parts of the object are empty, so most of its errors are not worth a warning.
     """
 
     cause: Unchecked
     alternative: JsonObject | None = None
-    leaves_blanks: bool = False
+    uses_placeholders: bool = False

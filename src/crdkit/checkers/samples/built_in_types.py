@@ -115,7 +115,7 @@ def has_default_of(schema: Structural, field: types.Field) -> bool:
 
 
 def conforms(schema: Structural | None, expression: str, kube: KubeVersion) -> bool:
-    """Return whether a schema has the shape of a Go type. It may lack fields of structs, as older releases do."""
+    """Return whether a schema has the structure of a Go type. It may lack fields of structs, as older releases do."""
     if schema is None:
         return False
     if expression in types.PRIMITIVES:

@@ -62,7 +62,7 @@ def _is_certain(
 ) -> bool:
     """Return whether an error stands whatever the truth about an assumption is."""
     reason = assumption.cause.reason
-    if reason is Reason.NOT_DEPLOYED or assumption.leaves_blanks:
+    if reason is Reason.NOT_DEPLOYED or assumption.uses_placeholders:
         return False
     if error.reason == results.UNKNOWN_FIELD and reason in _ONLY_VALUES_MISSING:  # No value corrects a field's name.
         return True
@@ -85,8 +85,8 @@ def have_same_unknowns(new: Document, old: Document) -> bool:
     return known_paths(old) <= known_paths(new)
 
 
-def without_errors_of_blanks(document: Document, result: ValidationResult) -> ValidationResult:
-    """Return the response to an approximate object, without the errors that its blanks obviously cause.
+def without_placeholder_errors(document: Document, result: ValidationResult) -> ValidationResult:
+    """Return the response to an approximate object, without the errors that its placeholders obviously cause.
 
     What is left are unknown fields, and numbers, types and enumerations that are wrong. A stand-in is empty or 1.
     """

@@ -160,7 +160,7 @@ class Runner:
         await self._forget_old(step)
         result = outcome.result
         if step.document.is_approximate:
-            result = assumptions.without_errors_of_blanks(step.document, result)
+            result = assumptions.without_placeholder_errors(step.document, result)
         uncertain = {} if self._settings.store else await self._uncertain_errors(step, old, result)
         report.findings += results.result_findings(
             step.document, step.subject, result, self._settings.validation, uncertain

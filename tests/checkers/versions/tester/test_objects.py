@@ -6,9 +6,9 @@ import crdkit
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.fields import whole
+from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator
-from crdkit.checkers.versions.tester.routes import write_errors
+from crdkit.checkers.versions.tester.round_trips import write_errors
 from tests.support.checkers.widgets import array, boolean, integer, manifest, mapping, string, struct, version, widget
 
 SPEC = struct(
@@ -32,7 +32,7 @@ def generator():
 
 def test_no_two_values_in_a_full_object_are_equal(generator):
     obj = generator.random(FULL._replace(several=1.0))
-    values = [part.value for part in whole(generator.root, obj).walk() if not part.node.subfields]
+    values = [element.value for element in root_element(generator.root, obj).walk() if not element.node.subfields]
     assert write_errors(generator.sampler, obj) == []
     assert len(values) == len(set(values)) >= 10
 
@@ -74,5 +74,7 @@ def test_an_avoided_absence_makes_a_field_required(generator):
     ],
 )
 def test_find(generator, text, path, value):
-    part = whole(generator.root, widget({"ports": [1, 2], "labels": {"a": "x", "a.b": "y"}})).find(paths.parse(text))
-    assert (part.path, part.value) == (path, value)
+    element = root_element(generator.root, widget({"ports": [1, 2], "labels": {"a": "x", "a.b": "y"}})).find(
+        paths.parse(text)
+    )
+    assert (element.path, element.value) == (path, value)

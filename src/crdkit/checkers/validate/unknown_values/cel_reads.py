@@ -93,7 +93,7 @@ class _Analysis:
         self._variables: dict[str, _References] = {}
 
     def visit(self, node: ast.Node, scope: _Scope) -> _References:
-        """Record what a node reads, and return the parts of the object that it may evaluate to."""
+        """Record what a node reads, and return the fields of the object that it may evaluate to."""
         references = self._evaluate(node, scope)
         if len(references) > _MAX_REFERENCES:
             self.read_values(references)
@@ -101,7 +101,7 @@ class _Analysis:
         return references
 
     def read_values(self, references: Iterable[_Reference]) -> None:
-        """Record that some parts of the object are read with everything below them."""
+        """Record that some fields of the object are read with everything below them."""
         self.reads.values.update(reference.pattern for reference in references)
 
     def _evaluate(self, node: ast.Node, scope: _Scope) -> _References:

@@ -19,27 +19,27 @@ from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.managedfields import kinds
 from crdkit.apiserver.managedfields.manager import FieldManager
 from crdkit.checkers.samples.nodes import Node
-from crdkit.checkers.versions.tester.fields import whole
+from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
-from crdkit.checkers.versions.tester.routes import Route
+from crdkit.checkers.versions.tester.round_trips import RoundTrip
 from crdkit.checkers.versions.tester.shrinking import shrink
 
 _TIME: Final = "2025-01-01T00:00:00Z"
 
 
 class Applies:
-    """Applies objects in the first version of a route, over objects that were created in its other version."""
+    """Applies objects in the first version of a round trip, over objects that were created in its other version."""
 
-    def __init__(self, route: Route, generator: ObjectGenerator) -> None:
-        self._route = route
+    def __init__(self, round_trip: RoundTrip, generator: ObjectGenerator) -> None:
+        self._round_trip = round_trip
         self._generator = generator
-        source = route.source.version
-        versions = kinds.CRDVersions(source, route.converter.convert)
+        source = round_trip.source.version
+        versions = kinds.CRDVersions(source, round_trip.converter.convert)
         self._main = kinds.custom(source, versions)
         self._status = kinds.custom(source, versions, subresource="status")
-        other = route.other.version
-        self._other = kinds.custom(other, kinds.CRDVersions(other, route.converter.convert))
+        other = round_trip.other.version
+        self._other = kinds.custom(other, kinds.CRDVersions(other, round_trip.converter.convert))
 
     async def test(self, node: Node) -> list[Proof]:
         """Leave out, in turn, each subfield of ``node`` that a stored object always has, and return the failures."""
@@ -49,9 +49,9 @@ class Applies:
         if not names:
             return []
         generated = generator.around(node, generator.shallow(node))
-        if generated is None or not self._route.accepts(generated):
+        if generated is None or not self._round_trip.accepts(generated):
             return []
-        obj = self._route.decode(generated)
+        obj = self._round_trip.decode(generated)
         second_objects = [obj, *(self._without(obj, field / name) for name in names)]
         complete_error, *errors = await self._apply(obj, second_objects, field)
         if complete_error:
@@ -63,18 +63,18 @@ class Applies:
 
         The server removes all of ``metadata`` with that label, and converts what is left.
         """
-        route = self._route
+        round_trip = self._round_trip
         example = self._small_object()
         if example is None:
             return None
-        plain = route.decode(example)
+        plain = round_trip.decode(example)
         labeled = paths.replace(plain, METADATA / "labels", {"app": "example"})
         converted, error = await self._change_version(plain, labeled)
         _, other_error = await self._change_version(plain, plain)
         if not error or other_error:  # A failure that does not need the label has a finding of its own.
             return None
-        source = route.source.version.name
-        other = route.other.version.name
+        source = round_trip.source.version.name
+        other = round_trip.other.version.name
         message = "the conversion fails for an object without metadata, which server-side apply can send"
         steps = (
             Step(Verb.CREATE, source),
@@ -89,21 +89,23 @@ class Applies:
         for node, field in generator.paths.items():
             if field and field[0] != "status" and not node.subfields and not generator.is_excluded(node):
                 obj = generator.around(node, generator.minimal(node))
-                if obj and self._route.accepts(obj):
+                if obj and self._round_trip.accepts(obj):
                     return obj
         return None
 
     async def _change_version(self, created: JsonObject, applied: JsonObject) -> tuple[JsonObject, str]:
         """Create an object, and apply another over it in each version. Return that one, converted, and any error."""
-        trip = await self._route.run(applied)
-        if trip.failure:
+        conversions = await self._round_trip.run(applied)
+        if conversions.failure:
             return applied, ""  # The round trip reports it.
-        converted = trip.views[0] | {"metadata": applied["metadata"]}
+        converted = conversions.views[0] | {"metadata": applied["metadata"]}
         live = deep_copy(created)
         self._main.create(live, "creator", _TIME)
         try:
             live = await self._main.apply(live, applied, "applier", force=True, now=_TIME)
-            stored = paths.replace(trip.views[0], METADATA / "managedFields", live["metadata"].get("managedFields"))
+            stored = paths.replace(
+                conversions.views[0], METADATA / "managedFields", live["metadata"].get("managedFields")
+            )
             await self._other.apply(stored, converted, "applier", force=True, now=_TIME)
         except StatusError as error:
             return converted, str(error)
@@ -127,21 +129,23 @@ class Applies:
             yield node
 
     def _without(self, obj: JsonObject, field: FieldPath) -> JsonObject:
-        part = next((part for part in whole(self._generator.root, obj).walk() if part.field == field), None)
-        return paths.replace(obj, part.path, ABSENT) if part else obj
+        element = next(
+            (element for element in root_element(self._generator.root, obj).walk() if element.field == field), None
+        )
+        return paths.replace(obj, element.path, ABSENT) if element else obj
 
     async def _apply(self, first: JsonObject, second_objects: list[JsonObject], field: FieldPath) -> list[str]:
         """Apply an object, and then each of several others over it. Return the error or "" for each of those.
 
-        ``field`` selects the subresource. A failure of the route itself is not reported again.
+        ``field`` selects the subresource. A failure of the round trip itself is not reported again.
         """
-        trip = await self._route.run(first)
-        if trip.failure:
+        conversions = await self._round_trip.run(first)
+        if conversions.failure:
             return [""] * len(second_objects)
-        created = trip.views[0]
-        self._route.other.version.compiled.apply_defaults(created)
+        created = conversions.views[0]
+        self._round_trip.other.version.compiled.apply_defaults(created)
         self._other.create(created, "creator", _TIME)
-        live = trip.views[-1]
+        live = conversions.views[-1]
         live["metadata"]["managedFields"] = created["metadata"].get("managedFields")
         apply = partial(self._manager(field).apply, manager="applier", force=True, now=_TIME)
         try:
@@ -158,32 +162,32 @@ class Applies:
         return errors
 
     def _manager(self, field: FieldPath) -> FieldManager:
-        is_status = field[:1] == ("status",) and self._route.source.version.has_status
+        is_status = field[:1] == ("status",) and self._round_trip.source.version.has_status
         return self._status if is_status else self._main
 
     async def _prove(self, obj: JsonObject, field: FieldPath) -> Proof:
         """Return the proof that an apply fails without ``field``, or even with all fields if that is empty."""
-        route = self._route
+        round_trip = self._round_trip
 
         async def fails(candidate: JsonObject) -> bool:
-            if not route.accepts(candidate):
+            if not round_trip.accepts(candidate):
                 return False
-            complete = route.decode(candidate)
+            complete = round_trip.decode(candidate)
             complete_error, error = await self._apply(complete, [complete, self._without(complete, field)], field)
             return bool(error) and not (field and complete_error)
 
-        smallest = route.decode(await shrink(self._generator, obj, fails))
+        smallest = round_trip.decode(await shrink(self._generator, obj, fails))
         second = self._without(smallest, field)
         (error,) = await self._apply(smallest, [second], field)
-        source = route.source.version.name
-        other = route.other.version.name
+        source = round_trip.source.version.name
+        other = round_trip.other.version.name
         effect = f"server-side apply in {source} once the object also has a field manager in {other}"
         message = f"the conversion breaks {effect}"
         detail = "again"
         if field:
             message = f"the conversion fails without this field, which breaks {effect}"
             detail = f"again, without {format_path(field)}"
-        created = (await route.run(smallest)).views[:1]
+        created = (await round_trip.run(smallest)).views[:1]
         steps = (
             Step(Verb.CREATE, other, next(iter(created), None), "(the example, converted)"),
             Step(Verb.APPLY, source),

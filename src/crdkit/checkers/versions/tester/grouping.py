@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
-from crdkit.checkers.versions.tester.route_test import RouteTest
+from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest
 
 _ONE_FIX: Final = (Rule.APPLY_FAILS, Rule.ZERO_VALUE_LOST, Rule.EDIT_REVERTED)
 """The errors whose fields all need the same remedy."""
@@ -17,17 +17,17 @@ _ONE_FIX: Final = (Rule.APPLY_FAILS, Rule.ZERO_VALUE_LOST, Rule.EDIT_REVERTED)
 class Proven(NamedTuple):
     """A ``proof`` and the ``test`` that found it."""
 
-    test: RouteTest
+    test: RoundTripTest
     proof: Proof
 
 
-def group_by_cause(tests: Iterable[RouteTest]) -> list[list[Proven]]:
+def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Proven]]:
     """Return the proofs of a CRD's tests in groups, each of which starts with the earliest `Rule`."""
     groups: list[tuple[set[Hashable], list[Proven]]] = []
     for test in tests:
         for proof in _distinct(test):
-            marks: set[Hashable] = {(test.route.name, mark) for mark in _marks(test, proof)}
-            # A bug in one direction shows on the routes from both versions.
+            marks: set[Hashable] = {(test.round_trip.name, mark) for mark in _marks(test, proof)}
+            # A bug in one direction shows on the round trips from both versions.
             marks.add((proof.problem.rule, proof.problem.field))
             members = []
             for other_marks, others in groups:
@@ -40,7 +40,7 @@ def group_by_cause(tests: Iterable[RouteTest]) -> list[list[Proven]]:
     return [sorted(members, key=lambda member: order(member.proof.problem.rule)) for _, members in groups]
 
 
-def _distinct(test: RouteTest) -> Iterator[Proof]:
+def _distinct(test: RoundTripTest) -> Iterator[Proof]:
     """Yield the proofs of a test, apart from those that only repeat the loss of a field."""
     lost = _lost_fields(test)
     for proof in test.proofs.values():
@@ -51,16 +51,16 @@ def _distinct(test: RouteTest) -> Iterator[Proof]:
             continue
         if test.never_filled(problem):
             # No original object would have helped, so it is the conversion that fails to set the field.
-            yield proof._replace(problem=test.route.rejection(problem.field, problem.result))
+            yield proof._replace(problem=test.round_trip.rejection(problem.field, problem.result))
         else:
             yield proof
 
 
-def _lost_fields(test: RouteTest) -> list[FieldPath]:
+def _lost_fields(test: RoundTripTest) -> list[FieldPath]:
     return [proof.problem.field for proof in test.proofs.values() if proof.problem.rule is Rule.VALUE_LOST]
 
 
-def _marks(test: RouteTest, proof: Proof) -> Iterator[Hashable]:
+def _marks(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
     """Yield the marks of a problem's cause. Problems that have one in common are reported together."""
     problem = proof.problem
     if problem.rule.severity is Severity.WARNING or problem.rule in _ONE_FIX:
@@ -77,16 +77,16 @@ def _marks(test: RouteTest, proof: Proof) -> Iterator[Hashable]:
                 yield frozenset((key, problem.key))
 
 
-def _declaration(test: RouteTest, problem: Problem, field: FieldPath) -> Hashable:
+def _declaration(test: RoundTripTest, problem: Problem, field: FieldPath) -> Hashable:
     """Return the name of a field and of those beside it, which are the same wherever a shared type is used."""
-    sampler = test.route.samplers[1 if problem.rule in ABOUT_THE_RESULT else 0]
+    sampler = test.round_trip.samplers[1 if problem.rule in ABOUT_THE_RESULT else 0]
     parent = sampler.root.find(field[:-1])
     if parent is None or not parent.properties:
         return field
     return field[-1:], tuple(parent.properties)
 
 
-def _lost_section(test: RouteTest, field: FieldPath) -> FieldPath:
+def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
     """Return the outermost field around ``field`` of which every exercised subfield is lost."""
     lost = set(_lost_fields(test))
     while len(field) > 1:

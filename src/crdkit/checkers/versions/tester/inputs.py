@@ -98,7 +98,7 @@ class Results:
                 continue
             test = ConversionTest(load_crd(document, kube))
             subject = Subject(document.file, number, test.crd.name, document.line())
-            if test.has_routes:
+            if test.has_round_trips:
                 targets.append(_Target(test, document, subject))
             else:
                 self._report.skip(subject, Unchecked(Reason.NOT_APPLICABLE, "no conversion to test"))

@@ -17,7 +17,7 @@ from crdkit.checkers.samples.distinct_values import Syntax, Values, ValueSource,
 from crdkit.checkers.samples.generator import Choices
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.fields import Part, whole
+from crdkit.checkers.versions.tester.elements import Element, root_element
 
 _SEVERAL: Final = 2
 _LONGEST: Final = 3
@@ -48,7 +48,7 @@ FULL: Final = Style(density=1.0)
 _SHALLOW: Final = Style(density=1.0, several=0.0, depth=0)
 
 
-def shape(node: Node, value: Json) -> str:
+def value_class(node: Node, value: Json) -> str:
     """Return a key that is the same for the values of a field that test the same thing, such as all long lists."""
     if value is ABSENT:
         return "absent"
@@ -59,10 +59,10 @@ def shape(node: Node, value: Json) -> str:
     return ("empty", "one", "several")[min(len(value), _SEVERAL)]
 
 
-def undeclared_path(part: Part) -> FieldPath:
+def undeclared_path(element: Element) -> FieldPath:
     """Return the path of the undeclared field that was made up for an object, or an empty path if it has none."""
-    if isinstance(part.value, dict) and _UNDECLARED in part.value.keys() - part.node.properties.keys():
-        return part.path / _UNDECLARED
+    if isinstance(element.value, dict) and _UNDECLARED in element.value.keys() - element.node.properties.keys():
+        return element.path / _UNDECLARED
     return ROOT
 
 
@@ -176,7 +176,7 @@ class ObjectGenerator:
 
     The caller passes each object that was converted to `record`, and the causes of failures to `avoid`, `exclude`
     and `use`, so that one failure does not hide the rest. The values in ``samples``, which are the user's objects, are
-    used beside made-up ones. Objects share their parts and must not be modified.
+    used beside made-up ones. Objects share their nested values and must not be modified.
     """
 
     def __init__(self, sampler: Sampler, seed: int, samples: Iterable[JsonObject] = ()) -> None:
@@ -197,36 +197,38 @@ class ObjectGenerator:
         self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
         self._sample_values: dict[Node, list[Json]] = defaultdict(list)
         for sample in samples:
-            for part in whole(self.root, sample).walk():
-                known = self._sample_values[part.node]
-                if not part.node.subfields and part.value and part.value not in known:
-                    known.append(part.value)
+            for element in root_element(self.root, sample).walk():
+                known = self._sample_values[element.node]
+                if not element.node.subfields and element.value and element.value not in known:
+                    known.append(element.value)
 
     # What has been tested, and what the conversion cannot handle.
 
     def record(self, obj: JsonObject) -> None:
         """Note the fields and values of an object that went through the conversion."""
-        top = whole(self.root, obj)
-        for part in (top, *top.walk()):
-            self._tested.add((part.node, shape(part.node, part.value)))
-            if not part.node.subfields and (part.value or part.value == self.minimal(part.node)):
-                self.exercised.add(part.field)
-            elif isinstance(part.value, dict):
-                absent = part.node.properties.keys() - part.value.keys()
-                self._tested.update((part.node.properties[name], shape(part.node, ABSENT)) for name in absent)
+        top = root_element(self.root, obj)
+        for element in (top, *top.walk()):
+            self._tested.add((element.node, value_class(element.node, element.value)))
+            if not element.node.subfields and (element.value or element.value == self.minimal(element.node)):
+                self.exercised.add(element.field)
+            elif isinstance(element.value, dict):
+                absent = element.node.properties.keys() - element.value.keys()
+                self._tested.update(
+                    (element.node.properties[name], value_class(element.node, ABSENT)) for name in absent
+                )
 
     def has_tested(self, node: Node, value: Json) -> bool:
-        """Return whether a value of the same `shape` has been converted in a field."""
-        return (node, shape(node, value)) in self._tested
+        """Return whether a value of the same `value_class` has been converted in a field."""
+        return (node, value_class(node, value)) in self._tested
 
     def avoid(self, node: Node, value: Json) -> None:
-        """Stop giving a field values with the `shape` of ``value``, which may be `ABSENT`."""
-        self._avoided.add((node, shape(node, value)))
+        """Stop giving a field values with the `value_class` of ``value``, which may be `ABSENT`."""
+        self._avoided.add((node, value_class(node, value)))
         self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
 
     def avoids(self, node: Node, value: Json) -> bool:
-        """Return whether `avoid` was called for a field and a value of the same shape."""
-        return (node, shape(node, value)) in self._avoided
+        """Return whether `avoid` was called for a field and a value of the same class."""
+        return (node, value_class(node, value)) in self._avoided
 
     def exclude(self, node: Node) -> None:
         """Stop setting an optional field beside others. After a second call, it is not tried alone either."""
@@ -252,32 +254,32 @@ class ObjectGenerator:
         values = self.values(node)
         return self.not_avoided(node, values.ordinary) or self.not_avoided(node, values.boundary)
 
-    def ordinary_value(self, part: Part) -> Json:
+    def ordinary_value(self, element: Element) -> Json:
         """Return an ordinary value in place of a generated boundary or unusual one, and any other as it is."""
-        if part.node.subfields or part.value in self._sample_values[part.node]:
-            return part.value
-        values = self.values(part.node)
-        if part.value in values.ordinary or part.value not in (*values.boundary, *values.unusual):
-            return part.value
-        return self.minimal(part.node)
+        if element.node.subfields or element.value in self._sample_values[element.node]:
+            return element.value
+        values = self.values(element.node)
+        if element.value in values.ordinary or element.value not in (*values.boundary, *values.unusual):
+            return element.value
+        return self.minimal(element.node)
 
-    def is_made_up(self, part: Part) -> bool:
-        """Return whether a part's value is arbitrary, so that a conversion may have a reason not to expect it."""
-        if part.value is ABSENT or part.node.subfields or part.value in self._sample_values[part.node]:
+    def is_made_up(self, element: Element) -> bool:
+        """Return whether an element's value is arbitrary, so that a conversion may have a reason not to expect it."""
+        if element.value is ABSENT or element.node.subfields or element.value in self._sample_values[element.node]:
             return False
-        return is_arbitrary(part.node, part.value)
+        return is_arbitrary(element.node, element.value)
 
     def has_unusual_value(self, obj: JsonObject) -> bool:
         """Return whether an object has an unusual value, a repeated list item or a made-up undeclared field."""
-        top = whole(self.root, obj)
+        top = root_element(self.root, obj)
         return any(map(self._is_unusual, (top, *top.walk())))
 
-    def _is_unusual(self, part: Part) -> bool:
-        if undeclared_path(part):
+    def _is_unusual(self, element: Element) -> bool:
+        if undeclared_path(element):
             return True
-        if part.path and not part.node.subfields:
-            return part.value in self.values(part.node).unusual
-        return isinstance(part.value, list) and any(part.value.count(item) > 1 for item in part.value)
+        if element.path and not element.node.subfields:
+            return element.value in self.values(element.node).unusual
+        return isinstance(element.value, list) and any(element.value.count(item) > 1 for item in element.value)
 
     def not_avoided(self, node: Node, values: list[Json]) -> list[Json]:
         """Return those of some values for a field that are not avoided."""
@@ -299,15 +301,15 @@ class ObjectGenerator:
 
     def in_syntax(self, obj: JsonObject, syntax: Syntax) -> JsonObject:
         """Return a copy of an object in which each made-up word is in another syntax, if its field allows that."""
-        for part in whole(self.root, obj).walk():
+        for element in root_element(self.root, obj).walk():
             if (
-                isinstance(part.value, str)
-                and part.value.isalnum()
-                and part.value[0].isalpha()
-                and self.is_made_up(part)
+                isinstance(element.value, str)
+                and element.value.isalnum()
+                and element.value[0].isalpha()
+                and self.is_made_up(element)
             ):
-                for value in self.source.in_syntax(part.node, syntax).ordinary[:1]:
-                    obj = paths.replace(obj, part.path, value)
+                for value in self.source.in_syntax(element.node, syntax).ordinary[:1]:
+                    obj = paths.replace(obj, element.path, value)
         return obj
 
     def around(self, node: Node, value: Json) -> JsonObject | None:

@@ -164,7 +164,7 @@ class Problem(NamedTuple):
 
     @property
     def key(self) -> Key:
-        """The parts of the problem that do not depend on the object."""
+        """The attributes of the problem that do not depend on the object."""
         return self.rule, self.field, self.message
 
 

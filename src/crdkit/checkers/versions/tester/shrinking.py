@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Step
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.comparison import CONVERTIBLE_METADATA
 from crdkit.checkers.samples.nodes import Node
-from crdkit.checkers.versions.tester.fields import Part, whole
+from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 
 Condition: TypeAlias = Callable[[JsonObject], Awaitable[bool]]
@@ -28,7 +28,7 @@ async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, 
     metadata = {name: value for name, value in obj["metadata"].items() if name not in CONVERTIBLE_METADATA}
     # The value may depend on others nearby, so more and more of what is around it stays.
     for length in range(len(hint), 0, -1):
-        if await shrinker.attempt(_only(whole(root, obj), hint[:length]) | {"metadata": metadata}):
+        if await shrinker.attempt(_only(root_element(root, obj), hint[:length]) | {"metadata": metadata}):
             break
     while True:  # Removing one field can make another unnecessary.
         previous = shrinker.obj
@@ -36,23 +36,23 @@ async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, 
         await shrinker.reduce(ROOT)
         if shrinker.obj is previous:
             break
-    for part in whole(root, previous).walk():
-        ordinary = generator.ordinary_value(part)
-        if ordinary is not part.value:
-            await shrinker.attempt(paths.replace(shrinker.obj, part.path, ordinary))
+    for element in root_element(root, previous).walk():
+        ordinary = generator.ordinary_value(element)
+        if ordinary is not element.value:
+            await shrinker.attempt(paths.replace(shrinker.obj, element.path, ordinary))
     return shrinker.obj
 
 
-def _only(part: Part, path: FieldPath) -> Json:
-    """Return the value of a part with only what the schema demands, and the value at ``path`` in the whole object."""
-    children = part.children()
-    if part.path == path or not children:
-        return part.value
+def _only(element: Element, path: FieldPath) -> Json:
+    """Return the value of an element, reduced to its required fields and the field at ``path``."""
+    children = element.children()
+    if element.path == path or not children:
+        return element.value
     kept = [child for child in children if path.is_within(child.path) or not child.is_optional]
-    if isinstance(part.value, list):
-        return [_only(child, path) for child in kept or children[: part.node.schema.min_items or 0]]
+    if isinstance(element.value, list):
+        return [_only(child, path) for child in kept or children[: element.node.schema.min_items or 0]]
     fields = {child.path[-1] for child in children}
-    others = {key: value for key, value in part.value.items() if key not in fields}
+    others = {key: value for key, value in element.value.items() if key not in fields}
     return others | {child.path[-1]: _only(child, path) for child in kept}
 
 
@@ -75,20 +75,20 @@ class _Shrinker:
 
     async def reduce(self, path: FieldPath) -> None:
         """Remove as much as possible from the value at ``path``."""
-        optional = [child.path[-1] for child in self._part(path).children() if child.is_optional]
+        optional = [child.path[-1] for child in self._element(path).children() if child.is_optional]
         if len(optional) > 1:
             await self._remove(path, optional)
-        for child in self._part(path).children():
+        for child in self._element(path).children():
             await self.reduce(child.path)
-        # A part with something needed in it is needed too, which saves an attempt at each level of a deep object.
-        if len(optional) == 1 and not any(inner.is_optional for inner in self._part(path.join(optional)).walk()):
+        # If an optional field inside the child could not be removed, then the child cannot be removed either.
+        if len(optional) == 1 and not any(inner.is_optional for inner in self._element(path.join(optional)).walk()):
             await self._remove(path, optional)
 
     async def _remove(self, path: FieldPath, keys: list[Step]) -> None:
         """Remove some keys or indexes from the value at ``path``: all at once if possible, or else in halves."""
         if not keys:
             return
-        value = self._part(path).value
+        value = self._element(path).value
         smaller: Json
         if isinstance(value, list):
             smaller = [item for index, item in enumerate(value) if index not in keys]
@@ -100,5 +100,5 @@ class _Shrinker:
         await self._remove(path, keys[middle:])  # The later items go first, so that the other indexes stay right.
         await self._remove(path, keys[:middle])
 
-    def _part(self, path: FieldPath) -> Part:
-        return whole(self._root, self.obj).find(path)
+    def _element(self, path: FieldPath) -> Element:
+        return root_element(self._root, self.obj).find(path)

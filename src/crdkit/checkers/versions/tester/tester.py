@@ -1,4 +1,4 @@
-"""Tests the conversion of one CRD on all routes between its versions."""
+"""Tests the conversion of one CRD on all round trips between its versions."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreacha
 from crdkit.checkers.versions.tester.grouping import group_by_cause
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, Proof, Rule
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
-from crdkit.checkers.versions.tester.route_test import RouteTest, count_steps
-from crdkit.checkers.versions.tester.routes import Route, write_errors
+from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest, count_steps
+from crdkit.checkers.versions.tester.round_trips import RoundTrip, write_errors
 
 _GRACE_SECONDS: Final = 1.0
 """How long after the time limit a step of the test may run before it is interrupted."""
@@ -36,8 +36,8 @@ _GROUPING_SECONDS: Final = 5.0
 _MAX_UNGROUPED: Final = 10
 _SAMPLE_METADATA: Final = ("name", "namespace", "labels", "annotations")
 
-_Tests: TypeAlias = dict[tuple[str, ...], RouteTest]
-"""The test of each route, by the names of its versions."""
+_Tests: TypeAlias = dict[tuple[str, ...], RoundTripTest]
+"""The test of each round trip, by the names of its versions."""
 
 
 def check_conversion(
@@ -60,7 +60,7 @@ def check_conversion(
         raise NeedsWebhook(f"{crd.name} converts with a webhook")
     converter = NoneConverter() if using is None else FunctionConverter(using, kube=crd.kube_version)
     test = ConversionTest(crd)
-    if not test.has_routes:
+    if not test.has_round_trips:
         raise ValueError(f"{crd.name} has no two versions to convert between")
     for obj in objects:
         test.add_sample(obj)
@@ -86,19 +86,19 @@ class ConversionTest:
         self._tests: _Tests = {}
         self._gaps: list[ConversionFinding] | None = None
         """The findings about what was not tested, or None if there was no time to finish."""
-        self._has_tried_all_routes = False
+        self._has_tried_all_round_trips = False
         self.unreachable = ""
         """The error of a webhook that has never responded."""
 
     @property
-    def has_routes(self) -> bool:
+    def has_round_trips(self) -> bool:
         """Whether there is anything to convert."""
-        return any(self._routes())
+        return any(self._round_trips())
 
     @property
     def total_steps(self) -> int:
         """About how often `run` advances the progress."""
-        return sum(count_steps(self._samplers[name].root) * self._count_routes(name) for name in self.crd.versions)
+        return sum(count_steps(self._samplers[name].root) * self._count_round_trips(name) for name in self.crd.versions)
 
     def add_sample(self, obj: JsonObject) -> None:
         """Add one of the user's objects. Raises `ValueError` unless a client could write it."""
@@ -111,8 +111,8 @@ class ConversionTest:
             raise ValueError(f"not valid in {version.name}: {errors[0]}")
         self._samples[version.name].append(self.crd.prune(sample))
 
-    def _routes(self) -> Iterator[tuple[str, ...]]:
-        """Yield the names of the versions on each route. With many versions, there are too many for a list.
+    def _round_trips(self) -> Iterator[tuple[str, ...]]:
+        """Yield the names of the versions on each round trip. With many versions, there are too many for a list.
 
         An object goes from each served version to each other one and back. Between two versions that are not stored,
         a server also takes it through the storage version.
@@ -127,8 +127,8 @@ class ConversionTest:
     def _pairs(self) -> Iterator[tuple[str, str]]:
         return ((source, other) for source in self.crd.versions for other in self._samplers if other != source)
 
-    def _count_routes(self, source: str) -> int:
-        """Return the number of `_routes` that start in a served version."""
+    def _count_round_trips(self, source: str) -> int:
+        """Return the number of `_round_trips` that start in a served version."""
         direct = len(self._samplers) - 1
         return direct if self._samplers[source].version.storage else 2 * direct - 1
 
@@ -138,7 +138,7 @@ class ConversionTest:
         tests = self._tests.values()
         try:
             await self._run_tests(timed, seed, progress)
-            silent = [test.route.name for test in tests if not test.converted]
+            silent = [test.round_trip.name for test in tests if not test.converted]
             self._gaps = [_gap(Rule.NOT_TESTED, f"no object came back from {name}") for name in silent]
         except limits.OutOfTime:
             if timed.has_hung:
@@ -154,13 +154,13 @@ class ConversionTest:
 
     async def _run_tests(self, converter: TimedConverter, seed: int, progress: Progress) -> None:
         tests = self._tests
-        # Most problems show in the first stage, so a time limit should let every route have that.
-        for names in self._routes():
+        # Most problems show in the first stage, so a time limit should let every round trip have that.
+        for names in self._round_trips():
             converter.check_time()
-            route = Route([self._samplers[name] for name in names], converter)
-            tests[names] = RouteTest(route, self._samples[names[0]], seed, progress)
+            round_trip = RoundTrip([self._samplers[name] for name in names], converter)
+            tests[names] = RoundTripTest(round_trip, self._samples[names[0]], seed, progress)
             await tests[names].run_random()
-        self._has_tried_all_routes = True
+        self._has_tried_all_round_trips = True
         for test in tests.values():
             await test.run_untested()
         for (source, other, *rest), test in tests.items():
@@ -178,7 +178,7 @@ class ConversionTest:
             findings += self._gaps
         elif not objects:
             findings.append(_gap(Rule.NOT_TESTED, "no object came back within the time limit"))
-        elif self._has_tried_all_routes:
+        elif self._has_tried_all_round_trips:
             findings.append(_gap(Rule.TIME_LIMIT, "the time limit ended the test"))
         else:
             gap = _gap(Rule.TIME_LIMIT, "the time limit ended the test before all random objects were tried")
@@ -187,11 +187,11 @@ class ConversionTest:
         return ConversionReport(findings, objects, *self._coverage())
 
     def _coverage(self) -> tuple[list[str], list[str], list[str]]:
-        """Return the fields that were exercised on all routes, the others, and those with equivalent values."""
-        routes: Counter[tuple[str, FieldPath]] = Counter()
+        """Return the fields that were exercised on all round trips, the others, and those with equivalent values."""
+        round_trips: Counter[tuple[str, FieldPath]] = Counter()
         changed_form: set[tuple[str, FieldPath]] = set()
         for (name, *_), test in self._tests.items():
-            routes.update((name, field) for field in test.generator.exercised)
+            round_trips.update((name, field) for field in test.generator.exercised)
             changed_form.update((name, field) for field in test.equivalent)
         exercised = []
         not_exercised = []
@@ -203,7 +203,7 @@ class ConversionTest:
                     equivalent.append(label)
                 if node.subfields:
                     continue
-                if routes[name, field] == self._count_routes(name):
+                if round_trips[name, field] == self._count_round_trips(name):
                     exercised.append(label)
                 else:
                     not_exercised.append(label)
@@ -226,9 +226,9 @@ def _findings(tests: _Tests, deadline: float) -> list[ConversionFinding]:
     return [_finding(test, proof, cause) for cause, group in enumerate(groups) for test, proof in group]
 
 
-def _finding(test: RouteTest, proof: Proof, cause: int) -> ConversionFinding:
+def _finding(test: RoundTripTest, proof: Proof, cause: int) -> ConversionFinding:
     problem = proof.problem
-    version = test.route.versions[1 if problem.rule in ABOUT_THE_RESULT else 0]
+    version = test.round_trip.versions[1 if problem.rule in ABOUT_THE_RESULT else 0]
     return ConversionFinding(
         problem.rule.id,
         problem.rule.severity,

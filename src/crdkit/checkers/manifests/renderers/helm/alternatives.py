@@ -22,7 +22,7 @@ _FOUND: Final = b'coalesce (dict "metadata" (dict "name" "a") "data" dict "spec"
 """Takes the place of ``lookup``, accepts its arguments, and returns an object."""
 _REQUIRED: Final = re.compile(rb"(?<![\w.$\"-])required(?=\s*+[\"`$.(])")
 _FAIL: Final = re.compile(rb"(?<![\w.$\"-])fail(?=\s*+[\"`$.(]|\s*+-?\}\}|\s*+\))")
-_DEMANDS: Final = ("required", "minItems", "minProperties")
+_REQUIREMENTS: Final = ("required", "minItems", "minProperties")
 _MAX_PROBED: Final = 8
 """The number of variables that are tried with other types one by one."""
 
@@ -89,12 +89,12 @@ def cluster_state(command: Command, chart: Chart, apis: Collection[str], *, has_
         yield Alternative(cause, command.with_templates(lambda text: LOOKUP.sub(_FOUND, text)))
 
 
-def without_demands(command: Command) -> Command:
-    """Return a command in which neither the schemas nor ``required`` and ``fail`` demand any values."""
+def without_requirements(command: Command) -> Command:
+    """Return a command in which neither the schemas nor ``required`` and ``fail`` require any values."""
     changed = {}
     for name, content in command.package.items():
         if is_schema(name):
-            changed[name] = edited(content, partial(without, is_removed=_is_demand))
+            changed[name] = edited(content, partial(without, is_removed=_is_requirement))
             values_name = name.removesuffix(SCHEMA) + VALUES
             changed[values_name] = edited(command.package.get(values_name, b""), partial(without, is_removed=_is_unset))
     return command.with_files(changed).with_templates(lambda text: _REQUIRED.sub(b"and", _without_fail(text)))
@@ -124,8 +124,8 @@ def only_parsed(command: Command) -> Command:
     return Command(package=package, flags=[flag for flag in command.flags if flag.startswith("--kube-version=")])
 
 
-def _is_demand(keyword: str, value: Json) -> bool:
-    return keyword in _DEMANDS and not isinstance(value, dict)  # With a mapping, it is the name of a property.
+def _is_requirement(keyword: str, value: Json) -> bool:
+    return keyword in _REQUIREMENTS and not isinstance(value, dict)  # With a mapping, it is the name of a property.
 
 
 def _is_unset(_name: str, value: Json) -> bool:

@@ -91,7 +91,7 @@ class Rendering:
             self._unchecked.append(release.missing_input)
         if self._unknown_input:
             self._assumptions.append(Assumption(self._unknown_input._replace(message="")))
-        if any(assumption.leaves_blanks for assumption in self._assumptions):
+        if any(assumption.uses_placeholders for assumption in self._assumptions):
             objects = self._approximate_objects(result)
         else:
             objects = self._deployed_objects(command, result)
@@ -155,7 +155,7 @@ class Rendering:
             alternatives.variables_for_schema(command),
             self._with_stand_ins(command),
             self._with_other_values(command),
-            self._without_demands(command),
+            self._without_requirements(command),
         )
         explanation = failures.explain(failure, candidates, self._tree)
         if explanation is None:
@@ -170,7 +170,7 @@ class Rendering:
             return self._first_accepted_alternative(command, failure, missing.cause)
         if failures.problems(result) != failures.problems(failure):
             self._unchecked.remove(missing.cause)  # The next record says more.
-            self._assume(missing.cause._replace(message=str(failure)), leaves_blanks=True)
+            self._assume(missing.cause._replace(message=str(failure)), uses_placeholders=True)
             command = with_stand_ins
         if isinstance(result, list):
             return command
@@ -186,7 +186,7 @@ class Rendering:
             alternatives.cluster_state(command, self._chart, self._possible_apis, has_lookup=has_lookup),
             alternatives.variables_for_templates(command),
             self._with_other_values(command),
-            self._without_demands(command),
+            self._without_requirements(command),
         ]
         if release.may_need_values:
             candidates.append(alternatives.null_defaults(command))
@@ -202,12 +202,12 @@ class Rendering:
             raise failure
         raise NotChecked(*cause._replace(message="; ".join([*self._earlier_failures, cause.message])))
 
-    def _assume(self, cause: Unchecked, *, leaves_blanks: bool = False) -> None:
+    def _assume(self, cause: Unchecked, *, uses_placeholders: bool = False) -> None:
         """Record that rendering goes on after a failure. The errors of variables are recognized by their fields."""
         self._unchecked.append(cause)
         self._earlier_failures.append(cause.message)
-        if cause.reason is not Reason.NEEDS_VARIABLE or leaves_blanks:
-            self._assumptions.append(Assumption(cause._replace(message=""), leaves_blanks=leaves_blanks))
+        if cause.reason is not Reason.NEEDS_VARIABLE or uses_placeholders:
+            self._assumptions.append(Assumption(cause._replace(message=""), uses_placeholders=uses_placeholders))
 
     def _with_stand_ins(self, command: Command) -> Iterator[Alternative]:
         if self._missing:
@@ -218,14 +218,14 @@ class Rendering:
             cause = Unchecked(Reason.NEEDS_VALUES, "those of its other value files")
             yield Alternative(cause, replace(command, values=[*others, *command.values]))
 
-    def _without_demands(self, command: Command) -> Iterator[Alternative]:
+    def _without_requirements(self, command: Command) -> Iterator[Alternative]:
         release = self._release
         if release.missing_input or release.may_need_values:
             cause = release.missing_input or Unchecked(Reason.NEEDS_VALUES)
-            yield Alternative(cause, alternatives.without_demands(command))
+            yield Alternative(cause, alternatives.without_requirements(command))
 
     def _approximate_objects(self, objects: list[Document]) -> list[Document]:
-        """Return the objects that are worth validating although they have blanks. Other commands cannot use them."""
+        """Return the objects that are worth validating despite their placeholders. Other commands cannot use them."""
         if not self._tree.options.follow_releases:
             return []
         try:

@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.samples.nodes import Node
 
 
-class Part(NamedTuple):
+class Element(NamedTuple):
     """A ``value`` at a ``path`` in a custom resource, with the ``field`` of the schema and that field's ``node``."""
 
     path: FieldPath
@@ -20,8 +20,8 @@ class Part(NamedTuple):
     value: Json
     is_optional: bool = False
 
-    def child(self, key: Step) -> Part | None:
-        """Return the part under a key or index, whose value may be `ABSENT`, or None if the schema prunes it."""
+    def child(self, key: Step) -> Element | None:
+        """Return the element under a key or index, whose value may be `ABSENT`, or None if the schema prunes it."""
         step: Step = ANY_ITEM
         if not isinstance(key, int):
             step = key if key in self.node.properties else ANY_KEY
@@ -29,33 +29,33 @@ class Part(NamedTuple):
         if node is None:
             return None
         value = paths.get(self.value, ROOT / key)
-        return Part(self.path / key, self.field / step, node, value, key not in self.node.required)
+        return Element(self.path / key, self.field / step, node, value, key not in self.node.required)
 
-    def children(self) -> list[Part]:
-        """Return the parts directly inside this one that belong to the `Node.subfields`."""
+    def children(self) -> list[Element]:
+        """Return the elements directly inside this one that belong to the `Node.subfields`."""
         steps = self.node.subfields
         if not steps or not isinstance(self.value, dict | list):
             return []
         keys = self.value if isinstance(self.value, dict) else range(len(self.value))
         return [child for key in keys if (child := self.child(key)) and child.field[-1] in steps]
 
-    def find(self, path: FieldPath) -> Part:
-        """Return the part at a path, whose value may be `ABSENT`. One that the schema lacks has its parent's node."""
-        part = self
+    def find(self, path: FieldPath) -> Element:
+        """Return the element at a path, whose value may be `ABSENT`. An undeclared one has its parent's node."""
+        element = self
         for length, step in enumerate(path):
-            child = part.child(step)
+            child = element.child(step)
             if child is None:
-                return Part(self.path.join(path), part.field.join(path[length:]), part.node, ABSENT)
-            part = child
-        return part
+                return Element(self.path.join(path), element.field.join(path[length:]), element.node, ABSENT)
+            element = child
+        return element
 
-    def walk(self) -> Iterator[Part]:
-        """Yield every part inside this one, each before the parts inside it."""
+    def walk(self) -> Iterator[Element]:
+        """Yield every element inside this one, each before the elements inside it."""
         for child in self.children():
             yield child
             yield from child.walk()
 
 
-def whole(root: Node, obj: JsonObject) -> Part:
-    """Return the part that is the whole custom resource ``obj``, whose schema is ``root``."""
-    return Part(ROOT, ROOT, root, obj)
+def root_element(root: Node, obj: JsonObject) -> Element:
+    """Return the element that is the whole custom resource ``obj``, whose schema is ``root``."""
+    return Element(ROOT, ROOT, root, obj)

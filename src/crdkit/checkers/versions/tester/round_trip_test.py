@@ -1,4 +1,4 @@
-"""Tests one route: sends objects along it, and keeps a smallest proof of each problem."""
+"""Tests one round trip: sends objects along it, and keeps a smallest proof of each problem."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.failures import Diagnosis
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
-from crdkit.checkers.versions.tester.routes import Failure, Route, Trip
+from crdkit.checkers.versions.tester.round_trips import Conversions, Failure, RoundTrip
 from crdkit.checkers.versions.tester.shrinking import shrink
 
 _STYLES: Final = (
@@ -42,30 +42,30 @@ _Item = TypeVar("_Item")
 
 
 def count_steps(root: Node) -> int:
-    """Return about how often a `RouteTest` advances the progress, if its first version has the schema ``root``."""
+    """Return about how often a `RoundTripTest` advances the progress, if its first version has the schema ``root``."""
     return len(_STYLES) + len(_UNUSUAL_STYLES) + 2 * len(list(root.descendants()))
 
 
-class RouteTest:
-    """The test of one `Route`, with generated objects and with ``samples``, which are the user's valid objects.
+class RoundTripTest:
+    """The test of one `RoundTrip`, with generated objects and with ``samples``, which are the user's valid objects.
 
     The attributes hold the results so far, also after `OutOfTime` or `Unreachable` has ended the test.
     """
 
-    def __init__(self, route: Route, samples: Sequence[JsonObject], seed: int, progress: Progress) -> None:
-        self.route: Final = route
-        self.generator: Final = ObjectGenerator(route.source, seed, samples)
+    def __init__(self, round_trip: RoundTrip, samples: Sequence[JsonObject], seed: int, progress: Progress) -> None:
+        self.round_trip: Final = round_trip
+        self.generator: Final = ObjectGenerator(round_trip.source, seed, samples)
         self.proofs: Final[dict[Key, Proof]] = {}
         self.converted = 0
         """The number of objects that came back."""
         self.equivalent: Final[set[FieldPath]] = set()
         """The fields in which a value came back in another form with the same meaning."""
         self._filled: set[FieldPath] = set()
-        """The fields that have had a value in a `Route.first_result`."""
+        """The fields that have had a value in a `RoundTrip.first_result`."""
         self._has_unusual_values = False
         self._samples = samples
         self._progress = progress
-        self._diagnosis = Diagnosis(route, self.generator)
+        self._diagnosis = Diagnosis(round_trip, self.generator)
 
     async def run_random(self) -> None:
         """Test the user's objects, the smallest object, and random ones."""
@@ -89,7 +89,7 @@ class RouteTest:
 
     async def run_applies(self) -> None:
         """Test the incomplete objects of server-side apply."""
-        applies = Applies(self.route, self.generator)
+        applies = Applies(self.round_trip, self.generator)
         for node in self._track(self.generator.paths):
             # A pruned field fails every apply, and has been reported.
             is_known = any(rule is Rule.RESULT_PRUNED for rule, _, _ in self.proofs)
@@ -100,13 +100,13 @@ class RouteTest:
         if failure := await applies.test_without_metadata():
             self.proofs[failure.problem.key] = failure
 
-    async def run_edits(self, origin: RouteTest) -> None:
-        """Test edits of the objects of ``origin``, which is this test or that of the opposite route."""
-        edits = Edits(self.route, self.generator, origin.route, origin.generator)
+    async def run_edits(self, origin: RoundTripTest) -> None:
+        """Test edits of the objects of ``origin``, which is this test or that of the opposite round trip."""
+        edits = Edits(self.round_trip, self.generator, origin.round_trip, origin.generator)
         explaining = (*DIFFERENCES, Rule.ZERO_VALUE_LOST, Rule.DEFAULT_ADDED, Rule.EDIT_REVERTED)
         for style in _EDITED_STYLES:
             obj = origin.generator.random(style)
-            if not origin.route.accepts(obj):
+            if not origin.round_trip.accepts(obj):
                 continue
             for edit in await edits.failing_edits(obj):
                 reported = (field for rule, field, _ in self.proofs if rule in explaining)
@@ -124,12 +124,14 @@ class RouteTest:
         obj = self.generator.random(Style(density=1.0, several=0.0))
         for syntax in SYNTAXES:
             if any(self.never_filled(proof.problem) for proof in self.proofs.values()):
-                trip = await self.route.run(self.generator.in_syntax(obj, syntax))
-                if not trip.failure:
-                    self._note_filled(trip)
+                conversions = await self.round_trip.run(self.generator.in_syntax(obj, syntax))
+                if not conversions.failure:
+                    self._note_filled(conversions)
 
-    def _note_filled(self, trip: Trip) -> None:
-        self._filled.update(part.field for part in self.route.first_result(trip).walk() if part.value)
+    def _note_filled(self, conversions: Conversions) -> None:
+        self._filled.update(
+            element.field for element in self.round_trip.first_result(conversions).walk() if element.value
+        )
 
     def _track(self, items: Iterable[_Item]) -> Iterator[_Item]:
         for item in items:
@@ -143,7 +145,7 @@ class RouteTest:
         while repeated < _MAX_REPEATED_FAILURES:
             obj = generate()
             known = len(self.proofs)
-            if obj is None or obj == previous or not self.route.accepts(obj):
+            if obj is None or obj == previous or not self.round_trip.accepts(obj):
                 return
             if await self._test(obj, is_generated=True):
                 return
@@ -152,17 +154,19 @@ class RouteTest:
                 repeated += 1
 
     async def _test(self, obj: JsonObject, *, is_generated: bool) -> bool:
-        """Send a valid object along the route, note its problems, and return whether it came back."""
-        trip = await self.route.run(obj)
-        if trip.failure:
-            await self._explain(obj, trip.failure, is_generated=is_generated)
+        """Send a valid object along the round trip, note its problems, and return whether it came back."""
+        conversions = await self.round_trip.run(obj)
+        if conversions.failure:
+            await self._explain(obj, conversions.failure, is_generated=is_generated)
             return False
         self.converted += 1
         self.generator.record(obj)
-        differences = self.route.differences(obj, trip)
+        differences = self.round_trip.differences(obj, conversions)
         self.equivalent.update(other.field for other in differences if other.outcome is Outcome.EQUIVALENT)
-        problems = await self.route.losses(obj, trip, is_generated=is_generated) + self.route.invalid_results(obj, trip)
-        self._note_filled(trip)
+        problems = await self.round_trip.losses(
+            obj, conversions, is_generated=is_generated
+        ) + self.round_trip.invalid_results(obj, conversions)
+        self._note_filled(conversions)
         new = {problem.key: problem for problem in problems if problem.key not in self.proofs}
         # The problems must be reported even if the test ends before their objects have shrunk.
         for key, problem in new.items():
@@ -190,15 +194,15 @@ class RouteTest:
 
         async def shows(candidate: JsonObject) -> bool:
             nonlocal problems
-            if not self.route.accepts(candidate):
+            if not self.round_trip.accepts(candidate):
                 return False
-            trip = await self.route.run(candidate)
-            if trip.failure:
+            conversions = await self.round_trip.run(candidate)
+            if conversions.failure:
                 return False
             if problem.rule in ABOUT_THE_RESULT:
-                found = self.route.invalid_results(candidate, trip)
+                found = self.round_trip.invalid_results(candidate, conversions)
             else:
-                found = await self.route.losses(candidate, trip, is_generated=is_generated)
+                found = await self.round_trip.losses(candidate, conversions, is_generated=is_generated)
             if all(other.key != problem.key for other in found):
                 return False
             problems = found
@@ -209,7 +213,7 @@ class RouteTest:
 
     def _proof(self, problem: Problem, obj: JsonObject, problems: list[Problem]) -> Proof:
         """Return the proof of one of the ``problems`` of an object. With an unusual value, it is only a warning."""
-        steps = self.route.steps(problem.rule)
+        steps = self.round_trip.steps(problem.rule)
         if (
             problem.rule.severity is Severity.ERROR
             and self._has_unusual_values

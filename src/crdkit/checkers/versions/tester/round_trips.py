@@ -20,7 +20,7 @@ from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.checkers.samples.built_in_types import has_built_in_default
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter
-from crdkit.checkers.versions.tester.fields import Part, whole
+from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.problems import Problem, Rule, Step, Verb
 
 _DIFFERENCES: Final = {
@@ -47,8 +47,8 @@ class Failure(NamedTuple):
 
 
 @dataclass
-class Trip:
-    """The results of converting one object along a `Route`."""
+class Conversions:
+    """The results of converting one object along a `RoundTrip`."""
 
     views: list[JsonObject] = field(default_factory=list)
     """The object as a client would read it after each conversion."""
@@ -65,7 +65,7 @@ def write_errors(sampler: Sampler, obj: JsonObject) -> list[ValidationError]:
     return sampler.write(obj, created.object, "status").errors
 
 
-class Route:
+class RoundTrip:
     """The versions through which an object goes, such as v1, v2 and v1 again. ``samplers`` has one for each."""
 
     def __init__(self, samplers: list[Sampler], converter: TimedConverter) -> None:
@@ -73,12 +73,12 @@ class Route:
         self.converter: Final = converter
         self.source: Final = samplers[0]
         self.other: Final = samplers[len(samplers) // 2]
-        """The version in which the route turns around."""
+        """The version in which the round trip turns around."""
         self.versions: Final[list[CRDVersion]] = [sampler.version for sampler in samplers]
         self.name: Final = " -> ".join(version.name for version in self.versions)
 
     def accepts(self, obj: JsonObject) -> bool:
-        """Return whether a client can write an object in the route's first version. Raises `OutOfTime`."""
+        """Return whether a client can write an object in the round trip's first version. Raises `OutOfTime`."""
         self.converter.check_time()
         return not write_errors(self.source, obj)
 
@@ -90,9 +90,9 @@ class Route:
             decoded["metadata"].setdefault("namespace", DEFAULT_NAMESPACE)
         return decoded
 
-    async def run(self, obj: JsonObject, *, defaults: bool = True) -> Trip:
+    async def run(self, obj: JsonObject, *, defaults: bool = True) -> Conversions:
         """Convert an object from version to version. Without ``defaults``, only the first version's are applied."""
-        trip = Trip()
+        conversions = Conversions()
         current = self.decode(obj)
         for source, target in pairwise(self.versions):
             try:
@@ -102,24 +102,24 @@ class Route:
                 if defaults:
                     target.compiled.apply_defaults(current)
             except (ConversionFailed, StatusError) as error:  # Defaults can make an object too large.
-                trip.failure = Failure(f"{source.name} -> {target.name}", str(error))
+                conversions.failure = Failure(f"{source.name} -> {target.name}", str(error))
                 break
-            if not trip.views:
-                trip.pruned = pruned
-            trip.views.append(deep_copy(current) if target.storage else view)
-        return trip
+            if not conversions.views:
+                conversions.pruned = pruned
+            conversions.views.append(deep_copy(current) if target.storage else view)
+        return conversions
 
-    def differences(self, obj: JsonObject, trip: Trip) -> list[Difference]:
-        """Compare an object with the result of its trip, which must not have failed."""
-        return list(compare_resources(self.decode(obj), trip.views[-1], self.source.root.schema))
+    def differences(self, obj: JsonObject, conversions: Conversions) -> list[Difference]:
+        """Compare an object with the result of its round trip, which must not have failed."""
+        return list(compare_resources(self.decode(obj), conversions.views[-1], self.source.root.schema))
 
-    def invalid_results(self, obj: JsonObject, trip: Trip) -> list[Problem]:
-        """Return what the other version prunes or rejects, for a trip that has not failed."""
-        return [*self._pruned(trip), *self._rejected(obj, trip)]
+    def invalid_results(self, obj: JsonObject, conversions: Conversions) -> list[Problem]:
+        """Return what the other version prunes or rejects, for a round trip that has not failed."""
+        return [*self._pruned(conversions), *self._rejected(obj, conversions)]
 
-    async def losses(self, obj: JsonObject, trip: Trip, *, is_generated: bool) -> list[Problem]:
-        """Return the values that are lost, changed or added, for a trip that has not failed."""
-        differences = [other for other in self.differences(obj, trip) if other.outcome is not Outcome.EQUIVALENT]
+    async def losses(self, obj: JsonObject, conversions: Conversions, *, is_generated: bool) -> list[Problem]:
+        """Return the values that are lost, changed or added, for a round trip that has not failed."""
+        differences = [other for other in self.differences(obj, conversions) if other.outcome is not Outcome.EQUIVALENT]
         defaulted = await self._defaulted(obj, differences)
         problems = []
         for difference in differences:
@@ -157,39 +157,39 @@ class Route:
             return omitted
         return omitted | (replaced - _replaced_fields(self.differences(obj, plain)))
 
-    def _pruned(self, trip: Trip) -> Iterator[Problem]:
+    def _pruned(self, conversions: Conversions) -> Iterator[Problem]:
         target = self.samplers[1]
         message = f"the conversion from {self.versions[0].name} returns this field, which {target.version.name} lacks"
-        for path in trip.pruned:
-            part = whole(target.root, trip.views[0]).find(path)
+        for path in conversions.pruned:
+            element = root_element(target.root, conversions.views[0]).find(path)
             # Server-side apply accepts any field in an object without properties, such as Go's creationTimestamp.
-            if part.node.properties and not path.is_within(METADATA):
+            if element.node.properties and not path.is_within(METADATA):
                 yield Problem(
-                    Rule.RESULT_PRUNED, part.field, message, f".{path}: field not declared in schema", part.path
+                    Rule.RESULT_PRUNED, element.field, message, f".{path}: field not declared in schema", element.path
                 )
 
-    def first_result(self, trip: Trip) -> Part:
-        """Return the first result of a trip that a client can read."""
+    def first_result(self, conversions: Conversions) -> Element:
+        """Return the first result of a round trip that a client can read."""
         index = self._first_served()
-        return whole(self.samplers[index].root, trip.views[index - 1])
+        return root_element(self.samplers[index].root, conversions.views[index - 1])
 
-    def _rejected(self, obj: JsonObject, trip: Trip) -> Iterator[Problem]:
+    def _rejected(self, obj: JsonObject, conversions: Conversions) -> Iterator[Problem]:
         target = self.samplers[self._first_served()]
-        result = self.first_result(trip)
+        result = self.first_result(conversions)
         errors = [(result.find(error.location), error) for error in write_errors(target, result.value)]
         if not errors:
             return
-        parts = whole(self.source.root, self.decode(obj)).walk()
-        arbitrary = [part.value for part in parts if not part.node.schema.enum]
+        elements = root_element(self.source.root, self.decode(obj)).walk()
+        arbitrary = [element.value for element in elements if not element.node.schema.enum]
         source_name = self.versions[0].name
-        for part, error in errors:
-            if not part.field and len(errors) > 1:
+        for element, error in errors:
+            if not element.field and len(errors) > 1:
                 continue  # It only says that the other errors have kept the rules from running.
-            if _is_passed_on(part, arbitrary):
+            if _is_passed_on(element, arbitrary):
                 message = f"{target.version.name} rejects some objects that {source_name} allows"
-                yield Problem(Rule.STRICTER_SCHEMA, part.field, message, str(error), part.path)
+                yield Problem(Rule.STRICTER_SCHEMA, element.field, message, str(error), element.path)
             else:
-                yield self.rejection(part.field, str(error))._replace(path=part.path)
+                yield self.rejection(element.field, str(error))._replace(path=element.path)
 
     def rejection(self, field: FieldPath, error: str) -> Problem:
         """Return the problem that the conversion is to blame for an invalid ``field`` in the `first_result`."""
@@ -201,7 +201,7 @@ class Route:
         return next(index for index, version in enumerate(self.versions) if index and version.served)
 
     def steps(self, rule: Rule) -> tuple[Step, ...]:
-        """Return the requests with which a client runs into a problem that this route has found."""
+        """Return the requests with which a client runs into a problem that this round trip has found."""
         source = self.versions[0].name
         steps = [*self.storage_steps(), Step(Verb.CREATE, source)]
         if rule is Rule.RESULT_PRUNED and self.versions[1].served:
@@ -217,7 +217,7 @@ class Route:
         return [Step(Verb.UPDATE, self.other.version.name)]
 
     def storage_steps(self) -> list[Step]:
-        """Return the change to the CRD after which the server takes this route, if one is needed."""
+        """Return the change to the CRD after which the server takes this round trip, if one is needed."""
         if any(version.storage for version in self.versions):
             return []
         return [Step(Verb.STORE, self.other.version.name)]
@@ -227,10 +227,10 @@ def _replaced_fields(differences: list[Difference]) -> set[FieldPath]:
     return {difference.path for difference in differences if difference.outcome in (Outcome.ADDED, Outcome.CHANGED)}
 
 
-def _is_passed_on(part: Part, arbitrary: list[Json]) -> bool:
+def _is_passed_on(element: Element, arbitrary: list[Json]) -> bool:
     """Return whether a rejected value may come from the original object, in which ``arbitrary`` values were allowed."""
-    if part.value is ABSENT:
+    if element.value is ABSENT:
         return True
-    if not isinstance(part.value, _TYPES.get(part.node.schema.type, object)):
+    if not isinstance(element.value, _TYPES.get(element.node.schema.type, object)):
         return False
-    return not part.value or isinstance(part.value, dict | list) or part.value in arbitrary
+    return not element.value or isinstance(element.value, dict | list) or element.value in arbitrary
