@@ -5,7 +5,7 @@ import pytest
 import crdkit
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import ABSENT
-from crdkit.checkers.comparison import compare_resources
+from crdkit.checkers.comparison import compare, compare_resources, removed_fields
 from crdkit.checkers.samples.sampler import Sampler
 from tests.support.checkers.conversions import QUANTITY
 from tests.support.checkers.widgets import (
@@ -71,6 +71,8 @@ def differences(schema, before, after):
         (mapping(string()), {"a": "x"}, {"a": "x", "b": "y"}, "ADDED"),
         ({"type": "object"}, {}, ABSENT, "AMBIGUOUS"),
         (ITEM, ABSENT, {}, "EQUIVALENT"),
+        (ITEM, {}, ABSENT, "EQUIVALENT"),
+        (struct({"matchLabels": mapping(string())}), {}, ABSENT, "AMBIGUOUS"),
     ],
 )
 def test_outcome(schema, before, after, outcome):
@@ -103,3 +105,14 @@ def test_a_lost_section_is_reported_by_its_fields():
 
 def test_unknown_fields_belong_to_the_field_that_holds_them():
     assert differences(PRESERVE, {"a": {"b": [1, 2]}}, {"a": {"b": [1, 3]}}) == [("CHANGED", "spec.x")]
+
+
+def test_without_a_schema_the_outermost_missing_fields_are_reported():
+    before = {"a": {"b": 1}, "c": None, "d": [{"e": 1}], "f": 1}
+    after = {"d": [{}, {"appended": 1}], "f": 2, "g": 3}
+    assert list(map(format_path, removed_fields(before, after))) == ["a", "c", "d[0].e"]
+
+
+def test_difference_has_the_path_and_both_values():
+    (difference,) = compare({"a": {"b.c": [1, 2]}}, {"a": {"b.c": [1, 3]}})
+    assert (format_path(difference.path), str(difference)) == ("a[b.c][1]", "2 comes back as 3")

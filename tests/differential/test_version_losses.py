@@ -33,6 +33,8 @@ class Case(NamedTuple):
     before: Json
     converted: Json
     field: str = "spec.x"
+    path: str = ""
+    """The field in the report of the migration, if that names a key."""
     new_default: Json = GONE
 
     @property
@@ -80,9 +82,9 @@ LOSSES = {
     "atomic-list-sorted": Case(STRINGS, ["b", "a"], ["a", "b"]),
     "field-of-item-dropped": Case(STEPS, [{"run": "a", "shell": "sh"}], [{"run": "a"}], "spec.x[*].shell"),
     "values-of-items-swapped": Case(PORTS, [A, B], [A | {"port": 2}, B | {"port": 1}], "spec.x[*].port"),
-    "map-value-changed": Case(MAP, {"a": "1"}, {"a": "2"}, "spec.x.*"),
+    "map-value-changed": Case(MAP, {"a": "1"}, {"a": "2"}, "spec.x.*", "spec.x.a"),
     "map-key-dropped": Case(MAP, {"example.com/a": "", "b": "1"}, {"b": "1"}),
-    "unknown-field-changed": Case(FREE, {"a": {"b": 1}}, {"a": {"b": 2}}),
+    "unknown-field-changed": Case(FREE, {"a": {"b": 1}}, {"a": {"b": 2}}, "spec.x", "spec.x.a.b"),
 }
 HARMLESS = {
     "duration": Case(STRING, "60s", "1m0s"),
@@ -101,6 +103,7 @@ WARNINGS = {
 UNCERTAIN = {
     "number-in-string": Case(STRING, "1.10", "1.1"),
     "object-without-fields-omitted": Case(struct(), {}, GONE),
+    "empty-selector-omitted": Case(struct(matchLabels=MAP), {}, GONE),
 }
 
 
@@ -144,7 +147,7 @@ def test_loss_is_reported_by_both_and_written_only_when_forced(server: Server, t
         assert ("error", case.field) in conversion_findings(apps, case)
         result = apps.migrate()
         assert result.exit_code == 1
-        assert f"{apps.name}: default/a and 1 other object: {case.field}" in result.stderr
+        assert f"{apps.name}: default/a and 1 other object: {case.path or case.field} would be" in result.stderr
         assert values(apps) == [case.before] * 2
         assert apps.migrate("--force").exit_code == 0
         assert values(apps) == [case.after] * 2
@@ -175,6 +178,12 @@ def test_value_that_may_change_its_meaning_is_not_written(server: Server, tmp_pa
         apps.assert_blocked("default/a and 1 other object: spec.x may change its meaning")
 
 
+def test_omitted_empty_object_is_a_warning(server: Server, tmp_path: Path) -> None:
+    with stored_in_v1(server.url, tmp_path, Case(struct(medium=STRING), {}, GONE)) as apps:
+        warning = "warning: default/a and 1 other object: spec.x may change its meaning: {} comes back as no value"
+        assert warning in apps.migrate("--dry-run").stderr
+
+
 def test_report_has_the_value_before_and_after(server: Server, tmp_path: Path) -> None:
     with stored_in_v1(server.url, tmp_path, LOSSES["default-replaces-number"]) as apps:
         apps.assert_blocked("default/a and 1 other object: spec.x would be lost: 365 comes back as 7\n")
@@ -196,7 +205,7 @@ def test_dropped_label_is_a_loss(server: Server, tmp_path: Path) -> None:
 
     labels = {"example.com/tier": "web"}
     with stored_in_v1(server.url, tmp_path, HARMLESS["duration"], drop_labels, labels=labels) as apps:
-        apps.assert_blocked("default/a and 1 other object: metadata.labels")
+        apps.assert_blocked("default/a and 1 other object: metadata.labels[example.com/tier] would be lost")
 
 
 def test_webhook_may_rewrite_the_annotation_in_which_it_keeps_data(server: Server, tmp_path: Path) -> None:

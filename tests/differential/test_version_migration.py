@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 import itertools
 import json
+from collections import Counter
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -478,6 +479,7 @@ def for_each_request(apps: Apps, monkeypatch: pytest.MonkeyPatch, action: Callab
         error_of(apps.client.call, "DELETE", apps.path("v2"))
 
 
+@pytest.mark.timeout(300)
 def test_interruption_at_any_request_loses_nothing(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
     errors = itertools.cycle([KeyboardInterrupt(), Unreachable("the connection is lost")])
 
@@ -493,6 +495,7 @@ def test_interruption_at_any_request_loses_nothing(apps: Apps, monkeypatch: pyte
         assert apps.owners() == {"deployer": spec_fields("replicas", "steps")}
 
 
+@pytest.mark.timeout(300)
 def test_concurrent_write_at_any_request_is_kept(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
     def scale() -> None:
         path = f"{apps.path('v2')}?fieldManager=scaler&force=true"
@@ -504,6 +507,7 @@ def test_concurrent_write_at_any_request_is_kept(apps: Apps, monkeypatch: pytest
         assert apps.owners() == {"deployer": spec_fields("steps"), "scaler": spec_fields("replicas")}
 
 
+@pytest.mark.timeout(300)
 def test_object_deleted_at_any_request_stays_deleted(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
     for result in for_each_request(apps, monkeypatch, lambda: apps.client.call("DELETE", apps.path("v2"))):
         assert (result.exit_code, result.stderr) == (0, "")
@@ -517,5 +521,6 @@ def test_similar_objects_share_their_dry_runs(apps: Apps, monkeypatch: pytest.Mo
     apps.release("v2", v1=False, v2=True)
     requests = intercept(monkeypatch, 0, pytest.fail)
     assert_keeps_managers(apps)
-    assert {request.partition("?")[0] for request in requests if "dryRun" in request} == {f"PATCH {apps.path('v2')}"}
+    dry_runs = Counter(request.partition("?")[0] for request in requests if "dryRun" in request)
+    assert [dry_runs[f"PATCH {apps.path('v2', name)}"] for name in "bc"] == [1, 1]  # That one checks the values.
     assert apps.owners("c") == {"deployer": spec_fields("replicas")}

@@ -5,6 +5,7 @@ from contextlib import closing
 
 import pytest
 
+from crdkit.apimachinery.meta.paths import format_path
 from tests.support.checkers.repository import write
 from tests.support.checkers.widgets import SET, array, integer, keyed, manifest, string, struct, version
 from tests.support.cli.diff import run
@@ -126,7 +127,7 @@ def test_emptied_unserved_version_loses_the_objects_that_are_stored_in_it(cluste
     cluster.install(version(A, storage=False, served=False), second)
     assert cluster.get("v2")["spec"] == {"a": 1}
     (change,) = cluster.install(version(root=struct({}), storage=False, served=False), second)
-    assert (change.verdict, change.path) == ("breaking", "spec")
+    assert (change.verdict, format_path(change.path)) == ("breaking", "spec")
     assert "spec" not in cluster.get("v2")
 
 

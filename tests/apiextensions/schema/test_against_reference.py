@@ -48,7 +48,7 @@ def test_pruning(case: Case) -> None:
     expected = copy.deepcopy(obj)
     paths = list(reference.prune(schema, expected))
     found = compiled(schema).prune(obj)
-    assert sorted(found) == sorted(paths)
+    assert sorted(map(str, found)) == sorted(paths)
     assert fingerprint(obj) == fingerprint(expected)
     assert compiled(schema).prune(obj) == []
 

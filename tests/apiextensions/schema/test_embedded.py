@@ -52,7 +52,7 @@ def test_metadata_is_rewritten() -> None:
     compiled = CompiledSchema(schema_of(RESOURCE), kube=V1_36)
     metadata = {"name": "p", "x": 1, "labels": {}, "creationTimestamp": None}
     obj = {"metadata": {"name": "a", "zz": 1}, "spec": {"v": {**POD, "metadata": metadata}, "w": 1}}
-    assert compiled.coerce(obj) == ["metadata.zz", "spec.w", "spec.v.metadata.x"]
+    assert list(map(str, compiled.coerce(obj))) == ["metadata.zz", "spec.w", "spec.v.metadata.x"]
     assert obj == {"metadata": {"name": "a"}, "spec": {"v": {**POD, "metadata": {"name": "p"}}}}
 
 

@@ -23,7 +23,7 @@ def map_of_lists(items, **keywords):
 
 def test_tens_of_thousands_of_errors_are_all_reported():
     errors = map_of_lists(STRING).validate({"spec": {"k": [1] * 60_000}})
-    assert [error.path for error in errors] == [f"spec.k[{index}]" for index in range(60_000)]
+    assert [str(error.path) for error in errors] == [f"spec.k[{index}]" for index in range(60_000)]
 
 
 @pytest.mark.parametrize(
@@ -67,7 +67,7 @@ def test_a_rule_error_is_found_after_too_many_warnings(monkeypatch):
         {"spec": {**old, "b": ["x"]}}, {"spec": old}
     )
     assert len(results.warnings) < 10
-    assert [error.path for error in results.errors] == ["spec[b][0]"]
+    assert [str(error.path) for error in results.errors] == ["spec[b][0]"]
 
 
 @pytest.mark.parametrize("invalid", [{}, {"type": "unknown"}, {"type": "string", "default": 1}])

@@ -9,6 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from crdkit.apiextensions.schema.metadata import decode_metadata
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apimachinery.scheme import decoding
 from crdkit.apimachinery.scheme.decode_errors import DecodeError
@@ -60,7 +61,7 @@ def test_typical_operator_metadata_is_not_decoded() -> None:
 
 
 def test_fields_are_decoded_in_sorted_order() -> None:
-    assert decode_metadata({"zeal": 1, "name": "a", "age": 2}, V1_36).unknown == ["age", "zeal"]
+    assert decode_metadata({"zeal": 1, "name": "a", "age": 2}, V1_36).unknown == [ROOT / "age", ROOT / "zeal"]
     with pytest.raises(DecodeError, match=r"object into Go struct field ObjectMeta\.labels"):
         decode_metadata({"name": 1, "labels": {"b": 1, "a": {}}}, V1_36)
 

@@ -127,7 +127,7 @@ def test_coverage_is_per_field_and_combined_across_files(repeats: int) -> None:
         "expect": {"errors": ["self > 0", "division by zero"]},
     }
     result = run(json.dumps({"crd": "kilns.json", "cases": [case]}))
-    assert result.stdout.endswith("map[*]: rule never failed in v1: 10 / self > 0\n")
+    assert result.stdout.endswith("map.*: rule never failed in v1: 10 / self > 0\n")
     assert result.stderr == "2 passed, 0 failed, 50% of 2 rules covered\n"
 
 

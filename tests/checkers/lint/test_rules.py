@@ -365,5 +365,5 @@ def test_objects_are_skipped() -> None:
 def test_optional_fields_of_loop_variables(expression: str, *, is_reported: bool) -> None:
     items = {"type": "object", "properties": {"name": {"type": "string", "maxLength": 9}}}
     crd = field(type="array", maxItems=9, items=items, **{"x-kubernetes-validations": [{"rule": expression}]})
-    expected = ["the rule reads the optional .spec.a[].name without has()"] if is_reported else []
+    expected = ["the rule reads the optional .spec.a[*].name without has()"] if is_reported else []
     assert [message for _, message in violations("rule-reads-optional-field", crd)] == expected

@@ -88,7 +88,7 @@ def test_list_type_is_suggested_only_for_a_uniqueness_rule(suggestion, condition
     [
         (SCHEMA, "<root>"),
         ((SCHEMA / "x-kubernetes-validations").index(1) / "messageExpression", "<root> message 2"),
-        ((LIST / "additionalProperties" / "properties").key("items"), "a[*].items"),
+        ((LIST / "additionalProperties" / "properties").key("items"), "a.*.items"),
     ],
 )
 def test_field_name(path, name):

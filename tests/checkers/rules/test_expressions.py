@@ -43,9 +43,9 @@ def test_field_of_an_object(path, value):
     ("path", "message"),
     [
         ("spec.list[*]", "does not select a single value"),
-        ("spec.map[]", "does not select a single value"),
+        ("spec.map.*", "does not select a single value"),
         ("spec.list[2]", "the object has no field or item 2"),
-        ("spec.list[a]", "invalid field path"),
+        ("spec.list[a]", "the object has no field or item 'a'"),
         ("spec.pruned", "the schema has no field spec.pruned"),
     ],
 )

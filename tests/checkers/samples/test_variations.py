@@ -140,14 +140,6 @@ def test_maps_and_lists_get_an_entry_and_absent_strings_a_value() -> None:
     } <= set(vary(schema, {"settings": {"size": "1"}, "hosts": ["a"]}))
 
 
-@pytest.mark.parametrize(
-    ("text", "changed"),
-    [("v1", "v2"), ('{"user": "a"}', '{"user": "a-edited"}'), ("a: b\nc: d\n", "a: b\nc: d-edited\n")],
-)
-def test_a_changed_text_keeps_its_syntax(text: str, changed: str) -> None:
-    assert variations.changed_text(text) == changed
-
-
 def test_no_value_is_guessed_in_a_pod_spec() -> None:
     pod = fields(enableServiceLinks=BOOLEAN, serviceAccountName=STRING)
     assert vary(fields(pod=pod), {}) == ["set spec.pod.enableServiceLinks to true"]

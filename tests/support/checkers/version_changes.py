@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import crdkit
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.diff.release.crds import diff_crds
 from tests.support.checkers.widgets import manifest
 
@@ -16,7 +17,7 @@ def changes(old, new, **options):
 
 
 def described(old, new, **options):
-    return [f"{it.label} {it.path}: {it.message}" for it in changes(old, new, **options)]
+    return [f"{change.label} {format_path(change.path)}: {change.message}" for change in changes(old, new, **options)]
 
 
 def webhook(*versions, **client):

@@ -11,6 +11,7 @@ from crdkit.apiextensions.schema.rules import compiler
 from crdkit.apiextensions.schema.rules.compiler import compile_rule, types_of
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.gocompat.lru import LRUCache
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.version import V1_33, V1_36
 
 NODE = Structural()
@@ -52,7 +53,7 @@ def test_field_paths_are_not_shared() -> None:
     node = Structural(type="object", properties={"size": Structural(type="integer")})
     without_path = compiled({"rule": "self.size > 2"}, schema())
     with_path = compile_rule({"rule": "self.size > 2", "fieldPath": ".size"}, node, types_of(schema()), V1_36)
-    assert (without_path.field_path, with_path.field_path) == ("", "size")
+    assert (without_path.field_path, with_path.field_path) == (ROOT, ROOT / "size")
     assert with_path.program is without_path.program
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 import crdkit
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.diff.release.crds import diff_crds, diff_versions
 from scripts import public_crds
 from tests.support.checkers.schema_changes import STATUS, schema_verdict, verdict
@@ -210,12 +211,19 @@ def test_stored_versions_decide_whether_a_version_can_be_removed(stored, expecte
 def test_a_proof_is_not_credited_to_another_change():
     new = struct({"a": integer("self % 1009 != 500 + 77"), "b": integer()}, required=["b"])
     changes = diff_crds(*(crdkit.load(manifest(version(spec))) for spec in (struct(AB), new)))
-    assert {change.path: change.verdict for change in changes} == {"spec.a": "review", "spec.b": "breaking"}
+    assert {format_path(change.path): change.verdict for change in changes} == {
+        "spec.a": "review",
+        "spec.b": "breaking",
+    }
 
 
 def test_two_versions_of_one_crd():
     (change,) = diff_versions(crdkit.load(manifest(*TWO_VERSIONS)), "v2", "v1")
-    assert (change.path, change.proof.outcome, change.proof.example["spec"]) == ("spec.b", "pruned: spec.b", {"b": 1})
+    assert (format_path(change.path), change.proof.outcome, change.proof.example["spec"]) == (
+        "spec.b",
+        "pruned: spec.b",
+        {"b": 1},
+    )
 
 
 @Requirement.SHARED_DATA.skip_unless(PAIRS.is_dir())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.diff.changes import Aspect
 from crdkit.checkers.diff.schema.declarations import group
 from tests.support.checkers.version_changes import SCALE, SELECTOR, STATUS, changes, described, webhook
@@ -39,7 +40,11 @@ def two_versions(stored, other):
 
 
 def verdicts(old, new, **options):
-    return [(change.label, change.version, change.path) for change in changes(old, new, **options) if change.version]
+    return [
+        (change.label, change.version, format_path(change.path))
+        for change in changes(old, new, **options)
+        if change.version
+    ]
 
 
 @pytest.mark.parametrize("build", [manifest, webhook])
@@ -77,14 +82,14 @@ def test_added_version_has_other_scale_paths(build, paths, expected):
     spec = struct({"a": integer(), "b": string(), "c": integer()})
     first = version(spec, subresources={"scale": SCALE | SELECTOR})
     (change,) = changes(build(first), build(first, version(spec, "v2", subresources={"scale": SCALE | paths})))
-    assert (change.label, change.path) == (
+    assert (change.label, format_path(change.path)) == (
         ("review", f"{V2}.subresources.scale.{expected}") if expected else ("compatible", V2)
     )
 
 
 def test_added_version_that_lacks_a_field_deletes_its_data():
     (change,) = changes(manifest(version(AB)), manifest(version(AB), version(A, "v2")))
-    assert (change.label, change.version, change.path) == ("breaking", "v2", "spec.b")
+    assert (change.label, change.version, format_path(change.path)) == ("breaking", "v2", "spec.b")
     assert change.proof.outcome == "pruned by an update through v2: spec.b"
 
 
@@ -195,7 +200,7 @@ def test_added_storage_version_that_lacks_a_field_is_reported_once(served):
 
 def test_field_that_only_the_added_storage_version_has_needs_review():
     (change,) = [change for change in changes(manifest(version(A)), stored_as_v2(A, AB)) if change.version]
-    assert (change.label, change.path) == ("review", "spec.b")
+    assert (change.label, format_path(change.path)) == ("review", "spec.b")
     assert "updates through v1 delete the data, and server-side apply cannot set" in change.message
 
 
@@ -225,7 +230,9 @@ def test_default_of_the_field_or_of_a_parent_breaks_apply(served, section, befor
     other = version(name="v2", root=struct({section: before}), subresources=STATUS, served=served)
     old = manifest(version(root=struct({section: before}), subresources=STATUS), other)
     new = manifest(version(root=struct({section: after}), subresources=STATUS), other)
-    found = [change.path for change in changes(old, new) if change.label == "breaking" and change.fails_apply]
+    found = [
+        format_path(change.path) for change in changes(old, new) if change.label == "breaking" and change.fails_apply
+    ]
     assert found == ([] if path is None else [section + path])
 
 

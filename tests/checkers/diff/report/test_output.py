@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 
+from crdkit.apimachinery.meta.paths import SPEC, parse
 from crdkit.checkers.diff.changes import Change, Proof, Verdict
 from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
 from crdkit.checkers.diff.report.findings import change_finding, is_ignored
@@ -14,7 +15,7 @@ from crdkit.checkers.diff.report.output import DiffReport
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.report.formats import Output
 
-REVIEW = Change("widgets", "v1", "spec.a", Verdict.REVIEW, "changed")
+REVIEW = Change("widgets", "v1", SPEC / "a", Verdict.REVIEW, "changed")
 UNDECIDED = replace(REVIEW, undecided=True)
 COMPATIBLE = replace(REVIEW, verdict=Verdict.COMPATIBLE)
 BREAKING = replace(REVIEW, verdict=Verdict.BREAKING, proof=Proof({"a": 2}, "rejected", {"status": 1}, "status"))
@@ -53,7 +54,7 @@ def render(output, *changes, objects=None):
     ],
 )
 def test_filters(version, path, paths, versions, expected):
-    assert is_ignored(replace(REVIEW, version=version, path=path), paths, versions) is expected
+    assert is_ignored(replace(REVIEW, version=version, path=parse(path)), list(map(parse, paths)), versions) is expected
 
 
 @pytest.mark.parametrize(
@@ -67,13 +68,13 @@ def test_filters(version, path, paths, versions, expected):
 )
 def test_finding_has_the_line_of_the_change(version, path, line):
     (document,) = documents.scan_bytes(MANIFEST, "a.yaml")
-    finding = change_finding(replace(REVIEW, version=version, path=path), document)
+    finding = change_finding(replace(REVIEW, version=version, path=parse(path)), document)
     assert (finding.line, finding.severity) == (line, "warning")
     assert finding.message == ("changed (in v1)" if version else "changed")
 
 
 def test_text_has_the_worst_changes_first():
-    changes = COMPATIBLE, UNDECIDED, REVIEW, BREAKING, replace(REVIEW, version=None, path="spec.scope")
+    changes = COMPATIBLE, UNDECIDED, REVIEW, BREAKING, replace(REVIEW, version=None, path=parse("spec.scope"))
     objects = "1 of 2 objects affected, 1 of other kinds or versions skipped"
     assert render(Output.TEXT, *changes, objects=OBJECTS).splitlines() == [
         "widgets",
@@ -131,7 +132,7 @@ def test_json():
 
 
 def test_root_has_no_path():
-    changes = replace(REVIEW, path="."), replace(REVIEW, version=None, path=".", message="CRD removed")
+    changes = replace(REVIEW, path=parse(".")), replace(REVIEW, version=None, path=parse("."), message="CRD removed")
     assert render(Output.TEXT, *changes).splitlines()[:-1] == [
         "widgets",
         "  review      CRD removed",
@@ -142,7 +143,7 @@ def test_root_has_no_path():
 
 
 def test_places_are_listed_without_what_the_heading_says():
-    first, second = (replace(REVIEW, path=f"spec.{name}.tls.a", declaration="a") for name in "xy")
+    first, second = (replace(REVIEW, path=parse(f"spec.{name}.tls.a"), declaration="a") for name in "xy")
     assert render(Output.TEXT, first, second).splitlines()[:-1] == [
         "widgets v1",
         "  review      *.tls.a (2 places): changed",

@@ -25,6 +25,7 @@ _EFFECTS: Final = {
     Outcome.CHANGED: "would be changed",
     Outcome.ADDED: "would be added",
     Outcome.AMBIGUOUS: "may change its meaning",
+    Outcome.EQUIVALENT: "may change its meaning",
 }
 _MAX_DETAIL_LENGTH: Final = 300
 
@@ -68,7 +69,11 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
     """
     defaults = [difference.after for difference in compare_resources(written.before, written.defaulted, written.schema)]
     for difference in compare_resources(dry_run.defaulted, dry_run.after, dry_run.schema):
-        if difference.outcome is Outcome.EQUIVALENT or _is_conversion_data(difference, written.before):
+        # In a union such as a volume's source, even an empty object has a meaning.
+        is_omitted_object = difference.before == {} and bool(difference.schema.properties)
+        if difference.outcome is Outcome.EQUIVALENT and not is_omitted_object:
+            continue
+        if _is_conversion_data(difference, written.before):
             continue
         is_default = difference.before is ABSENT and difference.after in defaults
         field = FieldPath(ANY_ITEM if isinstance(step, int) else step for step in difference.path)
@@ -88,7 +93,7 @@ def _is_conversion_data(difference: Difference, converted: JsonObject) -> bool:
 
 
 def _is_usually_harmless(difference: Difference) -> bool:
-    """Return whether a zero value is omitted or added, as every Go client does, or a list with keys is reordered."""
+    """Return whether an empty or zero value is omitted or added, as Go does, or a list with keys is reordered."""
     if difference.outcome is not Outcome.AMBIGUOUS:
-        return False
+        return difference.outcome is Outcome.EQUIVALENT
     return is_zero(difference.before) or is_zero(difference.after) or isinstance(difference.after, list)
