@@ -1,4 +1,4 @@
-"""Wherever an object is, and whatever is beside it, it is either checked or reported as not checked."""
+"""Wherever a manifest or a template is, it is either checked or reported as not checked."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.validate import pipeline
@@ -44,7 +45,6 @@ NOT_READ = [
     ".a.yaml",
     ".hidden/deep/a.yaml",
     "a.yaml.j2",
-    "a.tmpl",
     ".k8s/a.YAML.j2",
     "testdata/a.yaml",
     "k/patch.yaml",
@@ -116,34 +116,28 @@ def test_a_file_with_an_object_that_is_not_checked_fails_on_request(layout: list
     "files",
     [
         {".github/workflows/ci.yaml": "on: push", "values.yaml": "replicas: 2", "logo.png": "\0"},
-        {"README.md": "# Usage\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
-        {"README.md.gotmpl": "{{ .Name }}\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
-        {"README.tpl": f"Usage of {{{{ .Name }}}}:\n\n```yaml\n{POD}---\n{POD}---\n{POD}```\n"},
-        {"README.md.gotmpl": "{{ .Name }}\n\n    apiVersion: v1\n    kind: Pod\n", "a.sh.j2": f"cat <<END\n{POD}END"},
-        {"index.ts.tmpl": f"const pod = `\n{POD}`"},
+        {".github/workflows/ci.yaml": {"steps": [{"run": f"kubectl apply -f - <<END\n{POD}END"}]}},
+        {".github/kind.yaml": {"apiVersion": "kind.x-k8s.io/v1alpha4", "kind": "Cluster"}},
+        {".vscode/tasks.json": '// A comment\n{"group": {"kind": "build"}'},
+        dict.fromkeys(["README.md", "README.md.gotmpl", "a.txt", "a.j2", "templates/a.tpl", ".build/manifest"], POD),
         {"c/Chart.yaml": "name: c\ntype: library", "c/templates/NOTES.txt": f"Apply this\n\n{POD}"},
-        {"values.yaml.md": f"Use:\n\n```yaml\n{POD}```\n"},
-        {"page.md": f"---\nkind: tutorial\n---\nRun this:\n\n```yaml\n{POD}```\n"},
-        {"PROJECT": "apiVersion: tool/v1\nkind: Project\nlayout: a", "a.go": f"package a\nconst pod = `\n{POD}`"},
         {"catalog.yaml": [obj("Kustomization", "a", "kustomize.config.k8s.io/v1beta1")]},
         {"c/Chart.yaml": "name: c\ntype: library", "c/templates/_a.tpl": '{{ define "apiVersion" }}v1{{ end }}'},
         {"c/Chart.yaml": "name: c\ntype: library", "c/templates/_a.tpl": '{{ define "a" }}\nkind: Issuer\n{{ end }}'},
-        {".drone.yml": "kind: pipeline\nmetadata: {namespace: a}"},
         {"values.yaml.j2": "{% if a %}\nserver:\n  kind: DaemonSet\n  metadata: {}\n{% endif %}"},
-        {"pyproject.toml.j2": f'pod = """\n{POD}"""'},
         {"patch.yaml": [{"op": "add", "path": "/a", "value": config_map("b")}], "b.yaml": [{"kind": "User"}]},
         {".gitignore": ".venv", ".venv/a.py": 'body = {"apiVersion": "v1", "kind": "Pod"}'},
     ],
 )
-def test_files_without_objects_do_not_fail(files: dict[str, object]) -> None:
+def test_files_that_are_neither_manifests_nor_templates_do_not_fail(files: dict[str, object]) -> None:
     write(files | {"a.yaml": config_map("a")})
     commit()
     assert validate(fail_on_unchecked=True).findings == []
-    Path("b.txt").write_text("apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n")
-    assert [finding.file for finding in validate(fail_on_unchecked=True).findings] == ["b.txt"]
+    write({"b.yaml.j2": POD})
+    assert unchecked_files() == ["b.yaml.j2"]
 
 
-@pytest.mark.parametrize("file", [".a.yaml", ".build/deep/a.yaml", ".build/manifest"])
+@pytest.mark.parametrize("file", [".a.yaml", ".build/deep/a.yaml", ".build/a.yaml.j2"])
 def test_a_hidden_file_that_git_ignores_fails_until_it_is_excluded(file: str) -> None:
     entry = Path(file).parts[0]
     write({".gitignore": entry, file: stream(config_map("b")), "a.yaml": config_map("a")})
@@ -153,40 +147,29 @@ def test_a_hidden_file_that_git_ignores_fails_until_it_is_excluded(file: str) ->
     assert validate(fail_on_unchecked=True, exclude=(file,)).findings == []
 
 
-@pytest.mark.parametrize("file", [".all.yaml", "all.txt"])
-def test_a_large_manifest_that_is_not_read_fails_on_request(file: str) -> None:
-    write({file: stream(config_map("b", text="a" * 9_000_000)), "a.yaml": config_map("a")})
-    assert unchecked_files() == [file]
+@pytest.mark.parametrize(("file", "is_unchecked"), [(".all.yaml", True), ("all.yaml.j2", True), ("all.txt", False)])
+def test_a_file_that_is_too_large_to_read_counts_by_its_name(
+    file: str, is_unchecked: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(documents, "MAX_BYTES", 1000)
+    write({file: "a" * 1001, "a.yaml": config_map("a")})
+    assert unchecked_files() == ([file] if is_unchecked else [])
 
 
 @pytest.mark.parametrize(
     ("file", "content"),
     [
         ("ansible/templates/_pod.yaml.j2", "{% if a %}\n" + POD + "{% endif %}"),
-        ("templates/_helpers.tpl", PARTIAL),
-        ("c/files/_pod.tpl", PARTIAL),
-        ("c/templates/pod.tpl", PARTIAL),
-        ("app.prod.tmpl", "# A comment\n---\n{{ if .a }}\n" + POD + "{{ end }}"),
-        ("pod.sed", "# A comment\n---\n" + POD + "spec: @SPEC@"),
-        ("pod.j2", '{% set labels = {"a": "b"} %}\n' + POD),
-        ("pod.prod.jinja2", "{% if a %}\n" + POD + "{% endif %}"),
-        ("pod.yaml.j2", "{#\n```\nansible-playbook\n```\n#}\n" + POD),
-        ("pod.tmpl", "# Use ```make```.\n{{ if .a }}\n" + POD + "{{ end }}"),
+        ("pod.YML.in", "@HEADER@\n" + POD),
+        ("pod.json.tftpl", '{"apiVersion": "v1", "kind": "Pod", "metadata": ${metadata}}'),
         ("pod.yaml.go.tmpl", "{{ if .a }}\n" + POD + "{{ end }}"),
-        ("pod.yaml.j2.txt", "{% if a %}\n" + POD + "{% endif %}"),
-        ("pod.j2.disabled", "{% if a %}\n" + POD + "{% endif %}"),
+        ("c/templates/pod.tpl", PARTIAL),
         ("c/templates/_pod.yaml", f"# user-defined\n{POD}"),
         ("c/templates/_helpers.tpl", PARTIAL),
-        ("c/templates/_helpers.tpl", "{{/* Usage:\n```\ninclude\n```\n*/}}\n" + PARTIAL),
         ("c/templates/pod.tpl", '{{ include "header" . }}\nkind: Pod\nmetadata: {name: a}'),
         ("c/templates/pod", "{{ if .a }}\n" + POD + "{{ end }}"),
-        ("config.toml.pod.j2", "{% if a %}\n" + POD + "{% endif %}"),
-        ("pod.in", "@HEADER@\n" + POD),
-        ("karpenter.sh.pod.j2", "{% if a %}\n" + POD + "{% endif %}"),
-        ("pod.tftpl", "%{ if a }\n" + POD + "%{ endif }"),
         ("list.yaml", [config_map("b")]),
         ("list.json", json.dumps([config_map("b")])),
-        ("list.txt", json.dumps([config_map("b")])),
         (".list.yaml", [config_map("b")]),
     ],
 )
@@ -305,6 +288,8 @@ def test_a_source_comment_in_a_crd_is_not_taken_for_one_from_helm() -> None:
     ("link", "target", "is_unchecked"),
     [
         (".pod.yaml", "../outside/pod.yaml", True),
+        (".tool.yaml", "../outside/tool.yaml", True),
+        ("tool.yaml.j2", "../outside/tool.yaml", True),
         (".apps", "../outside", True),
         (".build/apps", "../../outside", True),
         (".python", "../outside/pod.yaml", False),
@@ -314,8 +299,8 @@ def test_a_source_comment_in_a_crd_is_not_taken_for_one_from_helm() -> None:
         (".tool.yaml", "../repository/other/tool.yaml", False),
     ],
 )
-def test_a_hidden_link_fails_if_it_may_lead_to_an_unchecked_object(link: str, target: str, is_unchecked: bool) -> None:
-    write({"outside/pod.yaml": POD, "repository/a.yaml": config_map("a")})
+def test_a_skipped_link_fails_if_it_may_lead_to_an_unchecked_object(link: str, target: str, is_unchecked: bool) -> None:
+    write({"outside/pod.yaml": POD, "outside/tool.yaml": "linters: []", "repository/a.yaml": config_map("a")})
     with chdir("repository"):
         write({"other/pod.yaml": POD, "other/tool.yaml": "linters: []"})
         commit()

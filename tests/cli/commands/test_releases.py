@@ -348,7 +348,7 @@ def test_a_misspelled_flux_path_is_an_error() -> None:
 def test_examples_do_not_conflict_and_repeated_warnings_are_counted() -> None:
     write({"examples/a.yaml": SETTINGS, "examples/b.yaml": SETTINGS, "other/a.yaml": SETTINGS})
     assert " 0 warnings" in run(".")[1]
-    write({f"deploy/{number}.{suffix}": SETTINGS for number in range(9) for suffix in ("yaml", "txt")})
+    write({f"deploy/{number}.{suffix}": SETTINGS for number in range(9) for suffix in ("yaml", "yaml.j2")})
     assert "and 5 more like these warnings" in run(".")[1]
     output = run(".", "--verbose")[1]
     assert (output.count("also defined"), output.count("not YAML or JSON")) == (8, 9)

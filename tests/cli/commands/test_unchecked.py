@@ -64,7 +64,9 @@ EXAMPLES = {
     (Reason.NOT_DEPLOYED, "hidden"): Example(
         {".a.yaml": config_map("a")}, {".a.yaml": None, "a.yaml": config_map("a")}
     ),
-    (Reason.NOT_DEPLOYED, "not YAML"): Example({"a.txt": config_map("a")}, {"a.txt": None, "a.yml": config_map("a")}),
+    (Reason.NOT_DEPLOYED, "not YAML"): Example(
+        {"a.yml.j2": config_map("a")}, {"a.yml.j2": None, "a.yml": config_map("a")}
+    ),
     (Reason.NO_OBJECTS, "not a regular file"): Example({"a.yaml": os.mkfifo}, {"a.yaml": config_map("a")}),
     (Reason.EXCLUDED, ""): Example(
         {"a.yaml": config_map("a"), ".crdkit.yaml": "exclude: [a.yaml]"}, {".crdkit.yaml": None}

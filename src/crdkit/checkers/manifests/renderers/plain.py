@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
@@ -20,7 +19,7 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.manifests.documents import Document, ScanResult
+from crdkit.checkers.manifests.documents import Document, NoInput, ScanResult
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
 from crdkit.checkers.manifests.origin import PLAIN, Origin
 from crdkit.checkers.manifests.renderers import repositories
@@ -29,15 +28,9 @@ from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
+_SECOND_FIELD: Final = re.compile(rb"apiVersion|^metadata:", re.MULTILINE)
+"""What an object has besides a ``kind``, which alone is common in other files, such as ``.vscode/tasks.json``."""
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
-_MAX_SEARCHED_BYTES: Final = 8 << 20
-_TEMPLATES: Final = (".erb", ".gotmpl", ".in", ".j2", ".jinja", ".jinja2", ".template", ".tftpl", ".tmpl", ".tpl")
-_OTHER_LANGUAGES: Final = (
-    *(".adoc", ".html", ".md", ".mdx", ".rst"),
-    *(".bash", ".go", ".js", ".py", ".sh", ".tf", ".toml", ".ts"),
-)
-"""The suffixes of files that only quote objects. README.md.gotmpl is the template of such a file."""
-_FIRST_FIELD: Final = re.compile(rb"""(?>#.*+|[-\s[{"])*+(?:apiVersion|kind)"?:""")
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
 
@@ -92,7 +85,7 @@ def is_readable(tree: Tree, path: Path) -> bool:
         cause = Unchecked(Reason.NO_OBJECTS, "empty")
     elif has_manifests(tree, path):
         return True
-    elif _has_object_list(tree, path):
+    elif _has_object_list(tree.content(path)):
         cause = Unchecked(Reason.UNSUPPORTED, "a list of objects that is not a List")
     elif any(_lacks_only_type(document.value) for document in tree.objects(path)):
         cause = Unchecked(Reason.UNSUPPORTED, message="a document with a name and a spec has no apiVersion and no kind")
@@ -108,14 +101,20 @@ def has_manifests(tree: Tree, path: Path) -> bool:
         return True
     if not _TYPE_FIELD.search(tree.content(path)):
         return False
-    has_bad_syntax = any(isinstance(document, documents.DocumentSyntaxError) for _, document in tree.read(path))
-    return has_bad_syntax or any(is_manifest(document.value) for document in tree.objects(path))
+    return any(_may_be_object(document) for _, document in tree.read(path))
 
 
-def _has_object_list(tree: Tree, path: Path) -> bool:
+def _may_be_object(document: ScanResult) -> bool:
+    """Return whether a document is a Kubernetes object, or cannot be parsed and so may be one."""
+    if isinstance(document, Document):
+        return is_manifest(document.value)
+    return isinstance(document, documents.DocumentSyntaxError)
+
+
+def _has_object_list(content: bytes) -> bool:
     """Return whether a file has a bare list of objects, which only tools such as Ansible accept."""
     items = []
-    for text, _ in documents.split(tree.content(path)):
+    for text, _ in documents.split(content):
         with suppress(YamlError):  # A malformed document is not a list.
             if b"apiVersion" in text and isinstance(value := documents.read_yaml(text)[0], list):
                 items += value
@@ -123,20 +122,41 @@ def _has_object_list(tree: Tree, path: Path) -> bool:
 
 
 def has_objects(tree: Tree, path: Path) -> bool:
-    """Return whether a file or a hidden directory that no build has used has a Kubernetes object."""
+    """Return whether a path that no build has used is a manifest or a template, or a hidden directory with one."""
     if path in tree.listing.found:
-        return has_manifests(tree, path) or _has_object_list(tree, path)
+        return has_manifests(tree, path) or _has_object_list(tree.content(path))
     if not tree.options.follow_releases:  # Only validation promises to account for everything.
         return False
     candidates = _files_to_search(tree, path) if path in tree.listing.hidden else [path]
-    unused = (file for file in candidates if tree.coverage.used.isdisjoint([file, files.real(file)]))
-    return any(_is_unread_manifest(tree, file) for file in unused)
+    for file in candidates:
+        if not tree.coverage.used.isdisjoint([file, files.real(file)]):
+            continue
+        if file.is_symlink() and not files.Checkout.around(file.parent).contains(file):
+            if _has_manifest_or_template_name(file) or file.is_dir():  # The target must not be read.
+                return True
+        elif _has_manifest_or_template_name(file) and files.is_file(file) and _contains_object(tree, file):
+            return True
+    return False
 
 
-def _is_helm_template(path: Path) -> bool:
-    """Return whether Helm takes a file for a template of objects, which it does whatever the extension is."""
+def _has_manifest_or_template_name(path: Path) -> bool:
+    """Return whether a file is named like ``app.yaml`` or ``app.yaml.j2``, or is among the templates of a chart."""
+    if any(suffix.lower() in files.SUFFIXES for suffix in path.suffixes):
+        return True
     charts = [parent.parent for parent in path.parents if parent.name == "templates"]
     return path.name != "NOTES.txt" and any(files.is_file(chart / "Chart.yaml") for chart in charts)
+
+
+def _contains_object(tree: Tree, path: Path) -> bool:
+    """Return whether a file outside the listing has a Kubernetes object, or cannot be read and so may have one."""
+    try:
+        content = tree.content(path)
+    except NoInput:
+        return True
+    if not (_TYPE_FIELD.search(content) and _SECOND_FIELD.search(content)):
+        return False
+    # Unlike `Tree.read`, this stops at the first object and keeps no document in memory.
+    return any(map(_may_be_object, documents.scan_bytes(content, str(path)))) or _has_object_list(content)
 
 
 def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
@@ -147,30 +167,6 @@ def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
     if scope.is_excluded(entry):
         return []
     return (path for path in chain([entry], files.walk(entry)) if not scope.is_excluded(path))
-
-
-def _is_unread_manifest(tree: Tree, path: Path) -> bool:
-    """Return whether a file has objects or templates of them, and does not only quote them as a README does."""
-    suffixes = [suffix.lower() for suffix in path.suffixes]
-    language = next((suffix for suffix in reversed(suffixes) if suffix not in _TEMPLATES), "")
-    is_template = language not in _OTHER_LANGUAGES and any(suffix in _TEMPLATES for suffix in suffixes)
-    is_helm_template = _is_helm_template(path)
-    has_suffix = is_template or is_helm_template or any(suffix in files.SUFFIXES for suffix in suffixes)
-    if path.is_symlink() and not files.Checkout.around(path.parent).contains(path):
-        return has_suffix or path.is_dir()  # The target must not be read, so it may have any content.
-    if not files.is_file(path) or not os.access(path, os.R_OK):
-        return False
-    with path.open("rb") as file:
-        text = documents.to_utf8(file.read(documents.MAX_BYTES if has_suffix else _MAX_SEARCHED_BYTES))
-    if language not in files.SUFFIXES and not is_helm_template:
-        text = text.partition(b"\n```")[0]  # What follows is a block of code in Markdown.
-    if b"apiVersion" not in text and not (is_helm_template and b"metadata:" in text):
-        return False  # Only a Helm template is expected to include its apiVersion from elsewhere.
-    looks_like_manifest = has_suffix or bool(_FIRST_FIELD.match(text))
-    if path.stat().st_size > _MAX_SEARCHED_BYTES:
-        return looks_like_manifest
-    is_well_formed = len(tree.objects(path)) == len(tree.read(path))
-    return (looks_like_manifest or is_well_formed) and (has_manifests(tree, path) or _has_object_list(tree, path))
 
 
 def is_manifest(value: JsonObject) -> bool:
