@@ -175,7 +175,7 @@ def other_values(value: Json, schema: Structural) -> Iterator[Json]:
             for other in other_values(item, schema.items or _NO_SCHEMA):
                 yield paths.replace(value, ROOT.index(index), other)
     elif len(schema.enum) > 1:
-        yield from [other for other in similar(value, schema) if other is not None][:_MAX_ENUM_VALUES]
+        yield from [other for other in schema.enum if other not in (value, None)][:_MAX_ENUM_VALUES]
     else:
         yield from dict.fromkeys([*_distant(value), *similar(value, schema)])
 
