@@ -77,6 +77,7 @@ subtrees:
       - file: docs/reference/commands/storage-restore
       - file: docs/reference/commands/storage-repair
   - file: docs/reference/configuration
+  - file: docs/reference/field-paths
   - file: docs/reference/python
   - file: docs/reference/pytest
   - file: docs/reference/envtest

@@ -14,6 +14,7 @@ import json
 import re
 from collections.abc import Iterable, Iterator
 from fnmatch import fnmatchcase
+from functools import cache
 from typing import Final, SupportsIndex, TypeAlias, overload
 
 from typing_extensions import override
@@ -174,6 +175,12 @@ def parse(text: str) -> FieldPath:
             raise _malformed(text, match[0]) from error
         position = match.end()
     return FieldPath(steps)
+
+
+@cache
+def parse_constant(text: str) -> FieldPath:
+    """`parse` a text from the source code, such as an entry in a table, only once."""
+    return parse(text)
 
 
 def _malformed(text: str, rest: str) -> MalformedPath:

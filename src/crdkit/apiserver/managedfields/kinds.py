@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import parse_constant
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import BuiltinKind, known_kinds
@@ -139,4 +140,4 @@ def builtin(
 
 
 def _field_set(paths: Iterable[str]) -> FieldSet:
-    return sets.from_paths(*([f"f:{name}" for name in path.split(".")] for path in paths))
+    return sets.from_paths(*([f"f:{name}" for name in parse_constant(path)] for path in paths))

@@ -2,6 +2,7 @@
 
 import pytest
 
+from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apiserver.resources.builtin.updates import immutable_fields
 
@@ -17,4 +18,4 @@ from crdkit.apiserver.resources.builtin.updates import immutable_fields
 )
 def test_immutable_fields(field, old, new, changed):
     errors = immutable_fields("core.v1.Pod", {"spec": {field: new}}, {"spec": {field: old}}, V1_36, f"spec.{field}")
-    assert [error.path for error in errors] == ([f"spec.{field}"] if changed else [])
+    assert [error.path for error in errors] == ([SPEC / field] if changed else [])

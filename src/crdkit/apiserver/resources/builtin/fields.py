@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from crdkit.apimachinery.gocompat import fmt
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import FieldPath, parse_constant
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import value_at
 from crdkit.apiserver.registry.strategy import FieldGetter
 
 
@@ -18,14 +19,8 @@ def set_missing(struct: JsonObject, /, **defaults: object) -> None:
 
 def string_field(path: str) -> FieldGetter:
     """Return a function that reads the string at a dotted path such as ``status.phase``, or "" if it is absent."""
-    *parents, leaf = path.split(".")
-
-    def get(obj: JsonObject) -> str:
-        for name in parents:
-            obj = obj.get(name) or {}
-        return obj.get(leaf) or ""
-
-    return get
+    names = list(map(str, parse_constant(path)))
+    return lambda obj: value_at(obj, *names) or ""
 
 
 def internal_struct(go_type: str, value: JsonObject, go_names: Mapping[str, str]) -> fmt.Typed:

@@ -9,7 +9,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, parse_constant
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.equality import semantic_equal
@@ -64,15 +64,15 @@ def immutable_fields(
 
     ``new`` and ``old`` are whole objects of the type ``go_type``, such as ``apps.v1.Deployment``.
     """
-    for path in paths:
+    for path in map(parse_constant, paths):
         field_type = go_type
         after: Json = new
         before: Json = old
-        for name in path.split("."):
+        for name in map(str, path):
             field = json_fields(field_type, kube)[name]
             field_type, after, before = field.type, after.get(name), before.get(name)
         if after != before:
-            yield from immutable(f"*{field_type}" if field.pointer else field_type, after, before, ROOT / path, kube)
+            yield from immutable(f"*{field_type}" if field.pointer else field_type, after, before, path, kube)
 
 
 def drop_unless_stored(new: JsonObject, old: JsonObject, *fields: str) -> None:

@@ -6,7 +6,9 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import parse_constant
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, Cell, column
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 
@@ -26,12 +28,8 @@ class _FlowControlStrategy(BuiltinStrategy):
 
 def _spec_cell(path: str) -> Cell:
     def cell(obj: JsonObject) -> Json:
-        value = obj["spec"]
-        for name in path.split("."):
-            if name not in value:
-                return "<none>"
-            value = value[name]
-        return value
+        value = paths.get(obj["spec"], parse_constant(path))
+        return "<none>" if value is ABSENT else value
 
     return cell
 

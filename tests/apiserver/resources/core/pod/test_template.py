@@ -89,7 +89,7 @@ def test_cluster_policy_can_forbid_privileged_containers() -> None:
 def test_update_keeps_values_that_an_earlier_release_accepted() -> None:
     old = template("hostAliases: [{ip: 10.01.0.1}]")
     new = template("hostAliases: [{ip: 10.01.0.1}, {ip: 10.02.0.1}]")
-    assert [error.path for error in validate_template(new, ROOT, V1_36, old)] == ["spec.hostAliases[1].ip"]
+    assert [str(error.path) for error in validate_template(new, ROOT, V1_36, old)] == ["spec.hostAliases[1].ip"]
 
 
 def test_drops_gated_fields_unless_in_use() -> None:

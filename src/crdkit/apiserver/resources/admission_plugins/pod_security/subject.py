@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Sized
 from typing import NamedTuple
 
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import parse_constant
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apiserver.resources.core.pod.traversal import all_containers
 
 
@@ -38,10 +40,8 @@ def users(noun: str, items: Collection[str]) -> str:
 
 def setting(holder: JsonObject, path: str) -> Json:
     """Return the value at a dotted path in the securityContext of a pod spec or container, or None."""
-    value = holder.get("securityContext")
-    for name in path.split("."):
-        value = (value or {}).get(name)
-    return value
+    value = paths.get(holder.get("securityContext"), parse_constant(path))
+    return None if value is ABSENT else value
 
 
 class Subject:

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import parse_constant
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import TableColumn, column
 
 
 def count_column(name: str, description: str, path: str, cell_type: str = "integer") -> TableColumn:
     """Return a ``kubectl get`` column that shows the integer field at ``path``, such as ``status.replicas``."""
-    section, field = path.split(".")
+    section, field = map(str, parse_constant(path))
     return column(name, description, lambda obj: obj[section].get(field, 0), cell_type=cell_type)
 
 
