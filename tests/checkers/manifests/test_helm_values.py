@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta import paths
 from crdkit.checkers.manifests import helm_values
 from crdkit.checkers.manifests.renderers.helm.releases import parse_values
 
@@ -39,4 +40,4 @@ name: a
 )
 def test_the_line_of_the_cause(field: str, value: object, line: int | None) -> None:
     values = [*parse_values(VALUES, "defaults.yaml", 1), *parse_values(VALUES, "a.yaml", 1)]
-    assert helm_values.find(values, field, value) == (line and ("a.yaml", line))
+    assert helm_values.find(values, paths.parse(field), value) == (line and ("a.yaml", line))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.validate import unknown_kinds
@@ -30,13 +31,13 @@ def test_may_have_crd(api_version: str, kind: str, *, expected: bool) -> None:
 @pytest.mark.parametrize(
     ("api_version", "kind", "expected"),
     [
-        ("example.com/v1", "Gadget", ("kind", "other kinds of this group have one")),
-        ("exmple.com/v1", "CronTab", ("apiVersion", "did you mean the group example.com?")),
+        ("example.com/v1", "Gadget", (ROOT / "kind", "other kinds of this group have one")),
+        ("exmple.com/v1", "CronTab", (ROOT / "apiVersion", "did you mean the group example.com?")),
         ("exmple.com/v1", "Gadget", None),
         ("example.org/v1", "CronTab", None),
     ],
 )
-def test_likely_mistake(api_version: str, kind: str, expected: tuple[str, str] | None) -> None:
+def test_likely_mistake(api_version: str, kind: str, expected: tuple[FieldPath, str] | None) -> None:
     assert unknown_kinds.likely_mistake({"apiVersion": api_version, "kind": kind}, KNOWN) == expected
 
 
