@@ -26,10 +26,10 @@ from tests.support.explore.builders import (
     evaluator_of,
     fault,
     kite,
-    long_reference,
     make,
     request,
     step,
+    timeout_reference,
     trace,
 )
 from tests.support.explore.kites import RECORDINGS
@@ -207,7 +207,7 @@ def test_bugs_come_before_warnings_and_all_histories_of_a_finding_are_shown() ->
     traces = [fault([kite(phase="Other"), config("1")], name, timed_out=True) for name in ("kill", "lost")]
     traces += [fault([kite(phase="Up")], name, timed_out=True) for name in ("error", "stale", "lag")]
     source.exploration.plan = [own.history for own in traces]
-    for own in (*traces, long_reference([kite(phase="Up"), config("1")])):
+    for own in (*traces, timeout_reference([kite(phase="Up"), config("1")])):
         source.add(own)
     text = render(ExplorationReport(source, lambda entries: [False] * len(entries)))
     assert re.findall(r"(?m)^(?:Bug|Warning) .*", text) == [

@@ -16,7 +16,7 @@ from crdkit.explore.plans import plan
 from crdkit.explore.pool import Pool, WorkerProcess
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message, Question
-from crdkit.explore.traces.histories import History, LongReference, PlannedHistory, ReferenceRun
+from crdkit.explore.traces.histories import History, PlannedHistory, ReferenceRun, TimeoutReference
 from crdkit.explore.traces.trace import Trace
 from crdkit.explore.verdicts.evaluator import MAX_ATTEMPTS, Candidate, Evaluator
 from crdkit.explore.verdicts.waiting import Waiting
@@ -62,11 +62,11 @@ class Explorer:
         self._pool = Pool(setup)
         self._waiting = Waiting(evaluator)
         self._urgent: deque[Job] = deque()
-        """The references, the reruns and the parts of divided jobs. They start before any new history."""
+        """The references, the reruns and the jobs that were split. They start before any new history."""
         self._backlog = Backlog([], 1)
         self._deadline = float("inf")
         self._next_load_check = 0.0
-        self._long_references: set[int] = set()
+        self._timeout_references: set[int] = set()
         self._failed_topics: set[object] = set()
         self._announced: set[object] = set()
         """The roots of the findings so far."""
@@ -103,13 +103,15 @@ class Explorer:
                 self._handle(process, message)
 
     def _has_work(self) -> bool:
-        """Return whether anything is left to do. A long reference counts only while a candidate depends on it."""
+        """Return whether anything is left to do. A `TimeoutReference` counts only while a candidate depends on it."""
         if self._backlog and time.monotonic() < self._deadline:
             return True
         histories = self._under_way()
-        if not all(isinstance(history, LongReference) for history in histories):
+        if not all(isinstance(history, TimeoutReference) for history in histories):
             return True
-        return bool(histories) and any(not candidate.has_long_reference for candidate in self._recoverable_candidates())
+        return bool(histories) and any(
+            not candidate.has_timeout_reference for candidate in self._recoverable_candidates()
+        )
 
     def _recoverable_candidates(self) -> list[Candidate]:
         candidates = (*self._evaluator.reference_candidates(), *self._evaluator.candidates())
@@ -161,7 +163,7 @@ class Explorer:
                 may_end = {history_id for history_id in process.open if self._waiting.may_end(history_id)}
                 process.is_waiting = not may_end and all(map(self._waiting.is_stalled, process.open))
                 process.send(may_end)
-                self._start_long_references(self._waiting.needed_references)
+                self._start_timeout_references(self._waiting.needed_references)
             case Trace():
                 process.open.discard(message.history.id)
                 self._add(message)
@@ -208,8 +210,8 @@ class Explorer:
     def _follow_up(self) -> None:
         """Start what the candidates need in order to be confirmed, and announce those that are."""
         under_way = {history.id for history in self._under_way()}
-        waiting = [candidate for candidate in self._recoverable_candidates() if not candidate.has_long_reference]
-        self._start_long_references({candidate.failure.step.index for candidate in waiting})
+        waiting = [candidate for candidate in self._recoverable_candidates() if not candidate.has_timeout_reference]
+        self._start_timeout_references({candidate.failure.step.index for candidate in waiting})
         for candidate in self._evaluator.candidates():
             if not (candidate.is_lasting and candidate.has_recurred) and under_way.isdisjoint(candidate.attempts):
                 self._rerun(candidate)
@@ -226,7 +228,7 @@ class Explorer:
                 self._urgent.append(Job([first.history], in_copies=first.is_copy))
                 return
 
-    def _start_long_references(self, steps: set[int]) -> None:
-        for step in sorted(steps - self._long_references):
-            self._long_references.add(step)
-            self._urgent.appendleft(Job([LongReference(step)]))
+    def _start_timeout_references(self, steps: set[int]) -> None:
+        for step in sorted(steps - self._timeout_references):
+            self._timeout_references.add(step)
+            self._urgent.appendleft(Job([TimeoutReference(step)]))

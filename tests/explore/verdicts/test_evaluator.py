@@ -16,17 +16,17 @@ from tests.support.explore.builders import (
     evaluator_of,
     fault,
     kite,
-    long_reference,
     make,
     request,
     secret,
     step,
+    timeout_reference,
     trace,
 )
 
 BEFORE = [kite(), config("1")]
 FRESH = [kite(), config("2")]
-LONG = long_reference(BEFORE)
+WAITING_REFERENCE = timeout_reference(BEFORE)
 WAITED = edit(BEFORE, FRESH, BEFORE, timed_out=True)
 HURRIED = edit(BEFORE, FRESH, BEFORE)
 PASSED = edit(BEFORE, FRESH, FRESH)
@@ -35,7 +35,7 @@ CRASHED = edit(BEFORE, FRESH, BEFORE, failure=Failure("the operator exited with 
 
 def explored(*traces: Trace) -> Evaluator:
     result = evaluator(BEFORE)
-    result.exploration.plan = list({own.history: None for own in traces if own is not LONG})
+    result.exploration.plan = list({own.history: None for own in traces if own is not WAITING_REFERENCE})
     for own in traces:
         result.add(own)
     return result
@@ -45,16 +45,16 @@ def explored(*traces: Trace) -> Evaluator:
     ("traces", "status", "reason"),
     [
         ([PASSED], "passed", ""),
-        ([WAITED, HURRIED, LONG], "failed", ""),
-        ([HURRIED, WAITED, LONG], "failed", ""),
+        ([WAITED, HURRIED, WAITING_REFERENCE], "failed", ""),
+        ([HURRIED, WAITED, WAITING_REFERENCE], "failed", ""),
         ([CRASHED, CRASHED], "failed", ""),
         ([HURRIED, PASSED], "passed", ""),
-        ([WAITED, PASSED, PASSED, LONG], "inconclusive", "the differences did not recur"),
+        ([WAITED, PASSED, PASSED, WAITING_REFERENCE], "inconclusive", "the differences did not recur"),
         ([CRASHED, PASSED, PASSED], "inconclusive", "the differences did not recur"),
-        ([WAITED, LONG], "inconclusive", "the history was not rerun"),
-        ([WAITED, HURRIED], "inconclusive", "there is no reference of equal length"),
+        ([WAITED, WAITING_REFERENCE], "inconclusive", "the history was not rerun"),
+        ([WAITED, HURRIED], "inconclusive", "there is no reference that has waited as long"),
         (
-            [HURRIED, HURRIED, LONG],
+            [HURRIED, HURRIED, WAITING_REFERENCE],
             "inconclusive",
             "no run has waited for these differences to go away; run the history again",
         ),
@@ -82,7 +82,9 @@ def test_a_history_without_a_trace_is_not_tried() -> None:
 
 
 def test_a_failure_with_a_confirmed_cause_needs_no_wait_or_rerun() -> None:
-    (finding,) = explored(edit(BEFORE, FRESH, BEFORE, field="spec.other"), WAITED, HURRIED, LONG).findings()
+    (finding,) = explored(
+        edit(BEFORE, FRESH, BEFORE, field="spec.other"), WAITED, HURRIED, WAITING_REFERENCE
+    ).findings()
     assert len(finding.attempts) == 2
     assert finding.first.trace is WAITED
 
@@ -111,8 +113,8 @@ def test_after_an_undo_a_field_may_be_as_in_the_reference_or_as_before_the_edit(
 
 def test_a_race_is_confirmed_by_another_fault() -> None:
     first, second = (fault([kite()], name, timed_out=True) for name in ("kill", "lost"))
-    assert explored(first, LONG).findings() == []
-    assert len(explored(first, second, LONG).findings()) == 1
+    assert explored(first, WAITING_REFERENCE).findings() == []
+    assert len(explored(first, second, WAITING_REFERENCE).findings()) == 1
 
 
 @pytest.mark.parametrize(
@@ -123,7 +125,7 @@ def test_a_fault_is_not_blamed_for_a_value_that_a_run_has_without_it(value: str,
     untouched = replace(
         fault(BEFORE, "error"), steps=[step(index=0), step([kite(), config(value)], timed_out=has_waited)]
     )
-    results = explored(*faults, untouched, LONG).results()
+    results = explored(*faults, untouched, WAITING_REFERENCE).results()
     assert [result.status for result in results] == [status, status, "inconclusive"]
 
 
@@ -132,7 +134,7 @@ def test_a_value_that_only_the_edit_creates_is_random_if_two_fresh_creates_diffe
     first, second = (
         edit(BEFORE, [*BEFORE, secret(key=key)], [*BEFORE, secret(key="z")], timed_out=True) for key in "xy"
     )
-    (result,) = explored(replace(first, is_copy=is_copy), second, LONG).results()
+    (result,) = explored(replace(first, is_copy=is_copy), second, WAITING_REFERENCE).results()
     assert result.status == status
 
 
@@ -161,9 +163,9 @@ def test_a_panic_in_only_one_reference_is_a_finding() -> None:
     assert [str(finding.failure.title) for finding in source.findings()] == ["The operator crashes"]
 
 
-def test_a_long_reference_that_has_ended_early_confirms_nothing() -> None:
+def test_a_timeout_reference_that_has_ended_early_confirms_nothing() -> None:
     source = explored(WAITED, HURRIED)
-    source.add(Trace(LONG.history, [], error="the setup failed"))
+    source.add(Trace(WAITING_REFERENCE.history, [], error="the setup failed"))
     assert source.findings() == []
 
 
@@ -178,4 +180,4 @@ def test_another_ignored_field_of_the_same_object_needs_a_wait_but_no_rerun() ->
     fresh = [kite(), make("ConfigMap", data={"value": "1", "other": "2"})]
     for has_waited in (True, False):
         other = edit(BEFORE, fresh, BEFORE, field="spec.other", timed_out=has_waited)
-        assert len(explored(WAITED, HURRIED, other, LONG).findings()) == 1 + has_waited
+        assert len(explored(WAITED, HURRIED, other, WAITING_REFERENCE).findings()) == 1 + has_waited

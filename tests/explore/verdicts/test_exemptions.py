@@ -30,13 +30,13 @@ from tests.support.explore.builders import (
     evaluator_of,
     fault,
     kite,
-    long_reference,
     make,
     pod,
     repeated,
     request,
     secret,
     step,
+    timeout_reference,
     trace,
 )
 
@@ -59,7 +59,7 @@ def changed(before: JsonObject, fresh: JsonObject, after: JsonObject) -> Case:
 
 
 def with_long(case: Case, objects: Sequence[JsonObject], **details: Any) -> Case:
-    case[0].add(long_reference(objects, **details))
+    case[0].add(timeout_reference(objects, **details))
     return case
 
 

@@ -10,7 +10,7 @@ import pytest
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore.report import scenarios
 from crdkit.explore.report.report import ExplorationReport
-from crdkit.explore.traces.histories import LongReference, ReferenceRun
+from crdkit.explore.traces.histories import ReferenceRun, TimeoutReference
 from crdkit.explore.traces.trace import Failure, StepTrace
 from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.evaluator import Evaluator
@@ -23,13 +23,13 @@ from tests.support.explore.builders import (
     evaluator_of,
     fault,
     kite,
-    long_reference,
     make,
     owned,
     remaining,
     request,
     secret,
     step,
+    timeout_reference,
     trace,
 )
 
@@ -43,7 +43,7 @@ def deletion(made: Objects, left: Objects, **details: Any) -> list[StepTrace]:
 def explored(made: Objects, left: Objects, in_the_end: Objects | None, *ignore: str) -> Evaluator:
     source = evaluator_of([trace(ReferenceRun(number), *deletion(made, left)) for number in range(2)], ignore)
     if in_the_end is not None:
-        source.add(trace(LongReference(2), *deletion(made, in_the_end, timed_out=True)))
+        source.add(trace(TimeoutReference(2), *deletion(made, in_the_end, timed_out=True)))
     return source
 
 
@@ -83,9 +83,9 @@ def test_kept_data_is_named_and_hides_no_other_leftover() -> None:
     assert findings(explored(objects, objects, objects, *finding.accepting_entries)) == []
 
 
-def test_objects_that_only_a_long_reference_has_are_named_as_not_checked() -> None:
+def test_objects_that_only_a_timeout_reference_has_are_named_as_not_checked() -> None:
     source = evaluator([kite()])
-    source.add(long_reference([kite(), config("1")], requests=[request("create", config("1"), 201)]))
+    source.add(timeout_reference([kite(), config("1")], requests=[request("create", config("1"), 201)]))
     assert ExplorationReport(source, lambda entries: [False] * len(entries)).omissions == [
         "ConfigMap default/a, which the operator creates only some time after step 1. Add a wait to a scenario"
     ]

@@ -16,10 +16,10 @@ from tests.support.explore.builders import (
     evaluator,
     fault,
     kite,
-    long_reference,
     request,
     secret,
     step,
+    timeout_reference,
     trace,
 )
 
@@ -71,8 +71,8 @@ def test_a_lost_create_is_waited_for_until_the_operator_writes_again(waiting: Wa
     assert may_end(waiting, fault(RIGHT, "lost", requests=[lost, request("update", kite())]))
 
 
-def test_a_long_reference_always_waits(waiting: Waiting) -> None:
-    assert not may_end(waiting, long_reference(RIGHT))
+def test_a_timeout_reference_always_waits(waiting: Waiting) -> None:
+    assert not may_end(waiting, timeout_reference(RIGHT))
 
 
 def test_a_reference_waits_to_see_whether_a_rejection_is_repeated(waiting: Waiting) -> None:

@@ -7,7 +7,7 @@ from typing import Any
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Edit, History, InjectedFault, LongReference, ReferenceRun
+from crdkit.explore.traces.histories import Edit, History, InjectedFault, ReferenceRun, TimeoutReference
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.requests import Request, Target
 from crdkit.explore.traces.trace import Exploration, Line, Phase, Snapshot, StepOutline, StepTrace, Trace
@@ -104,8 +104,8 @@ def evaluator_of(
     return Evaluator(exploration, list(ignore), frozenset(disabled.split()))
 
 
-def long_reference(objects: Objects, **details: Any) -> Trace:
-    return trace(LongReference(1), step(objects, timed_out=True, **details))
+def timeout_reference(objects: Objects, **details: Any) -> Trace:
+    return trace(TimeoutReference(1), step(objects, timed_out=True, **details))
 
 
 def fault(objects: Objects, name: str = "kill", **details: Any) -> Trace:

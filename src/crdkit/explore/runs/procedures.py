@@ -12,7 +12,7 @@ from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_o
 from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
 from crdkit.explore.runs.run import Run
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Deletion, LongReference, ReferenceRun, Upgrade
+from crdkit.explore.traces.histories import Deletion, ReferenceRun, TimeoutReference, Upgrade
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import Phase, Trace
 from crdkit.testing import Rejected
@@ -52,7 +52,7 @@ def follow_scenario(attempt: ReferenceAttempt, history: ReferenceRun) -> None:
         attempt.crds = tuple(crd for crd in run.server.list(str(keys.CRD)) if defined_kind(crd) in kinds)
 
 
-def linger(attempt: SoleAttempt, history: LongReference) -> None:
+def linger(attempt: SoleAttempt, history: TimeoutReference) -> None:
     """Perform the steps up to one, which ends only with the recovery timeout."""
     attempt.follow(history.step - 1)
     attempt.perform(history.step)

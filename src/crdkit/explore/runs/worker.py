@@ -13,14 +13,22 @@ from multiprocessing.connection import Connection
 from typing import NamedTuple
 
 from crdkit.apiserver.process import GC_THRESHOLDS
-from crdkit.explore.runs import faults, interventions, procedures
+from crdkit.explore.runs import external_changes, faults, procedures
 from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
 from crdkit.explore.runs.cluster import Cluster
 from crdkit.explore.runs.edits import EditBatch, Inseparable
 from crdkit.explore.runs.run import Run
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
-from crdkit.explore.traces.histories import Deletion, Edit, History, InjectedFault, LongReference, ReferenceRun, Upgrade
+from crdkit.explore.traces.histories import (
+    Deletion,
+    Edit,
+    History,
+    InjectedFault,
+    ReferenceRun,
+    TimeoutReference,
+    Upgrade,
+)
 from crdkit.explore.traces.trace import Trace
 from crdkit.simulation.simulation import StillBusy
 from crdkit.testing import Rejected
@@ -122,7 +130,7 @@ class Worker:
                     case ReferenceRun():
                         attempt = procedures.ReferenceAttempt(history, run, self)
                         procedures.follow_scenario(attempt, history)
-                    case LongReference():
+                    case TimeoutReference():
                         procedures.linger(attempt, history)
                     case Deletion():
                         procedures.delete_child(attempt, history)
@@ -133,7 +141,7 @@ class Worker:
                         procedures.upgrade(attempt, history)
                     case _:
                         assert not isinstance(history, Edit)
-                        interventions.perform(attempt, history)
+                        external_changes.perform(attempt, history)
             self.deliver(attempt.trace())
 
     @contextmanager

@@ -47,7 +47,7 @@ class ReferenceRun:
 
 
 @dataclass(frozen=True)
-class LongReference:
+class TimeoutReference:
     """A reference that waits for the whole recovery timeout after a step. It shows what changes by itself."""
 
     check: ClassVar[str] = "reference"
@@ -55,8 +55,8 @@ class LongReference:
 
     @property
     def id(self) -> str:
-        """Such as ``reference:long:1``."""
-        return f"reference:long:{self.step}"
+        """Such as ``reference:timeout:1``."""
+        return f"reference:timeout:{self.step}"
 
     def __str__(self) -> str:
         return f"Nothing happens for a long time after step {self.step}."
@@ -349,9 +349,9 @@ def _name_in_id(key: ObjectKey) -> str:
     return f"{describe(key).split()[0]}:{place_of(key)}"
 
 
-Intervention = (
+ExternalChange = (
     ManualChange | Addition | Injection | NamespaceDeletion | LateDependency | ExistingObject | Neighbor | Renaming
 )
-"""The histories whose result is not simply that of a fresh install. Each has its own rule."""
-PlannedHistory = Edit | Deletion | Intervention | InjectedFault | Upgrade
-History = ReferenceRun | LongReference | PlannedHistory
+"""The histories that change the names or surroundings of the samples. Each has its own rule for what must hold."""
+PlannedHistory = Edit | Deletion | ExternalChange | InjectedFault | Upgrade
+History = ReferenceRun | TimeoutReference | PlannedHistory

@@ -13,7 +13,7 @@ from crdkit.explore.traces.requests import Request
 
 
 class Phase(enum.Enum):
-    """The part of a history that a step belongs to. It decides what the step is compared with."""
+    """The role of a step in its history, which decides what the step is compared with."""
 
     SCENARIO = "scenario"
     """A step of the scenario, before anything else has happened."""
@@ -25,8 +25,8 @@ class Phase(enum.Enum):
     UNDO = "undo"
     DELETION = "deletion"
     PREPARATION = "preparation"
-    """A step that only sets the scene for an intervention."""
-    INTERVENTION = "intervention"
+    """A step that only prepares an external change."""
+    EXTERNAL_CHANGE = "external change"
     PREVIOUS_RELEASE = "previous release"
     UPGRADE = "upgrade"
 

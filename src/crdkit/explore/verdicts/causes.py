@@ -127,7 +127,7 @@ def _may_be_intended(difference: Difference, comparison: Comparison) -> bool:
         is_new = difference.key not in comparison.previous.objects  # Such as a last backup.
         return not has_tried and (is_shared or is_new or difference.is_about(keys.SECRET, keys.NAMESPACE))
     if difference.rule is Rule.STALE_PODS:
-        return comparison.step.phase in (Phase.DELETION, Phase.INTERVENTION, Phase.UPGRADE)
+        return comparison.step.phase in (Phase.DELETION, Phase.EXTERNAL_CHANGE, Phase.UPGRADE)
     if is_explained(difference, comparison):
         return True
     # The operator may expect other objects that are named after the sample.
@@ -154,7 +154,7 @@ def _is_consequence(difference: Difference) -> bool:
 
 
 def _symptom(difference: Difference, history: History) -> tuple[object, ...]:
-    """Return the parts of a difference that other histories with the same bug have too."""
+    """Return the properties of a difference that other histories with the same bug have too."""
     if difference.key is None:
         # An exit says nothing about its cause, so only edits of the same field are taken to share it.
         topic = history.topic if isinstance(history, Edit) and "panic" not in difference.detail else None

@@ -59,7 +59,7 @@ class Comparison:
                 self.counterpart = self.expected
             case Phase.UPGRADE:
                 self.counterpart = self.previous
-            case Phase.INTERVENTION if isinstance(self.trace.history, ManualChange | LateDependency):
+            case Phase.EXTERNAL_CHANGE if isinstance(self.trace.history, ManualChange | LateDependency):
                 self.counterpart = self.previous
 
     @property

@@ -66,7 +66,7 @@ class Difference(NamedTuple):
 
     @property
     def place(self) -> tuple[Rule, ObjectKey | None, Path]:
-        """The parts that are the same in each run with the bug."""
+        """The rule, the object and the field, which are the same in each run with the bug."""
         return self.rule, self.key, self.path
 
     @property
@@ -131,7 +131,7 @@ def _field_differences(key: ObjectKey, wanted: Fields, found: Fields) -> Iterato
 
 
 def _contrast(actual: str | None, expected: str | None) -> str:
-    """Return both values of a field. Of long ones, it shows the part in which they first differ."""
+    """Return both values of a field. Of long ones, it shows the text around the first difference."""
     pairs = zip(actual or "", expected or "", strict=False)
     same = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
     start = same - _MAX_VALUE_LENGTH // 4 if same > _MAX_VALUE_LENGTH // 2 else 0

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.histories import Edit, History, InjectedFault, LongReference, ReferenceRun
+from crdkit.explore.traces.histories import Edit, History, InjectedFault, ReferenceRun, TimeoutReference
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Exploration, Trace
 from crdkit.explore.verdicts import soundness
@@ -68,9 +68,9 @@ class Candidate:
     cause: Cause
     attempts: dict[str, list[Verdict]] = field(default_factory=dict)
     """All attempts at each history, by its ID. The first has this cause."""
-    has_long_reference: bool = False
+    has_timeout_reference: bool = False
     has_known_root: bool = False
-    """Whether a candidate of the same finding has recurred."""
+    """Whether a failure that probably has the same fix has been reproduced, so that this one needs no rerun."""
 
     @property
     def first(self) -> Verdict:
@@ -103,7 +103,7 @@ class Candidate:
     @property
     def is_confirmed(self) -> bool:
         """Whether it lasts, recurs, and is not something that the operator does by itself in time."""
-        return self.is_lasting and self.has_recurred and (self.has_long_reference or not self.cause.can_recover)
+        return self.is_lasting and self.has_recurred and (self.has_timeout_reference or not self.cause.can_recover)
 
     def recurrences(self, attempts: list[Verdict]) -> int:
         """Return the number of reruns of one history that have failed in the same way."""
@@ -158,10 +158,10 @@ class Evaluator:
             self.learn_from(trace)
 
     def learn_from(self, trace: Trace) -> None:
-        """Take in what a trace shows about the operator in general. Only a long reference must be finished."""
+        """Take in what a trace shows about the operator in general. Only a `TimeoutReference` must be finished."""
         has_learned = self.reference.note_condition_logs(trace)
-        if isinstance(trace.history, LongReference):
-            self.reference.add_long(trace, trace.history)
+        if isinstance(trace.history, TimeoutReference):
+            self.reference.add_timeout_reference(trace, trace.history)
             has_learned = True
         elif self.reference.note_races(trace):
             has_learned = True
@@ -202,8 +202,8 @@ class Evaluator:
             assert first.failure is not None
             candidate = candidates.setdefault(first.cause, Candidate(first.cause))
             candidate.attempts[history.id] = [first, *(verdict for verdict in verdicts if verdict is not first)]
-            if first.failure.step.index in self.reference.long_steps:
-                candidate.has_long_reference = True
+            if first.failure.step.index in self.reference.timeout_steps:
+                candidate.has_timeout_reference = True
         known = {
             root for candidate in candidates.values() if candidate.has_recurred for root in candidate.failure.roots
         }
@@ -212,15 +212,15 @@ class Evaluator:
         return list(candidates.values())
 
     def reference_verdicts(self) -> list[Verdict]:
-        """Return the verdicts on the problems that the references have themselves, the long ones last."""
-        traces = [*self.reference.traces, *self.reference.long_traces]
+        """Return the verdicts on the problems that the references have themselves, each `TimeoutReference` last."""
+        traces = [*self.reference.traces, *self.reference.timeout_traces]
         for trace in traces:
             if trace.history.id not in self._reference_verdicts:
                 self._reference_verdicts[trace.history.id] = evaluate_reference(trace, self.reference, self.policy)
         return [verdict for trace in traces for verdict in self._reference_verdicts[trace.history.id]]
 
     def reference_candidates(self) -> list[Candidate]:
-        """Return the failures of the references. A violation lasts only if a long reference has it too."""
+        """Return the failures of the references. A violation lasts only if a `TimeoutReference` has it."""
         candidates: list[Candidate] = []
         for verdict in self.reference_verdicts():
             history = verdict.trace.history
@@ -231,7 +231,7 @@ class Evaluator:
             if candidate := next((other for other in alike if other.cause.overlaps(verdict.cause)), None):
                 next(iter(candidate.attempts.values())).append(verdict)
             elif isinstance(history, ReferenceRun):
-                has_waited = step.timed_out or step.index in self.reference.long_steps
+                has_waited = step.timed_out or step.index in self.reference.timeout_steps
                 candidates.append(Candidate(verdict.cause, {history.id: [verdict]}, has_waited))
         return [other for other in candidates if not self.policy.ignore.matches_history(other.first.trace.history.id)]
 
@@ -247,7 +247,7 @@ class Evaluator:
         results = [
             _result_of_candidate(candidate.first.trace.history, candidate)
             for candidate in self.reference_candidates()
-            if candidate.is_confirmed or not candidate.has_long_reference
+            if candidate.is_confirmed or not candidate.has_timeout_reference
         ]
         candidates = {history_id: candidate for candidate in self.candidates() for history_id in candidate.attempts}
         for history in self.exploration.plan:
@@ -284,7 +284,7 @@ def _result_of_candidate(history: History, candidate: Candidate) -> Result:
     if not candidate.is_lasting:
         reason = "no run has waited for these differences to go away; run the history again"
     elif candidate.has_recurred:
-        reason = "there is no reference of equal length"
+        reason = "there is no reference that has waited as long"
     elif any(len(attempts) > 1 for attempts in candidate.attempts.values()):
         reason = "the differences did not recur"
     else:

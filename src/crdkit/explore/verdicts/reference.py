@@ -9,7 +9,7 @@ from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import Path
-from crdkit.explore.traces.histories import LongReference
+from crdkit.explore.traces.histories import TimeoutReference
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.output import logged_errors, signature_of_message
@@ -46,9 +46,9 @@ class Reference:
         """The places of the differences that a reference has too, such as those that come with time."""
         self._races: dict[tuple[ObjectKey | None, Path], set[str | None]] = {}
         """The values with which runs have ended before any fault or edit, for each field that has had several."""
-        self.long_traces: list[Trace] = []
-        self.long_steps: set[int] = set()
-        """The steps for which there is a long reference."""
+        self.timeout_traces: list[Trace] = []
+        self.timeout_steps: set[int] = set()
+        """The steps for which there is a `TimeoutReference`."""
         self.condition_logs: set[GroupKind] = set()
         """The kinds whose conditions are a log, as shown by one type of condition that is listed twice."""
         for trace in traces:
@@ -56,12 +56,12 @@ class Reference:
             self.panics.update(activity.panics(trace.steps, ignore))
             self._note_violations(trace)
 
-    def add_long(self, trace: Trace, history: LongReference) -> None:
-        """Take in a reference with a long wait, unless it has ended early."""
+    def add_timeout_reference(self, trace: Trace, history: TimeoutReference) -> None:
+        """Take in a reference that has waited for the whole recovery timeout, unless it has ended early."""
         if not (trace.steps and trace.steps[-1].index == history.step and trace.steps[-1].timed_out):
             return
-        self.long_steps.add(history.step)
-        self.long_traces.append(trace)
+        self.timeout_steps.add(history.step)
+        self.timeout_traces.append(trace)
         self._note_usual(trace)
         for step in trace.steps:
             found = object_differences(self.states[step.index], State(step.snapshot, self.masks))
@@ -101,9 +101,9 @@ class Reference:
         return max(range(len(self.states)), key=lambda index: len(self.states[index].keys))
 
     def late_keys(self) -> dict[int, set[ObjectKey]]:
-        """Return the objects that the operator has created only in a long reference, by the step that it extends."""
+        """Return the objects that the operator has created only in a `TimeoutReference`, by its step."""
         late = {}
-        for trace in self.long_traces:
+        for trace in self.timeout_traces:
             step = trace.steps[-1]
             if created := State(step.snapshot, self.masks).created_by([step]) - self.states[step.index].keys:
                 late[step.index] = created

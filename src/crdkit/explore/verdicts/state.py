@@ -217,7 +217,7 @@ class State:
 
 
 def words(value: str) -> frozenset[str]:
-    """Split the value of a field, such as a configuration file or a URL, into its settings and other parts."""
+    """Split the value of a field, such as a configuration file or a URL, at white space and other separators."""
     return frozenset(_SEPARATOR.split(_with_joined_pem(value))) - {""}
 
 
@@ -236,10 +236,10 @@ def _with_joined_pem(value: str) -> str:
 
 def _relate_generations(obj: JsonObject, generation: int) -> None:
     """Replace the ``observedGeneration`` of a status and of its conditions by whether it is current."""
-    for part in (obj.get("status"), *items_at(obj, "status", "conditions")):
-        if isinstance(part, dict) and isinstance(part.get("observedGeneration"), int):
-            is_current = part["observedGeneration"] >= generation
-            part["observedGeneration"] = CURRENT_GENERATION if is_current else OLD_GENERATION
+    for status in (obj.get("status"), *items_at(obj, "status", "conditions")):
+        if isinstance(status, dict) and isinstance(status.get("observedGeneration"), int):
+            is_current = status["observedGeneration"] >= generation
+            status["observedGeneration"] = CURRENT_GENERATION if is_current else OLD_GENERATION
 
 
 def _shared_prefix(name: str, others: Iterable[str]) -> str:

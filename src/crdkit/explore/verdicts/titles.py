@@ -127,7 +127,7 @@ def _occasion(comparison: Comparison) -> str:
             return _FAULTS[history.type]
         case histories.Deletion():
             return f"After the deletion of {describe(history.key)}"
-        case histories.ReferenceRun() | histories.LongReference():
+        case histories.ReferenceRun() | histories.TimeoutReference():
             return ""
     return history.occasion
 
@@ -143,7 +143,7 @@ def _harm(difference: Difference, comparison: Comparison) -> str:
 
 
 def _wrong_field(difference: Difference) -> str:
-    """Say which part of an object is wrong. The first field that differs is often incidental."""
+    """Say whether the status, the spec or something else is wrong. The first field that differs is often incidental."""
     if difference.is_in_status:
         if difference.path == condition_status_path(difference):
             return "{subject} reports a wrong condition"

@@ -10,7 +10,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys, pointers
-from crdkit.explore.traces.histories import Edit, InjectedFault, Intervention
+from crdkit.explore.traces.histories import Edit, ExternalChange, InjectedFault
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import activity, causes, invariants, soundness
@@ -20,7 +20,7 @@ from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
 from crdkit.explore.verdicts.exemptions.declines import is_own_mistake
 from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS, STEP_EXEMPTIONS
-from crdkit.explore.verdicts.interventions import InterventionComparison, why_untested
+from crdkit.explore.verdicts.external_changes import ExternalChangeComparison, why_untested
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks
 from crdkit.explore.verdicts.titles import Title, title_of
@@ -103,8 +103,8 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
     states = TraceStates(trace, masks)
     steps = []
     for position, step in enumerate(trace.steps):
-        has_own_rule = step.phase in (Phase.PREPARATION, Phase.INTERVENTION)
-        comparison = (InterventionComparison if has_own_rule else Comparison)(states, position, reference)
+        has_own_rule = step.phase in (Phase.PREPARATION, Phase.EXTERNAL_CHANGE)
+        comparison = (ExternalChangeComparison if has_own_rule else Comparison)(states, position, reference)
         steps.append(_evaluate_step(comparison, policy))
     return Verdict(trace, steps, _why_incomplete(states, steps, reference))
 
@@ -142,7 +142,7 @@ def _why_incomplete(states: TraceStates, steps: Sequence[StepVerdict], reference
     trace = states.trace
     if isinstance(trace.history, InjectedFault) and not trace.has_fired:
         return "the fault never fired"
-    if steps and steps[-1].step.failure and steps[-1].exempted and isinstance(trace.history, Intervention):
+    if steps and steps[-1].step.failure and steps[-1].exempted and isinstance(trace.history, ExternalChange):
         return ""  # It has been declined.
     if not trace.steps or trace.steps[-1].phase in _PREPARATIONS:
         return "the run ended early"
@@ -151,7 +151,7 @@ def _why_incomplete(states: TraceStates, steps: Sequence[StepVerdict], reference
         return "no Job could be kept running"
     if isinstance(history, Edit) and not keys.is_custom(history.sample):
         return _random_checksum(steps)
-    if isinstance(history, Intervention):
+    if isinstance(history, ExternalChange):
         return why_untested(states, reference)
     return ""
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.histories import InjectedFault, LongReference, ReferenceRun
+from crdkit.explore.traces.histories import InjectedFault, ReferenceRun, TimeoutReference
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import activity, soundness
 from crdkit.explore.verdicts.causes import Cause
@@ -29,13 +29,13 @@ class Waiting:
         self._recoverable: set[Cause] = set()
         """The causes from which the operator has recovered in some run. Those are always waited for."""
         self.needed_references: set[int] = set()
-        """The steps after which a run has differed for a while, so that a long reference is needed."""
+        """The steps after which a run has differed for a while, so that a `TimeoutReference` is needed."""
 
     def update(self, trace: Trace) -> None:
         """Take in the latest state of an unfinished trace."""
         self._traces[trace.history.id] = trace
         self._verdicts.pop(trace.history.id, None)
-        if not isinstance(trace.history, ReferenceRun | LongReference):
+        if not isinstance(trace.history, ReferenceRun | TimeoutReference):
             self._evaluator.learn_from(trace)
 
     def note_timeouts(self, verdict: Verdict) -> None:
@@ -66,7 +66,7 @@ class Waiting:
     def _decide(self, trace: Trace, step: StepTrace) -> bool:
         if isinstance(trace.history, ReferenceRun) or step.phase is Phase.PREVIOUS_RELEASE:
             return self._is_sound(trace, step)
-        if isinstance(trace.history, LongReference) and step.index == trace.history.step:
+        if isinstance(trace.history, TimeoutReference) and step.index == trace.history.step:
             return False
         verdict = self._verdict(trace)
         if not verdict.steps:

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.explore.traces import pointers
-from crdkit.explore.traces.histories import Intervention, LateDependency, Neighbor, Renaming
+from crdkit.explore.traces.histories import ExternalChange, LateDependency, Neighbor, Renaming
 from crdkit.explore.traces.output import is_conflict, logged_errors, signature_of_message
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import Phase
@@ -16,7 +16,7 @@ from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
 
-_CHANGES: Final = (Phase.EDIT, Phase.UNDO, Phase.DELETION, Phase.INTERVENTION)
+_CHANGES: Final = (Phase.EDIT, Phase.UNDO, Phase.DELETION, Phase.EXTERNAL_CHANGE)
 _UNDONE_WORK: Final = (Rule.REJECTED_WRITE, Rule.MISSING, Rule.DIFFERENT)
 _QUOTED_WORDS: Final = 3
 _INVALID_SPEC: Final = re.compile(r'\S+ "[^"]*" is invalid: \[?spec\.')
@@ -59,7 +59,7 @@ def is_explained(difference: Difference, comparison: Comparison) -> bool:
 def is_own_mistake(comparison: Comparison) -> bool:
     """Return whether a step was rejected since its object is gone, or since the schema forbids a renamed reference."""
     failure = comparison.step.failure
-    if failure is None or not isinstance(comparison.trace.history, Intervention):
+    if failure is None or not isinstance(comparison.trace.history, ExternalChange):
         return False
     is_renamed = isinstance(comparison.trace.history, Neighbor | Renaming)
     return failure.code == 404 or (is_renamed and bool(_INVALID_SPEC.match(failure.message)))

@@ -60,7 +60,7 @@ def failing_fresh_create(context: Context) -> str:
     was_ready = comparison.previous.value(comparison.sample, READY_STATUS) == '"True"'
     if was_ready and fresh.value(comparison.sample, READY_STATUS) == '"False"':
         return "it lacks objects, and its condition Ready is False"
-    if _has_long_reference(comparison):
+    if _has_timeout_reference(comparison):
         for error in persistent_errors(comparison.trace.fresh[-1], comparison.reference.errors):
             return f"it keeps logging {summarize(error)}"
     return ""
@@ -120,7 +120,7 @@ def needed_application(context: Context) -> str:
     for request in rejections(comparison.step.requests):
         if request.target.subresource in _STREAMS and request.target not in comparison.reference.rejected:
             return f'"{request.target}" fails: {request.message}'
-    if not _has_long_reference(comparison):
+    if not _has_timeout_reference(comparison):
         return ""
     usual = set(comparison.reference.errors)
     for step in comparison.trace.fresh:
@@ -206,6 +206,6 @@ def _has(context: Context, *rules: Rule) -> bool:
     return any(difference.rule in rules for difference in context.remaining)
 
 
-def _has_long_reference(comparison: Comparison) -> bool:
+def _has_timeout_reference(comparison: Comparison) -> bool:
     """Return whether it is known which errors the operator logs in time even without a change."""
-    return comparison.step.index in comparison.reference.long_steps
+    return comparison.step.index in comparison.reference.timeout_steps

@@ -1,4 +1,4 @@
-"""The exemptions for the parts of an object that record its history: mostly the status."""
+"""The exemptions for the fields that record an object's history: mostly the status."""
 
 from __future__ import annotations
 

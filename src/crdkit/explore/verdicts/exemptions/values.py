@@ -48,11 +48,11 @@ def is_random(difference: Difference, context: Context) -> bool:
     if difference.expected is None or difference.actual is None:
         # An extra annotation is the hash of a Secret that a change has left, for example.
         return path[0] == "metadata" or (difference.expected is None and path[-2:-1] == ("annotations",))
-    expected = _fixed_parts(difference.expected, common, context.comparison.trace.start_time)
-    return expected == _fixed_parts(difference.actual, common, context.comparison.trace.start_time)
+    expected = _fixed_words(difference.expected, common, context.comparison.trace.start_time)
+    return expected == _fixed_words(difference.actual, common, context.comparison.trace.start_time)
 
 
-def _fixed_parts(value: str, common: frozenset[str], now: float) -> tuple[frozenset[str], int]:
+def _fixed_words(value: str, common: frozenset[str], now: float) -> tuple[frozenset[str], int]:
     """Return the words of a value that do not vary between runs, and its number of lines."""
     return words(without_times(value, now)) & common, line_count(value)
 

@@ -1,4 +1,4 @@
-"""The procedures of the interventions. Each raises `StepFailed` if it ends early."""
+"""Performs the histories of the type `ExternalChange`. Each function raises `StepFailed` if it ends early."""
 
 from __future__ import annotations
 
@@ -20,8 +20,8 @@ from crdkit.testing import AdmissionRequest, Rejected
 _SIDECAR: Final = {"name": histories.Addition.name, "image": "example.com/proxy"}
 
 
-def perform(attempt: SoleAttempt, history: histories.Intervention) -> None:
-    """Perform the steps of an intervention."""
+def perform(attempt: SoleAttempt, history: histories.ExternalChange) -> None:
+    """Perform the steps of an external change."""
     match history:
         case histories.ManualChange():
             _change_by_hand(attempt, history)
@@ -39,7 +39,7 @@ def perform(attempt: SoleAttempt, history: histories.Intervention) -> None:
             _add_neighbor(attempt, history)
         case histories.Renaming():
             attempt.follow(0)
-            _apply(attempt, "creating the samples", history.manifests, Phase.INTERVENTION)
+            _apply(attempt, "creating the samples", history.manifests, Phase.EXTERNAL_CHANGE)
             _delete_custom_resources(attempt, "deleting the samples", history.manifests)
 
 
@@ -66,7 +66,7 @@ def _samples(attempt: SoleAttempt, last_step: int) -> list[Sequence[JsonObject]]
 
 
 def _delete_custom_resources(attempt: SoleAttempt, title: str, manifests: Sequence[Sequence[JsonObject]]) -> None:
-    with _step(attempt, title, Phase.INTERVENTION, len(manifests)) as run:
+    with _step(attempt, title, Phase.EXTERNAL_CHANGE, len(manifests)) as run:
         run.cluster.delete([obj for objects in manifests for obj in objects if needs_operator(obj, run.setup.kube)])
 
 
@@ -77,14 +77,14 @@ def _patch(run: Run, stored: JsonObject, patch: JsonObject | list[JsonObject]) -
 
 def _change_by_hand(attempt: SoleAttempt, history: histories.ManualChange) -> None:
     attempt.follow(history.step)
-    with _step(attempt, "the change", Phase.INTERVENTION, history.step) as run:
+    with _step(attempt, "the change", Phase.EXTERNAL_CHANGE, history.step) as run:
         stored = next(obj for obj in run.journal.objects.values() if key_of(obj) == history.key)
         _patch(run, stored, pointers.json_patch(stored, to_manifest(history.changed), history.pointer))
 
 
 def _add(attempt: SoleAttempt, history: histories.Addition) -> None:
     attempt.follow(history.step)
-    with _step(attempt, "the addition", Phase.INTERVENTION, history.step) as run:
+    with _step(attempt, "the addition", Phase.EXTERNAL_CHANGE, history.step) as run:
         for stored in [obj for obj in run.journal.objects.values() if key_of(obj) in history.keys]:
             try:
                 _patch(run, stored, _patch_that_adds(history, stored))
@@ -109,7 +109,7 @@ def _inject(attempt: SoleAttempt, history: histories.Injection) -> None:
         for kind in sorted(history.kinds):
             operations = ("CREATE",) if kind == keys.POD else ("CREATE", "UPDATE")
             run.server.webhooks.mutate(str(kind), _add_sidecar, operations=operations)
-    _apply(attempt, "creating the samples", _samples(attempt, history.step), Phase.INTERVENTION)
+    _apply(attempt, "creating the samples", _samples(attempt, history.step), Phase.EXTERNAL_CHANGE)
 
 
 def _add_sidecar(request: AdmissionRequest) -> None:
@@ -121,7 +121,7 @@ def _add_sidecar(request: AdmissionRequest) -> None:
 def _delete_namespace(attempt: SoleAttempt, history: histories.NamespaceDeletion) -> None:
     attempt.follow(0)
     _apply(attempt, "creating the samples", history.manifests, Phase.PREPARATION)
-    with _step(attempt, "the deletion of the namespace", Phase.INTERVENTION, history.step) as run:
+    with _step(attempt, "the deletion of the namespace", Phase.EXTERNAL_CHANGE, history.step) as run:
         run.server.delete("Namespace", history.namespace)
 
 
@@ -132,7 +132,7 @@ def _withhold(attempt: SoleAttempt, history: histories.LateDependency) -> None:
     withheld = object_key(history.manifest)
     others = [[obj for obj in objects if object_key(obj) != withheld] for objects in _samples(attempt, history.step)]
     _apply(attempt, "creating the samples", others, Phase.PREPARATION)
-    with _step(attempt, f"creating {describe(history.key)}", Phase.INTERVENTION, history.step) as run:
+    with _step(attempt, f"creating {describe(history.key)}", Phase.EXTERNAL_CHANGE, history.step) as run:
         run.server.apply(history.manifest)
 
 
@@ -141,7 +141,7 @@ def _take_name(attempt: SoleAttempt, history: histories.ExistingObject) -> None:
     with _step(attempt, "creating the user's object", Phase.PREPARATION, 0) as run:
         run.server.apply(to_manifest(history.changed))
     samples = _samples(attempt, history.step)
-    _apply(attempt, "creating the samples", samples, Phase.INTERVENTION)
+    _apply(attempt, "creating the samples", samples, Phase.EXTERNAL_CHANGE)
     _delete_custom_resources(attempt, "deleting the samples", samples)
 
 
@@ -149,7 +149,7 @@ def _add_neighbor(attempt: SoleAttempt, history: histories.Neighbor) -> None:
     """Create the neighbor before the samples and again after them, since either the first or the last may win."""
     attempt.follow(0)
     _apply(attempt, "creating the copy", history.manifests, Phase.PREPARATION)
-    _apply(attempt, "creating the samples beside the copy", _samples(attempt, history.step), Phase.INTERVENTION)
+    _apply(attempt, "creating the samples beside the copy", _samples(attempt, history.step), Phase.EXTERNAL_CHANGE)
     _delete_custom_resources(attempt, "deleting the copy that was there first", history.manifests)
-    _apply(attempt, "creating the copy beside the samples", history.manifests, Phase.INTERVENTION)
+    _apply(attempt, "creating the copy beside the samples", history.manifests, Phase.EXTERNAL_CHANGE)
     _delete_custom_resources(attempt, "deleting the copy that came second", history.manifests)

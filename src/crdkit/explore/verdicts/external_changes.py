@@ -1,4 +1,4 @@
-"""`InterventionComparison`, which has the rule for each history whose result is not simply a fresh install."""
+"""`ExternalChangeComparison`, which has the rule that must hold after each `ExternalChange`."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ from crdkit.explore.verdicts.state import State, words
 from crdkit.simulation.objects import annotations_of, is_deleted, name_of, namespace_of, uid_of
 
 
-class InterventionComparison(Comparison):
-    """A step that prepares an intervention, or is part of one."""
+class ExternalChangeComparison(Comparison):
+    """A step that prepares or makes an `ExternalChange`."""
 
     @override
     def state_differences(self) -> list[Difference]:
         history = self.trace.history
-        assert isinstance(history, histories.Intervention)
+        assert isinstance(history, histories.ExternalChange)
         if self.step.phase is Phase.PREPARATION:
             return []
         return [*self._by_rule_of(history), *self._restless()]
@@ -42,7 +42,7 @@ class InterventionComparison(Comparison):
         is_blocked = isinstance(self.trace.history, histories.ExistingObject | histories.Renaming)
         return [] if is_blocked or self.step.phase is Phase.PREPARATION else super().endless_writes()
 
-    def _by_rule_of(self, history: histories.Intervention) -> Iterator[Difference]:
+    def _by_rule_of(self, history: histories.ExternalChange) -> Iterator[Difference]:
         match history:
             case histories.ManualChange():
                 yield from self._unrepaired(history) or super().state_differences()

@@ -1,4 +1,4 @@
-"""The rules of the interventions, for the evidence that the Lamp operator does not produce."""
+"""The rules of the external changes, for the evidence that the Lamp operator does not produce."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def renamed(objects: Objects, **details: Any) -> Verdict:
     waiting = Message(1, key_of(kite()), "waiting for default/a to start")
     source = evaluator_of([trace(ReferenceRun(0), step([kite(), make("Service")], messages=[waiting]))])
     history = Renaming("names:Kite/a:dot", 1, key_of(kite()), "a.b", "a dot", [])
-    return source.evaluate(trace(history, step(objects, Phase.INTERVENTION, **details)))
+    return source.evaluate(trace(history, step(objects, Phase.EXTERNAL_CHANGE, **details)))
 
 
 @pytest.mark.parametrize(
@@ -96,7 +96,7 @@ def with_neighbor(*values: str, has_acted: bool = True) -> Verdict:
     """Evaluate a run in which a ConfigMap, which is ``a=1`` in the reference, has some values step by step."""
     other = make("Kite", "a2")
     requests = [request("create", make("Service", "a2"), 201)] if has_acted else []
-    steps = [step([kite(), other, config(value)], Phase.INTERVENTION) for value in values]
+    steps = [step([kite(), other, config(value)], Phase.EXTERNAL_CHANGE) for value in values]
     history = Neighbor(1, "name", [[other]])
     evaluated = trace(history, step([other], Phase.PREPARATION, requests=requests), *steps)
     return evaluator([kite(), config("a=1")]).evaluate(evaluated)
@@ -122,8 +122,8 @@ def test_only_the_neighbors_own_object_may_be_replaced_after_it_is_gone(owner: s
     complaint = Message(1, key_of(kite()), "only one Kite is allowed", is_event=True)
     steps = [
         step([other], Phase.PREPARATION, requests=[request("create", first, 201)]),
-        step([kite(), other, owned(first, make("Kite", owner))], Phase.INTERVENTION, messages=[complaint]),
-        step([kite(), owned(second, kite())], Phase.INTERVENTION, deleted=[first]),
+        step([kite(), other, owned(first, make("Kite", owner))], Phase.EXTERNAL_CHANGE, messages=[complaint]),
+        step([kite(), owned(second, kite())], Phase.EXTERNAL_CHANGE, deleted=[first]),
     ]
     verdict = evaluator([kite(), owned(first, kite())]).evaluate(trace(Neighbor(1, "name", [[other]]), *steps))
     assert (verdict.failure is not None) == has_failed
@@ -133,7 +133,7 @@ def beside(alone: Objects, *later: Objects, reference: Objects, **details: Any) 
     """Evaluate a run in which the neighbor ``a2`` has some objects ``alone``, and the ``later`` steps follow."""
     other = make("Kite", "a2")
     first = step([other, *alone], Phase.PREPARATION, requests=[request("create", other, 201)])
-    steps = [step([kite(), other, *objects], Phase.INTERVENTION, **details) for objects in later]
+    steps = [step([kite(), other, *objects], Phase.EXTERNAL_CHANGE, **details) for objects in later]
     return evaluator([kite(), *reference]).evaluate(trace(Neighbor(1, "name", [[other]]), first, *steps))
 
 
@@ -168,7 +168,7 @@ def injected(ready: str, **details: Any) -> list[str]:
     """Return the differences with an injected container, for a Kite that is ready in the reference."""
     before, after = (kite(conditions=[{"type": "Ready", "status": status}]) for status in ("True", ready))
     history = Injection(1, frozenset())
-    return remaining(evaluator([before]).evaluate(trace(history, step([after], Phase.INTERVENTION, **details))))
+    return remaining(evaluator([before]).evaluate(trace(history, step([after], Phase.EXTERNAL_CHANGE, **details))))
 
 
 def test_an_operator_must_come_to_rest_and_be_ready_with_an_injected_container() -> None:
@@ -203,6 +203,6 @@ def test_a_neighbor_that_the_operator_ignores_proves_nothing() -> None:
 def test_a_complaint_about_a_dependency_must_go_away_when_it_arrives() -> None:
     waiting = kite(problem="no Secret")
     history = LateDependency(1, key_of(secret()), secret())
-    steps = step([waiting], Phase.PREPARATION), step([waiting, secret()], Phase.INTERVENTION)
+    steps = step([waiting], Phase.PREPARATION), step([waiting, secret()], Phase.EXTERNAL_CHANGE)
     verdict = evaluator([kite(), secret()]).evaluate(trace(history, *steps))
     assert remaining(verdict) == ['Kite.example.com default/a: status.problem: "no Secret", expected unset']
