@@ -67,6 +67,14 @@ def explore(bug: str, *options: str) -> subprocess.CompletedProcess[str]:
     return run_explore(*arguments(bug, *options))
 
 
+def test_a_scenario_can_wait_for_a_label_with_a_dot(scenario: Path) -> None:
+    patch = "- {patch: configmap/a, with: {metadata: {labels: {example.com/tier: web}}}}\n"
+    wait = "- {wait: configmap/a, for: 'metadata.labels[example.com/tier]=web'}\n"
+    scenario.write_text(SCENARIO + WAIT + patch + wait)
+    result = explore("none", "--only=reference")
+    assert result.returncode == 0, result.stdout + result.stderr
+
+
 def test_a_correct_operator_passes(scenario: Path) -> None:
     scenario.write_text(f"{SCENARIO}{WAIT}- run: test -f scenario.yaml\n")
     result = explore("none", "--only=faults:kill")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import sys
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
@@ -32,7 +33,7 @@ from tests.support.explore.builders import (
     timeout_reference,
     trace,
 )
-from tests.support.explore.kites import RECORDINGS
+from tests.support.explore.kites import RECORDINGS, run_explore
 
 
 def load(name: str, *options: str) -> Result:
@@ -58,7 +59,27 @@ def test_text() -> None:
 
 
 def test_a_wrong_field_is_accepted_by_its_path() -> None:
-    assert "  Accept: --ignore 'ConfigMap default/a: metadata.annotations." in load("merges").stdout
+    assert "  Accept: --ignore 'ConfigMap default/a: metadata.annotations" in load("merges").stdout
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="explore needs Unix")
+@pytest.mark.parametrize(
+    ("setting", "option"),
+    [
+        ("", "--ignore=Kite: spec..a"),
+        ("", "--ignore=edits:Kite/a:set:spec..a"),
+        ("", "--only=edits:Kite/a:set:spec..a:running"),
+        ("", "--only=drift:change:ConfigMap:default/a:spec..a"),
+        ("ignore: ['Kite: spec..a']", "--only=edits"),
+        ("only: ['edits:Kite/a:set:spec..a']", "--ignore=Kite"),
+    ],
+)
+def test_a_malformed_path_is_rejected_before_any_run(setting: str, option: str, tmp_path: Path) -> None:
+    (tmp_path / "scenario.yaml").write_text(f"steps: [{{advance: 1s}}]\n{setting}")
+    result = run_explore("scenario.yaml", option, "--", "touch", "started", directory=tmp_path)
+    assert result.returncode == 2
+    assert result.stderr.startswith("crdkit: invalid field path 'spec..a'")
+    assert not (tmp_path / "started").exists()
 
 
 def test_a_write_that_changes_nothing_is_not_called_missing() -> None:

@@ -79,6 +79,20 @@ def test_a_field_of_a_list_item_can_be_awaited(tmp_path: Path, apiserver: Server
     assert condition.is_met(apiserver)
 
 
+@pytest.mark.parametrize("field", ["metadata.labels[example.com/tier]", "metadata.labels['example.com/tier']"])
+def test_a_label_with_a_dot_can_be_awaited(field: str, tmp_path: Path, apiserver: Server) -> None:
+    (condition,) = read(tmp_path, f'steps: [{{wait: kite/a, for: "{field}=web"}}]').steps[0].conditions
+    apiserver.apply([CRD, KITE])
+    assert not condition.is_met(apiserver)
+    apiserver.patch("kite", "a", {"metadata": {"labels": {"example.com/tier": "web"}}})
+    assert condition.is_met(apiserver)
+
+
+def test_the_key_and_the_value_of_a_wait_can_have_an_equals_sign(tmp_path: Path) -> None:
+    (condition,) = read(tmp_path, """steps: [{wait: kite/a, for: "spec['a=b']=c=d"}]""").steps[0].conditions
+    assert (condition.path, condition.value) == (("spec", "a=b"), "c=d")
+
+
 def test_a_wait_belongs_to_the_step_before_it(tmp_path: Path, apiserver: Server) -> None:
     (tmp_path / "kite.yaml").write_text(KITE)
     steps = "- apply: kite.yaml\n- wait: kite/a\n  for: spec.lines=3\n- patch: kite/a\n  with: {spec: {lines: 3}}\n"
@@ -101,6 +115,8 @@ def test_a_wait_belongs_to_the_step_before_it(tmp_path: Path, apiserver: Server)
         ("steps: [{apply: missing.yaml}]", "missing.yaml"),
         ("steps: [{wait: a}]", "expected KIND/NAME"),
         ("steps: [{wait: a/b, until: c}]", "wait does not take 'until'"),
+        ("steps: [{wait: a/b, for: metadata.labels.example.com/tier=a}]", "steps[0]: invalid field path"),
+        ("steps: [{wait: a/b, for: status.phase}]", "expected FIELD=VALUE"),
         ("steps: [{patch: a/b}]", "patch needs"),
         ("steps: [{advance: soon}]", "invalid duration"),
         ("{steps: [{advance: 1s}], ignore: [1]}", "each entry of ignore"),

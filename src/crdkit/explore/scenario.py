@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -9,7 +10,7 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import duration, json, yaml
-from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, get, parse
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -18,7 +19,6 @@ from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_o
 from crdkit.checkers.manifests.lines import line_of
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
-from crdkit.explore.traces import pointers
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 
 _KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore", "only"), list) | {
@@ -38,6 +38,9 @@ _CRD: Final = "CustomResourceDefinition"
 _WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
 _REFERABLE: Final = ("Secret", "ConfigMap", "ServiceAccount")
 _STARTING: Final = (*_WORKLOADS, "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration")
+_FIELD_START: Final = re.compile(r"\.?(?:metadata|spec|status|data)[.\[]")
+"""The type of a condition can have dots too, so only these beginnings make a ``wait`` one for a field."""
+_FIELD_AND_VALUE: Final = re.compile(r"""((?:\['[^']*+'|\["(?:[^"\\]|\\.)*+"|[^=])*+)=(.*)""", re.DOTALL)
 
 
 class ExploreError(Exception):
@@ -97,22 +100,24 @@ class Condition(NamedTuple):
     name: str
     namespace: str
     expression: str
+    path: FieldPath | None = None
+    value: str = ""
+    """The two sides of ``field.path=value``."""
 
     def is_met(self, server: Server) -> bool:
         """Return whether the object is in that state."""
         try:
-            value: Any = server.get(self.kind, self.name, namespace=self.namespace)
+            obj = server.get(self.kind, self.name, namespace=self.namespace)
         except Rejected as error:
             return self.expression == "delete" and error.code == 404
         if self.expression == "delete":
             return False
-        path, _, expected = self.expression.partition("=")
-        if not path.startswith(("metadata.", "spec.", "status.", "data.")):
-            return waiting.unmet_reason(self.expression or None, value) is None
-        value = pointers.resolve(value, pointers.parse(path))
-        if value is ABSENT:
-            value = None
-        return expected in (value, json.encode(value).decode())
+        if self.path is None:
+            return waiting.unmet_reason(self.expression or None, obj) is None
+        actual = get(obj, self.path)
+        if actual is ABSENT:
+            actual = None
+        return self.value in (actual, json.encode(actual).decode())
 
     def __str__(self) -> str:
         return f"{self.kind}/{self.name} {self.expression}".strip()
@@ -131,7 +136,7 @@ class Step:
     def entries(self) -> list[JsonObject]:
         """The entries of ``steps`` in a scenario file that repeat this step. They refer to no other file."""
         entries = [_entry(self.action)] if self.action else []
-        for kind, name, namespace, expression in self.conditions:
+        for kind, name, namespace, expression, *_ in self.conditions:
             entries.append({"wait": f"{kind}/{name}", "namespace": namespace, "for": expression})
         return entries
 
@@ -367,11 +372,20 @@ def _parse_step(entry: Any, directory: Path, reading: ReadOptions) -> Step | Con
             subresource = str(entry.get("subresource", ""))
             return Step(title, Patch(*_kind_and_name(value), namespace, entry["with"], subresource))
         case "wait":
-            return Condition(*_kind_and_name(value), namespace, str(entry.get("for", "")))
+            return _condition(*_kind_and_name(value), namespace, str(entry.get("for", "")))
         case "advance":
             return Step(title, Advance(duration.parse(str(value)) / duration.SECOND))
     command = shlex.join(map(str, value)) if isinstance(value, list) else str(value)
     return Step(f"run {command}", Shell(f"cd {shlex.quote(str(directory.absolute()))} || exit\n{command}"))
+
+
+def _condition(kind: str, name: str, namespace: str, expression: str) -> Condition:
+    if not _FIELD_START.match(expression):
+        return Condition(kind, name, namespace, expression)
+    match = _FIELD_AND_VALUE.fullmatch(expression)
+    if match is None:
+        raise ValueError(f"expected FIELD=VALUE, not {expression!r}")
+    return Condition(kind, name, namespace, expression, parse(match[1]), match[2])
 
 
 def _describe(value: object) -> str:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta.paths import METADATA, parse
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.traces.ignore import Ignore, entry_for
 
 KEY = ObjectKey(GroupKind("example.com", "Kite"), "default", "a")
-PATH = ("status", "conditions", "[A]", "status")
+PATH = parse("status.conditions[A].status")
 
 
 @pytest.mark.parametrize(
@@ -34,6 +35,7 @@ def test_objects_and_fields(entry: str, matches: bool) -> None:
     ("entry", "matches"),
     [
         ("edits:Kite/a:set:spec.a[0]", True),
+        ("edits:Kite/a:set:spec['a'][0]", True),
         ("edits:*", True),
         ("edits:Kite/a", False),
         ("*", False),
@@ -47,3 +49,10 @@ def test_histories(entry: str, matches: bool) -> None:
 @pytest.mark.parametrize(("entry", "matches"), [("Log: *license*", True), ("Log: license", False), ("*", False)])
 def test_lines_of_output(entry: str, matches: bool) -> None:
     assert Ignore([entry]).matches_line("ERROR no license") is matches
+
+
+@pytest.mark.parametrize("key", ["example.com/tier", "a: b", "0", "a]"])
+def test_the_entry_for_a_key_matches_only_that_key(key: str) -> None:
+    ignore = Ignore([entry_for(KEY, METADATA / "labels" / key)])
+    assert not ignore.matches(KEY, METADATA / "labels" / "example")
+    assert ignore.matches(KEY, METADATA / "labels" / key)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from crdkit.apimachinery.meta.paths import parse
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Edit, History, InjectedFault, ReferenceRun, TimeoutReference
@@ -122,7 +123,9 @@ def edit(
     **details: Any,
 ) -> Trace:
     """Return the trace of an edit. By default, undoing it restores the objects. ``details`` are of the edit's step."""
-    history = Edit(f"edits:Kite/a:set:{field}", 1, key_of(kite()), field, f"set {field}", {"spec": "edited-value"})
+    history = Edit(
+        f"edits:Kite/a:set:{field}", 1, key_of(kite()), parse(field), f"set {field}", {"spec": "edited-value"}
+    )
     steps = [step(before), step(after, Phase.EDIT, **details)]
     if "failure" not in details:
         steps.append(step(before if undone is None else undone, Phase.UNDO, deleted=details.get("deleted", ())))

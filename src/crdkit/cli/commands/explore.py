@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
+from crdkit.apimachinery.meta.paths import MalformedPath
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import parallel
 from crdkit.checkers.manifests.identity import object_key
@@ -181,7 +182,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
         if save:
             _save(outcome.evaluator.exploration, save)
         report = ExplorationReport(outcome.evaluator, baseline.accepted)
-    except ExploreError as error:
+    except (ExploreError, MalformedPath) as error:
         reporting.fail(str(error))
     except KeyboardInterrupt:
         sys.exit(_INTERRUPTED)  # click's status, 1, would mean findings.
@@ -263,8 +264,10 @@ def _check_usage(given: _RunOptions) -> None:
 
 
 def _check_selection(only: Sequence[str], given: _RunOptions) -> None:
+    from crdkit.explore.traces.histories import normalized_id
+
     for selector in only:
-        if selector.partition(":")[0] not in _CHECKS:
+        if normalized_id(selector).partition(":")[0] not in _CHECKS:
             raise click.UsageError(f"--only {selector}: expected one of {', '.join(_CHECKS)}")
     if not given.upgrade_from_program and (given.upgrade_from or any(name.startswith("upgrade") for name in only)):
         raise click.UsageError("an upgrade needs --upgrade-from-program")
@@ -319,7 +322,7 @@ def _setup(given: _RunOptions, ignore: list[str]) -> tuple[Setup, Jobs]:
 def _exploration(setup: Setup, given: _RunOptions) -> Exploration:
     """Return an exploration without traces."""
     from crdkit.explore.traces.trace import Exploration, StepOutline
-    from crdkit.explore.verdicts.verdict import scalars
+    from crdkit.explore.verdicts.verdict import encoded_scalars
 
     manifests = list(setup.release.manifests)
     if setup.previous:
@@ -327,7 +330,7 @@ def _exploration(setup: Setup, given: _RunOptions) -> Exploration:
     return Exploration(
         file=setup.scenario.file,
         steps=[StepOutline(step.title, step.line, step.entries) for step in setup.scenario.steps],
-        given=frozenset(scalars(setup.scenario.given_values())),
+        given=frozenset(encoded_scalars(setup.scenario.given_values())),
         installed=frozenset(object_key(obj, namespaced=False) for obj in manifests),
         ignore=list(setup.scenario.ignore),
         only=list(given.only or setup.scenario.only),

@@ -6,11 +6,14 @@ from collections.abc import Iterator
 from itertools import zip_longest
 from typing import Final
 
+from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.samples.scalars import changed_text
+from crdkit.checkers.samples.scalars import changed_text, similar
 from crdkit.explore.plans import copies
 from crdkit.explore.plans.samples import Samples, children
-from crdkit.explore.traces import keys, pointers
+from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import (
     Addition,
     Deletion,
@@ -21,17 +24,16 @@ from crdkit.explore.traces.histories import (
     PlannedHistory,
 )
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.pointers import Pointer
 from crdkit.explore.traces.secrets import BINARY
 from crdkit.explore.verdicts.reference import Reference
 
 _NOT_RESTORED: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE, keys.CRD, keys.JOB, keys.REVISION)
 """Data and a record of history cannot be restored, and a Job need not run twice."""
-_CONTAINER: Final = ("spec", "template", "spec", "containers", "0")
+_CONTAINER: Final = SPEC / "template" / "spec" / "containers" / 0
 _PREFERRED_FIELDS: Final = (
-    (*_CONTAINER, "image"),
-    ("rules", "0", "verbs", "0"),
-    ("subjects", "0", "name"),
+    _CONTAINER / "image",
+    ROOT / "rules" / 0 / "verbs" / 0,
+    ROOT / "subjects" / 0 / "name",
 )
 """Fields that are never defaults, and that no other controller is meant to change, unlike ``replicas``."""
 
@@ -44,7 +46,7 @@ def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
     deletions = [Deletion(step, key) for key in restorable]
     changes = []
     for key in named:
-        random = {path[1] for other, path in reference.masks.values if other == key and path[0] == "data"}
+        random = {str(path[1]) for other, path in reference.masks.values if other == key and path[0] == "data"}
         if change := changed_copy(reference.states[step].first(key), random):
             changes.append(ManualChange(step, key, *change))
         if change := _changed_setting(reference.states[step].first(key)):
@@ -73,36 +75,36 @@ def _before_the_samples(samples: Samples, reference: Reference) -> Iterator[Plan
         yield Injection(step, frozenset([keys.POD, *workloads]))
 
 
-def _changed_setting(obj: JsonObject) -> tuple[Pointer, JsonObject] | None:
+def _changed_setting(obj: JsonObject) -> tuple[FieldPath, JsonObject] | None:
     """Return a variable or an argument of a workload, and a copy with another value, or None if it has neither.
 
     Many operators repair only the image.
     """
-    for pointer, value in pointers.scalars(pointers.resolve(obj, _CONTAINER), _CONTAINER):
-        is_variable = pointer[-3] == "env" and pointer[-1] == "value"
-        if is_variable or "args" in pointer:
-            return pointer, pointers.replaced(obj, pointer, changed_text(value))
+    for path, value in paths.scalars(paths.get(obj, _CONTAINER), _CONTAINER):
+        is_variable = path[-3] == "env" and path[-1] == "value"
+        if is_variable or "args" in path:
+            return path, paths.replace(obj, path, changed_text(value))
     return None
 
 
-def changed_copy(obj: JsonObject, skipped: set[str]) -> tuple[Pointer, JsonObject] | None:
+def changed_copy(obj: JsonObject, skipped: set[str]) -> tuple[FieldPath, JsonObject] | None:
     """Return a field that a person might change in an object, and a copy of the object with that change.
 
     Return None if there is no such field. ``skipped`` has the keys of ``data`` to leave alone.
     """
     values = {
-        pointer: value
-        for pointer, value in pointers.scalars(obj)
+        path: value
+        for path, value in paths.scalars(obj)
         if type(value) in (str, int) and not str(value).startswith(BINARY)
     }
-    candidates: list[Pointer] = [pointer for pointer in _PREFERRED_FIELDS if pointer in values]
-    candidates += [pointer for pointer in values if pointer[0] == "data" and pointer[1] not in skipped]
+    candidates = [path for path in _PREFERRED_FIELDS if path in values]
+    candidates += [path for path in values if path[0] == "data" and path[1] not in skipped]
     if key_of(obj).group_kind == keys.SERVICE:  # Its other fields may be defaults, or the keys of ports.
-        candidates += [pointer for pointer in values if pointer[:2] == ("spec", "selector")]
+        candidates += [path for path in values if path.is_within(SPEC / "selector")]
     else:
-        candidates += [pointer for pointer in values if pointer[0] == "spec" and "selector" not in pointer]
+        candidates += [path for path in values if path[0] == "spec" and "selector" not in path]
     if not candidates:
         return None
     value = values[candidates[0]]
-    changed = changed_text(value) if isinstance(value, str) else value + 1
-    return candidates[0], pointers.replaced(obj, candidates[0], changed)
+    changed = changed_text(value) if isinstance(value, str) else similar(value, Structural())[0]
+    return candidates[0], paths.replace(obj, candidates[0], changed)

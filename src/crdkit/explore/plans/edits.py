@@ -74,9 +74,8 @@ def _edit(samples: Samples, name: str, variation: Variation, edited: JsonObject)
     if key.group_kind == keys.SECRET:
         description = f"change {variation.field}"
     history_id = f"edits:{name}:{str(variation).split()[0]}:{variation.field}"
-    pointer = tuple(map(str, variation.path))
     is_at_home = key.namespace == samples.namespace_to_copy()
-    return Edit(history_id, samples.last_step, key, variation.field, description, edited, pointer, is_at_home)
+    return Edit(history_id, samples.last_step, key, variation.path, description, edited, is_at_home)
 
 
 def _data_variations(manifest: JsonObject) -> Iterator[tuple[Variation, JsonObject]]:

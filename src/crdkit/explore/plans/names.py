@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import count
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
 from crdkit.explore.plans import copies
@@ -58,7 +59,7 @@ def _existing_objects(created: Sequence[ObjectKey], reference: Reference, step: 
             obj = _without_origin(reference.states[step].first(key))
             change = None if key.group_kind == keys.CLAIM else changed_copy(obj, set())
             if change is None:
-                change = (("metadata", "labels", _LABEL), with_labels(obj, {_LABEL: "user"}))
+                change = (METADATA / "labels" / _LABEL, with_labels(obj, {_LABEL: "user"}))
             yield ExistingObject(step, key, *change)
 
 

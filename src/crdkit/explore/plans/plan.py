@@ -9,7 +9,7 @@ from crdkit.explore.plans import drift, edits, faults, names
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.histories import PlannedHistory, Upgrade
+from crdkit.explore.traces.histories import PlannedHistory, Upgrade, normalized_id
 from crdkit.explore.verdicts.reference import Reference
 
 
@@ -67,4 +67,5 @@ def _omissions(samples: Samples, reference: Reference, only: Sequence[str]) -> I
 
 
 def _selects(selector: str, history: PlannedHistory) -> bool:
-    return f"{history.id}:".startswith((f"{selector}:", f"{selector}/"))
+    prefix = normalized_id(selector)
+    return f"{normalized_id(history.id)}:".startswith((f"{prefix}:", f"{prefix}/"))

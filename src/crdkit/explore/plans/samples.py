@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.identity import ObjectKey, group_kind, needs_operator, object_key
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import Scenario
-from crdkit.explore.traces import keys, pointers
+from crdkit.explore.traces import keys
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import name_of, with_metadata
@@ -61,7 +62,7 @@ class Samples:
 
         They are applied with it, named in it or after it, or in its namespace and read by name after its creation.
         """
-        strings = {value for obj in self.custom for _, value in pointers.scalars(obj.get("spec"))}
+        strings = {value for obj in self.custom for _, value in paths.scalars(obj.get("spec"))}
         start, *steps = self._reference.traces[0].steps[: self.last_step + 1]
         read = {request.key for step in steps for request in step.requests if request.target.verb == "get"}
         read -= {request.key for request in start.requests}

@@ -11,7 +11,6 @@ from typing import Final
 from crdkit.checkers.report import findings
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.report import timeline
-from crdkit.explore.traces.fields import format_path
 from crdkit.explore.traces.ignore import entry_for
 from crdkit.explore.traces.keys import describe
 from crdkit.explore.traces.output import is_panic, logged_errors, signature_of, summarize
@@ -124,7 +123,7 @@ class ExplorationReport:
             severity = findings.Severity.ERROR if result.step.severity is Severity.BUG else findings.Severity.WARNING
             for difference in result.differences:
                 subject = findings.Subject(self.exploration.file, 0, difference.subject or "the operator")
-                field = format_path(difference.path)
+                field = findings.field_text(difference.path)
                 text = message
                 if is_panic(difference.detail):  # An entry for one panic must not accept another.
                     text = f"{message}: {signature_of(difference.detail)}"

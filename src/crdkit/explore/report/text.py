@@ -6,12 +6,13 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.formats import abbreviate, counted
 from crdkit.explore.report import timeline
 from crdkit.explore.report.report import ExplorationFinding, ExplorationReport
-from crdkit.explore.traces.fields import format_path, without_times
+from crdkit.explore.traces.fields import sorted_fields, without_times
 from crdkit.explore.traces.histories import CHECKS
 from crdkit.explore.traces.keys import JOB, describe, key_of
 from crdkit.explore.traces.output import logged_errors, summarize
@@ -69,7 +70,7 @@ def varying_fields(reference: Reference) -> dict[str, list[str]]:
     """Return the fields that vary between the references, apart from times, by object."""
     now = reference.traces[0].start_time
     fields: dict[str, list[str]] = {}
-    for key, path in sorted(reference.masks.values.keys() | reference.masks.subtrees):
+    for key, path in sorted_fields(reference.masks.values.keys() | reference.masks.subtrees):
         values = [state.value(key, path) or "" for state in reference.states]
         if not any(without_times(value, now) == '"<time>"' for value in values):
             fields.setdefault(describe(key), []).append(format_path(path))

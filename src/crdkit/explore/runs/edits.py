@@ -19,7 +19,7 @@ from crdkit.explore.runs.operator import Crashed
 from crdkit.explore.runs.recorder import Recorder
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces import pointers
+from crdkit.explore.traces.fields import json_patch
 from crdkit.explore.traces.histories import Edit
 from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX
 from crdkit.explore.traces.output import is_panic, is_webhook_failure
@@ -106,7 +106,7 @@ class _EditAttempt(Attempt):
         server = self.recorder.run.server
         namespace = self.namespace or self._home
         stored = server.get(*self._kind_and_name, namespace=namespace)
-        server.patch(*self._kind_and_name, pointers.json_patch(stored, wanted, self.edit.pointer), namespace=namespace)
+        server.patch(*self._kind_and_name, json_patch(stored, wanted, self.edit.path), namespace=namespace)
         return stored
 
     def _is_sample(self, obj: JsonObject) -> bool:

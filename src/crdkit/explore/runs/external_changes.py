@@ -11,7 +11,8 @@ from crdkit.apimachinery.meta.values import value_at
 from crdkit.checkers.manifests.identity import needs_operator, object_key
 from crdkit.explore.runs.attempt import SoleAttempt
 from crdkit.explore.runs.run import Run
-from crdkit.explore.traces import histories, keys, pointers
+from crdkit.explore.traces import histories, keys
+from crdkit.explore.traces.fields import json_patch
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.secrets import to_manifest
 from crdkit.explore.traces.trace import Phase
@@ -79,7 +80,7 @@ def _change_by_hand(attempt: SoleAttempt, history: histories.ManualChange) -> No
     attempt.follow(history.step)
     with _step(attempt, "the change", Phase.EXTERNAL_CHANGE, history.step) as run:
         stored = next(obj for obj in run.journal.objects.values() if key_of(obj) == history.key)
-        _patch(run, stored, pointers.json_patch(stored, to_manifest(history.changed), history.pointer))
+        _patch(run, stored, json_patch(stored, to_manifest(history.changed), history.path))
 
 
 def _add(attempt: SoleAttempt, history: histories.Addition) -> None:

@@ -8,13 +8,14 @@ from functools import cache
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.run import ADMIN
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
 from crdkit.apiserver.test_hooks.recorder import RecordedRequest
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
-from crdkit.explore.traces import keys, pointers
-from crdkit.explore.traces.fields import IDENTIFIER, flatten, without_bookkeeping, without_times
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.fields import IDENTIFIER, changed_paths, flatten, without_bookkeeping, without_times
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.output import is_panic, last_lines, panic_origin
@@ -222,7 +223,7 @@ class Journal:
             key = ObjectKey(group_kind(subject), subject.get("namespace", ""), subject.get("name", ""))
             texts = [obj.get("message") or obj.get("note") or ""]
         elif keys.is_custom(key):
-            strings = [value for _, value in pointers.scalars(obj.get("status")) if isinstance(value, str)]
+            strings = [value for _, value in paths.scalars(obj.get("status")) if isinstance(value, str)]
             texts = [text for text in strings if not text[:1].isdigit()]  # Timestamps would crowd out the rest.
         for text in texts:
             if keys.is_custom(key) and len(self.messages) < _MAX_MESSAGES:
@@ -242,7 +243,7 @@ class Journal:
         """Return whether two versions of an object differ in more than timestamps and ignored fields."""
         before = flatten(without_bookkeeping(old))
         after = flatten(without_bookkeeping(new))
-        for path, _ in before.items() ^ after.items():
+        for path in changed_paths(before, after):
             values = {without_times(fields.get(path, ""), self.start_time) for fields in (before, after)}
             if len(values) > 1 and not self._ignore.matches(key, path):
                 return True

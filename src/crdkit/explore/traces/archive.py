@@ -13,9 +13,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import FieldPath, Key
 from crdkit.explore.traces.trace import Exploration
 
-_FORMAT: Final = "crdkit explore traces, version 2"
+_FORMAT: Final = "crdkit explore traces, version 3"
 _TYPE_KEY: Final = "class"
 
 
@@ -41,6 +42,8 @@ def load(path: Path) -> Exploration:
 def _encode(value: Any) -> Any:
     if isinstance(value, enum.Enum):
         return value.value
+    if isinstance(value, Key):
+        return {"key": str(value)}
     if dataclasses.is_dataclass(value):
         content = {field.name: _encode(getattr(value, field.name)) for field in dataclasses.fields(value)}
         return content | {_TYPE_KEY: type(value).__name__}
@@ -67,6 +70,8 @@ def _decode(annotation: Any, value: Any) -> Any:
         hints = _type_hints(annotation)
         names = [field.name for field in dataclasses.fields(annotation)]
         return annotation(**{name: _decode(hints[name], value[name]) for name in names})
+    if annotation is FieldPath:
+        return FieldPath(Key(step["key"]) if isinstance(step, dict) else step for step in value)
     if issubclass(annotation, tuple):
         return annotation(*map(_decode, _type_hints(annotation).values(), value))
     return annotation(value)

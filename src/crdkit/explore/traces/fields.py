@@ -1,25 +1,31 @@
-"""Reduces an object to its fields, so that two objects can be compared whatever the order of their lists."""
+"""Reduces an object to its fields, so that two objects can be compared whatever the order of their lists.
+
+`crdkit.checkers.comparison.compare` cannot take the place of `flatten`. It needs a schema to pair the items of a list,
+and it reports an absent map as one difference. Masks and exemptions need the same path for a scalar in every run.
+"""
 
 from __future__ import annotations
 
 import re
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, STATUS, FieldPath, Key, format_path
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
+from crdkit.checkers.comparison import is_empty
+from crdkit.checkers.manifests.identity import ObjectKey
 
-Path = tuple[str, ...]
-"""The keys that lead to a field. That of a list item is its name, type or index in square brackets."""
-Fields = dict[Path, str]
-"""The scalars and the lists of strings in an object, each as JSON."""
+Fields = dict[FieldPath, str]
+"""The scalars and the lists of strings in an object, each as JSON. A `Key` in a path always names a list item."""
 
-READY_STATUS: Final = ("status", "conditions", "[Ready]", "status")
+READY_STATUS: Final = (STATUS / "conditions").key("Ready") / "status"
 IDENTIFIER: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d{1,3}(?:\.\d{1,3}){3}\b")
 """A UID or an IPv4 address."""
 _BOOKKEEPING: Final = ("managedFields", "resourceVersion", "generation", "creationTimestamp", "uid")
-_COUNTERS: Final = (("metadata", "annotations", "deployment.kubernetes.io/revision"), ("status", "kopf", "dummy"))
+_COUNTERS: Final = (METADATA / "annotations" / "deployment.kubernetes.io/revision", STATUS / "kopf" / "dummy")
 ORDERED_LISTS: Final = ("args", "command", "initContainers")
 _DATE: Final = re.compile(
     r"\b(\d{4})-?(\d\d)-?(\d\d)[T _-]?\d\d[:-]?\d\d(?:[:-]?\d\d)?(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?(?!\d)"
@@ -36,23 +42,46 @@ def without_bookkeeping(obj: JsonObject) -> JsonObject:
 
 
 def flatten(obj: JsonObject) -> Fields:
-    """Return the fields of an object. Nulls and empty lists count as absent."""
-    return dict(_flatten(obj, ()))
+    """Return the fields of an object. Most empty values count as absent."""
+    return dict(_flatten(obj, ROOT))
 
 
-def format_path(path: Path) -> str:
-    """Return the path of a field in the form ``status.conditions[Ready].reason``."""
-    return ".".join(path).replace(".[", "[")
+def changed_paths(before: Fields, after: Fields) -> list[FieldPath]:
+    """Return the fields that two objects do not have in common, in the order of their text."""
+    return sorted({path for path, _ in before.items() ^ after.items()}, key=format_path)
 
 
-def has_index(path: Path) -> bool:
+def sorted_fields(fields: Iterable[tuple[ObjectKey, FieldPath]]) -> list[tuple[ObjectKey, FieldPath]]:
+    """Sort the fields of several objects. Paths have no order of their own, since they mix names and indexes."""
+    return sorted(fields, key=lambda field: (field[0], format_path(field[1])))
+
+
+def has_index(path: FieldPath) -> bool:
     """Return whether a path leads through a list item that only its position identifies."""
-    return any(part.startswith("[") and part.strip("[]").isdecimal() for part in path)
+    return any(isinstance(step, int) for step in path)
 
 
-def without_items(path: Path) -> Path:
-    """Return a path without the keys of list items."""
-    return tuple(part for part in path if not part.startswith("["))
+def without_items(path: FieldPath) -> FieldPath:
+    """Return a path from `flatten` without the steps to list items."""
+    return FieldPath(step for step in path if not isinstance(step, int | Key))
+
+
+def json_patch(stored: JsonObject, wanted: JsonObject, path: FieldPath) -> list[JsonObject]:
+    """Return the JSON Patch (RFC 6902) that makes one field of the object ``stored`` as it is in ``wanted``.
+
+    If either lacks a parent of the field, the patch adds or removes that parent.
+    """
+    for length in range(1, len(path) + 1):
+        old = paths.get(stored, path[:length])
+        new = paths.get(wanted, path[:length])
+        pointer = paths.json_pointer(path[:length])
+        if new is ABSENT:
+            return [] if old is ABSENT else [{"op": "remove", "path": pointer}]
+        if old is ABSENT:
+            return [{"op": "add", "path": pointer, "value": new}]
+        if length == len(path) or None in (old, new):
+            return [{"op": "replace", "path": pointer, "value": new}]
+    return []
 
 
 def without_times(value: str, now: float) -> str:
@@ -70,33 +99,38 @@ def without_times(value: str, now: float) -> str:
     return _UNIX_TIME.sub(replace_unix_time, _DATE.sub(replace_date, value))
 
 
-def _flatten(value: Any, path: Path) -> Iterator[tuple[Path, str]]:
-    if value is None or value == [] or _is_counter(path):
+def _flatten(value: Any, path: FieldPath) -> Iterator[tuple[FieldPath, str]]:
+    if _is_counter(path) or (is_empty(value) and not _differs_from_absent(value, path)):
         return
-    if value == {} and path[-1].endswith(("]", "elector")):  # These mean "everything", unlike an absent one.
-        yield path, "{}"
-    elif isinstance(value, dict):
-        for key, item in value.items():
-            yield from _flatten(item, (*path, key))
+    if isinstance(value, dict) and value:
+        for name, item in value.items():
+            yield from _flatten(item, path / name)
     elif isinstance(value, list) and not all(isinstance(item, str) for item in value):
-        for key, item in zip(_item_keys(path[-1], value), value, strict=True):
-            yield from _flatten(item, (*path, f"[{key}]"))
+        for step, item in zip(_item_steps(path, value), value, strict=True):
+            yield from _flatten(item, path / step)
     elif isinstance(value, list) and path[-1] not in ORDERED_LISTS:
         yield path, json.encode(sorted(value)).decode()
     else:
         yield path, json.encode(value).decode()
 
 
-def _is_counter(path: Path) -> bool:
+def _differs_from_absent(empty: Any, path: FieldPath) -> bool:
+    """Return whether an empty value has a meaning, as ``storageClassName: ""`` has, or ``{}`` as a selector or rule."""
+    if empty == {}:
+        return isinstance(path[-1], int) or str(path[-1]).endswith("elector")
+    return isinstance(empty, str)
+
+
+def _is_counter(path: FieldPath) -> bool:
     """Return whether a field only counts the rollouts of a Deployment, or is what kopf writes to trigger a watch."""
-    return path in _COUNTERS or (len(path) == 3 and path[-1].endswith("/touch-dummy"))
+    return path in _COUNTERS or (len(path) == 3 and str(path[-1]).endswith("/touch-dummy"))
 
 
-def _item_keys(field: str, items: list[Any]) -> Sequence[object]:
+def _item_steps(path: FieldPath, items: list[Any]) -> Sequence[Key | int]:
     """Return what identifies each item of a list whatever the order: its name or type, or failing that its index."""
-    if field not in ORDERED_LISTS and all(isinstance(item, dict) for item in items):
-        for name in ("name", "type"):
+    if path[-1] not in ORDERED_LISTS and all(isinstance(item, dict) for item in items):
+        for name in paths.ITEM_NAMES:
             keys = [item.get(name) for item in items]
             if all(isinstance(key, str) for key in keys) and len(set(keys)) == len(keys):
-                return keys
+                return list(map(Key, keys))
     return range(len(items))

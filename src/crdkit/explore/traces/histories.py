@@ -6,15 +6,16 @@ cause. The title of a finding begins with the ``occasion``.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import ClassVar, Final
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
-from crdkit.explore.traces import pointers
 from crdkit.explore.traces.keys import describe, fits, is_custom, key_of, place_of
-from crdkit.explore.traces.pointers import Pointer
 from crdkit.explore.traces.requests import Target
 
 CHECKS: Final = ("reference", "upgrade", "edits", "drift", "neighbors", "names", "faults")
@@ -28,6 +29,10 @@ FAULT_TYPES: Final = {
     "stale": "The operator is killed just after {request}, and then lists {resource} as they were before the step.",
     "discovery": "The server responds with 503 to {request}.",
 }
+_FIELDS_IN_IDS: Final = (
+    re.compile(r"edits:[^:]+:[^:]+:(.+?)(?::[\w*]+)?"),
+    re.compile(r"drift:change:[^:]+:[^\[]+:(.+)"),
+)
 
 
 @dataclass(frozen=True)
@@ -70,13 +75,10 @@ class Edit:
     id: str
     step: int
     sample: ObjectKey
-    field_name: str
-    """The path of the field, such as ``spec.pools[0].size``."""
+    path: FieldPath
     description: str
     edited: JsonObject = field(compare=False)
     """The manifest of the sample with the change."""
-    pointer: Pointer = ()
-    """The field that differs."""
     can_be_copied: bool = True
     """Whether the edited object is in the namespace of the samples, so that a copy of that has it too."""
     running_jobs: frozenset[ObjectKey] = frozenset()
@@ -84,13 +86,14 @@ class Edit:
 
     @property
     def topic(self) -> object:
-        """The sample, and the last part of the field's path."""
-        return self.sample, self.field_name.rpartition(".")[2]
+        """The sample, and the name of the field, with its index if it is a list item."""
+        length = 2 if isinstance(self.path[-1], int) else 1
+        return self.sample, self.path[-length:]
 
     @property
     def subject(self) -> str:
         """The field of a sample, or the Secret or ConfigMap."""
-        return self.field_name if is_custom(self.sample) else describe(self.sample)
+        return format_path(self.path) if is_custom(self.sample) else describe(self.sample)
 
     def lacks_running_job(self, existing: Iterable[ObjectKey]) -> bool:
         """Return whether the edit needs a running Job, although none of its Jobs is among some objects."""
@@ -133,17 +136,17 @@ class ManualChange:
     occasion: ClassVar[str] = "After a manual change is repaired"
     step: int
     key: ObjectKey
-    pointer: Pointer
+    path: FieldPath
     changed: JsonObject = field(compare=False)
     """The object with the change, as a snapshot has it."""
 
     @property
     def id(self) -> str:
         """Such as ``drift:change:ConfigMap:default/web:data.title``."""
-        return f"drift:change:{_name_in_id(self.key)}:{pointers.describe(self.pointer)}"
+        return f"drift:change:{_name_in_id(self.key)}:{format_path(self.path)}"
 
     def __str__(self) -> str:
-        return f"Someone changes {pointers.describe(self.pointer)} in {describe(self.key)}."
+        return f"Someone changes {format_path(self.path)} in {describe(self.key)}."
 
 
 @dataclass(frozen=True)
@@ -240,7 +243,7 @@ class ExistingObject:
     occasion: ClassVar[str] = "If the name of a child is taken"
     step: int
     key: ObjectKey
-    pointer: Pointer
+    path: FieldPath
     """The field in which it differs from the operator's."""
     changed: JsonObject = field(compare=False)
     """The user's object, as a snapshot has it."""
@@ -343,6 +346,15 @@ class Upgrade:
 
     def __str__(self) -> str:
         return "The operator is upgraded from the previous release."
+
+
+def normalized_id(text: str) -> str:
+    """Return the ID of a history with one spelling for its field, if it has one. Raises `MalformedPath`."""
+    for pattern in _FIELDS_IN_IDS:
+        if match := pattern.fullmatch(text):
+            path = FieldPath(str(step) if isinstance(step, paths.Key) else step for step in paths.parse(match[1]))
+            return text[: match.start(1)] + format_path(path) + text[match.end(1) :]
+    return text
 
 
 def _name_in_id(key: ObjectKey) -> str:

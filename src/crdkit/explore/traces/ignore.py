@@ -6,57 +6,69 @@ from collections.abc import Sequence
 from fnmatch import fnmatchcase
 from typing import Final
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, format_path
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces.fields import Path, format_path
+from crdkit.explore.traces.histories import CHECKS, normalized_id
 from crdkit.explore.traces.keys import describe, place_of
 
 _LOG_PREFIX: Final = "Log: "
 
 
 class Ignore:
-    """Shell-style patterns of the forms ``OBJECT``, ``OBJECT: FIELD``, ``Log: LINE`` and ``HISTORY``."""
+    """Patterns of the forms ``OBJECT``, ``OBJECT: FIELD``, ``Log: LINE`` and ``HISTORY``. Raises `MalformedPath`.
+
+    A field is a pattern for `paths.matches`. The others are shell-style patterns without character classes.
+    """
 
     def __init__(self, entries: Sequence[str] = ()) -> None:
-        self._entries = {entry.replace("[", "[[]"): entry for entry in entries}  # Brackets are part of paths.
-        self._patterns = list(self._entries)
-        self._used: set[str] = set()
+        self._unused = dict.fromkeys(entries)
+        self._lines: dict[str, str] = {}
+        self._histories: dict[str, str] = {}
+        self._fields: dict[str, tuple[str, FieldPath]] = {}
+        for entry in entries:
+            objects, _, field = entry.partition(": ")
+            if entry.startswith(_LOG_PREFIX):
+                self._lines[entry] = entry.removeprefix(_LOG_PREFIX)
+                continue
+            if ":" in objects:  # The name of an object can have a colon too.
+                self._histories[entry] = normalized_id(entry)
+            if entry.partition(":")[0] not in CHECKS:
+                self._fields[entry] = (objects, paths.parse(field) if field else ROOT)
 
     def unused(self) -> list[str]:
         """Return the entries that have matched nothing so far."""
-        return [entry for pattern, entry in self._entries.items() if pattern not in self._used]
+        return list(self._unused)
 
-    def matches(self, key: ObjectKey, path: Path = ()) -> bool:
+    def matches(self, key: ObjectKey, path: FieldPath = ROOT) -> bool:
         """Return whether an object is ignored, or with a ``path`` that field or one of its parents."""
-        if not self._patterns:
-            return False
         kind = key.group_kind.kind
         names = (kind, str(key.group_kind), f"{kind} {place_of(key)}", f"{key.group_kind} {place_of(key)}")
-        parents = [format_path(path[:length]) for length in range(1, len(path) + 1)]
-        for pattern in self._patterns:
-            objects, _, fields = pattern.partition(": ")
-            if not any(fnmatchcase(name, objects) for name in names):
-                continue
-            if not fields or any(fnmatchcase(parent, fields) for parent in parents):
-                self._used.add(pattern)
+        for entry, (objects, field) in self._fields.items():
+            if any(_fits(name, objects) for name in names) and paths.matches(field, path):
+                self._unused.pop(entry, None)
                 return True
         return False
 
     def matches_line(self, line: str) -> bool:
         """Return whether a line of the operator's output is ignored."""
-        patterns = [pattern for pattern in self._patterns if pattern.startswith(_LOG_PREFIX)]
-        return self._matches_any(_LOG_PREFIX + line, patterns)
+        return self._matches_any(line, self._lines)
 
     def matches_history(self, history_id: str) -> bool:
         """Return whether the history with an ID is ignored."""
-        patterns = [pattern for pattern in self._patterns if ":" in pattern.partition(": ")[0]]
-        return self._matches_any(history_id, patterns)
+        return self._matches_any(normalized_id(history_id), self._histories)
 
-    def _matches_any(self, text: str, patterns: Sequence[str]) -> bool:
-        matching = {pattern for pattern in patterns if fnmatchcase(text, pattern)}
-        self._used |= matching
+    def _matches_any(self, text: str, patterns: dict[str, str]) -> bool:
+        matching = [entry for entry, pattern in patterns.items() if _fits(text, pattern)]
+        for entry in matching:
+            self._unused.pop(entry, None)
         return bool(matching)
 
 
-def entry_for(key: ObjectKey, path: Path) -> str:
+def _fits(text: str, pattern: str) -> bool:
+    return fnmatchcase(text, pattern.replace("[", "[[]"))
+
+
+def entry_for(key: ObjectKey, path: FieldPath) -> str:
     """Return the entry that ignores one field of an object."""
     return f"{describe(key)}: {format_path(path)}"

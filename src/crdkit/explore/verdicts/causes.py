@@ -6,8 +6,9 @@ import enum
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import Path, without_items
+from crdkit.explore.traces.fields import without_items
 from crdkit.explore.traces.histories import Edit, History, Neighbor, Renaming
 from crdkit.explore.traces.output import signature_of
 from crdkit.explore.traces.trace import Phase, StepTrace
@@ -29,7 +30,7 @@ _IRREVERSIBLE: Final = (
     Rule.RESTARTED,
 )
 _CONSEQUENCES: Final = (Rule.NOT_READY, Rule.UNFINISHED, Rule.WAIT)
-_SUMMARY_CONDITIONS: Final = ("[Ready]", "[Available]")
+_SUMMARY_CONDITIONS: Final = ("Ready", "Available")
 _MAPS: Final = ("labels", "annotations", "matchLabels", "nodeSelector", "resources")
 """The fields that an operator copies as a whole, whatever is in them."""
 _WARNINGS: Final = (Rule.TAKEN_OVER, Rule.NOT_RESTORED, Rule.NOT_REPAIRED, Rule.ADDITION_REMOVED, Rule.RESTARTED)
@@ -166,11 +167,10 @@ def _symptom(difference: Difference, history: History) -> tuple[object, ...]:
     return difference.rule, difference.key
 
 
-def _general_path(path: Path) -> Path:
+def _general_path(path: FieldPath) -> FieldPath:
     """Return a path up to the first map that is copied as a whole, without the keys of list items."""
-    general = []
-    for part in without_items(path):
-        general.append(part)
-        if part in _MAPS:
-            break
-    return tuple(general)
+    general = without_items(path)
+    for length, step in enumerate(general, 1):
+        if step in _MAPS:
+            return general[:length]
+    return general

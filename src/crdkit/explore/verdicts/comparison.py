@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from functools import cached_property
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, format_path
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import format_path, without_times
+from crdkit.explore.traces.fields import without_times
 from crdkit.explore.traces.histories import Deletion, Edit, LateDependency, ManualChange
 from crdkit.explore.traces.output import is_webhook_failure
 from crdkit.explore.traces.requests import REPEATS, rejections
@@ -143,7 +144,7 @@ class Comparison:
         found = list(differences.object_differences(self.expected, self.actual))
         if self.step.phase is Phase.UNDO:  # The edit may have begun before the operator had finished.
             found = [difference for difference in found if not self._is_as_in_reference(difference)]
-        if any(difference.place == (Rule.MISSING, deleted, ()) for difference in found):
+        if any(difference.place == (Rule.MISSING, deleted, ROOT) for difference in found):
             return [Difference(Rule.NOT_RESTORED, deleted, "is not created again")]
         baseline = self.previous if self.is_change else self.expected
         losses = [*differences.recreated(self.actual, baseline, self.previous), *self._regenerated()]
@@ -180,7 +181,7 @@ class Comparison:
     def _unfinished_handlers(self) -> Iterator[Difference]:
         """Yield the kopf handlers that have failed in this step. kopf keeps the record of one for an undone edit."""
         for key, handler in sorted(set(self.actual.unfinished_handlers()) - set(self.expected.unfinished_handlers())):
-            path = ("metadata", "annotations", handler)
+            path = METADATA / "annotations" / handler
             if self.actual.value(key, path) != self.previous.value(key, path):
                 yield Difference(Rule.UNFINISHED, key, f"the kopf handler {handler} has not finished")
 

@@ -9,16 +9,18 @@ from itertools import takewhile, zip_longest
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath, format_path
 from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.report.findings import field_text
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import Fields, Path, format_path, without_times
+from crdkit.explore.traces.fields import Fields, changed_paths, sorted_fields, without_times
 from crdkit.explore.verdicts.state import State, words
 from crdkit.simulation.objects import uid_of
 
 _MAX_VALUE_LENGTH: Final = 120
 _MIN_RANDOM_LENGTH: Final = 8
 """Shorter values may be equal by chance."""
-_DELETION_TIMESTAMP: Final = ("metadata", "deletionTimestamp")
+_DELETION_TIMESTAMP: Final = METADATA / "deletionTimestamp"
 
 
 class Rule(enum.Enum):
@@ -59,20 +61,20 @@ class Difference(NamedTuple):
     key: ObjectKey | None
     detail: str
     """This may vary between runs with the same bug."""
-    path: Path = ()
+    path: FieldPath = ROOT
     expected: str | None = None
     actual: str | None = None
     """The values of a field, as JSON."""
 
     @property
-    def place(self) -> tuple[Rule, ObjectKey | None, Path]:
+    def place(self) -> tuple[Rule, ObjectKey | None, FieldPath]:
         """The rule, the object and the field, which are the same in each run with the bug."""
         return self.rule, self.key, self.path
 
     @property
-    def ignored_as(self) -> Path:
+    def ignored_as(self) -> FieldPath:
         """The field, or else the name of the rule. An entry of ``--ignore`` has one of them after the object."""
-        return self.path or (self.rule.value,)
+        return self.path or ROOT / self.rule.value
 
     @property
     def subject(self) -> str:
@@ -94,7 +96,7 @@ class Difference(NamedTuple):
         return self.key is not None and self.key.group_kind in kinds
 
     def __str__(self) -> str:
-        return ": ".join(filter(None, (self.subject, format_path(self.path), self.detail)))
+        return ": ".join(filter(None, (self.subject, field_text(self.path), self.detail)))
 
 
 def object_differences(expected: State, actual: State) -> Iterator[Difference]:
@@ -107,7 +109,7 @@ def object_differences(expected: State, actual: State) -> Iterator[Difference]:
             if found is None:
                 yield Difference(Rule.MISSING, key, "is missing")
             elif _DELETION_TIMESTAMP in found and _DELETION_TIMESTAMP not in (wanted or ()):
-                finalizers = found.get(("metadata", "finalizers"), "[]")
+                finalizers = found.get(METADATA / "finalizers", "[]")
                 yield Difference(Rule.TERMINATING, key, f"stays terminating, with the finalizers {finalizers}")
             elif wanted is None:
                 yield Difference(Rule.EXTRA, key, "exists once too often" if number else "should not exist")
@@ -123,11 +125,10 @@ def _versions(key: ObjectKey, state: State, other: State) -> list[Fields]:
 
 
 def _field_differences(key: ObjectKey, wanted: Fields, found: Fields) -> Iterator[Difference]:
-    for path in sorted(wanted.keys() | found.keys()):
+    for path in changed_paths(wanted, found):
         expected = wanted.get(path)
         actual = found.get(path)
-        if expected != actual:
-            yield Difference(Rule.DIFFERENT, key, _contrast(actual, expected), path, expected, actual)
+        yield Difference(Rule.DIFFERENT, key, _contrast(actual, expected), path, expected, actual)
 
 
 def _contrast(actual: str | None, expected: str | None) -> str:
@@ -168,7 +169,8 @@ def regenerated(before: State, after: State, now: float) -> Iterator[Difference]
 
     A value such as a connection string may change, as long as it keeps its random parts.
     """
-    for (key, path), common in sorted(after.masks.values.items()):
+    for key, path in sorted_fields(after.masks.values):
+        common = after.masks.values[key, path]
         old = before.value(key, path)
         new = after.value(key, path)
         if key.group_kind != keys.SECRET or path[0] != "data" or old is None or new is None:
@@ -183,7 +185,7 @@ def regenerated(before: State, after: State, now: float) -> Iterator[Difference]
 def inconsistencies(expected: State, actual: State, now: float) -> Iterator[Difference]:
     """Yield the fields that lack the random value of another field, although they have it in the expected state."""
     values = {}
-    for key, path in sorted(expected.masks.values):
+    for key, path in sorted_fields(expected.masks.values):
         wanted = expected.value(key, path)
         found = actual.value(key, path)
         if wanted and found and len(actual.objects[key]) == 1:

@@ -7,11 +7,13 @@ from collections.abc import Iterable, Iterator
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, value_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.checkers.report.formats import abbreviate
-from crdkit.explore.traces import histories, keys, pointers
+from crdkit.explore.traces import histories, keys
 from crdkit.explore.traces.fields import READY_STATUS, has_index, without_items
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.requests import Request, rejections
@@ -85,7 +87,7 @@ class ExternalChangeComparison(Comparison):
     def _unrepaired(self, history: histories.ManualChange) -> list[Difference]:
         if not _has_change(self.actual.first(history.key), history):
             return []
-        return [Difference(Rule.NOT_REPAIRED, history.key, f"keeps the change of {pointers.describe(history.pointer)}")]
+        return [Difference(Rule.NOT_REPAIRED, history.key, f"keeps the change of {format_path(history.path)}")]
 
     def _removed_additions(self, history: histories.Addition) -> Iterator[Difference]:
         for key in sorted(history.keys & self.previous.keys & self.actual.keys):
@@ -118,7 +120,7 @@ class ExternalChangeComparison(Comparison):
         if not obj or uid_of(obj) != uid_of(original) or is_deleted(obj):
             yield Difference(Rule.TAKEN_OVER, history.key, "the user's object is deleted")
         elif not _has_change(obj, history):
-            detail = f"the user's {pointers.describe(history.pointer)} is overwritten"
+            detail = f"the user's {format_path(history.path)} is overwritten"
             if self.actual.owners(obj):
                 detail += ", and the object now has an owner with which it will be deleted"
             yield Difference(Rule.TAKEN_OVER, history.key, detail)
@@ -218,7 +220,7 @@ def _counts(state: State) -> Counter[GroupKind]:
 
 
 def _has_change(obj: JsonObject, history: histories.ManualChange | histories.ExistingObject) -> bool:
-    return bool(pointers.resolve(obj, history.pointer) == pointers.resolve(history.changed, history.pointer))
+    return bool(paths.get(obj, history.path) == paths.get(history.changed, history.path))
 
 
 def _custom_resources(neighbor: histories.Neighbor) -> list[JsonObject]:

@@ -9,10 +9,12 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import product
 from typing import Final
 
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, value_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
-from crdkit.explore.traces import keys, pointers
+from crdkit.explore.traces import keys
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.trace import StepTrace
 from crdkit.explore.verdicts.differences import Difference, Rule
@@ -37,7 +39,7 @@ def violations(steps: Sequence[StepTrace], states: Sequence[State]) -> list[Diff
 
 def mentions(value: Json, name: str) -> bool:
     """Return whether a string within a value has a name, other than as part of a longer word."""
-    return any(isinstance(text, str) and keys.has_name(text, name) for _, text in pointers.scalars(value))
+    return any(isinstance(text, str) and keys.has_name(text, name) for _, text in paths.scalars(value))
 
 
 def is_named_after(obj: JsonObject, owner: JsonObject) -> bool:
@@ -100,7 +102,7 @@ def _overlapping_selectors(state: State, samples: Collection[JsonObject]) -> Ite
             if is_foreign and not is_mirror and namespace_of(pod) == key.namespace and selects(selector, pod):
                 reported.add((uid_of(sample), uid_of(other), key.group_kind))
                 detail = f"also selects the pods of {describe(key_of(other))}"
-                yield Difference(Rule.OVERLAPPING_SELECTOR, key, detail, ("spec", "selector"))
+                yield Difference(Rule.OVERLAPPING_SELECTOR, key, detail, SPEC / "selector")
 
 
 def _sample_of(obj: JsonObject, state: State, samples: Collection[JsonObject]) -> JsonObject | None:
@@ -125,7 +127,7 @@ def _pod_selector(obj: JsonObject) -> JsonObject | None:
 
 def _has_chosen(sample: JsonObject, selector: JsonObject) -> bool:
     """Return whether the user has written all labels of a selector into the spec of a custom resource."""
-    given = {(pointer[-1], value) for pointer, value in pointers.scalars(sample.get("spec", {})) if pointer}
+    given = {(path[-1], value) for path, value in paths.scalars(sample.get("spec", {})) if path}
     labels = set((selector.get("matchLabels") or {}).items())
     return bool(labels) and labels <= given
 

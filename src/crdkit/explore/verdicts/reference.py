@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.values import items_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import Path
 from crdkit.explore.traces.histories import TimeoutReference
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe, key_of
@@ -42,9 +42,9 @@ class Reference:
         """The signatures of the messages about custom resources."""
         self.rejected: set[Target] = set()
         """The requests that the server rejects."""
-        self.places: set[tuple[Rule, ObjectKey | None, Path]] = set()
+        self.places: set[tuple[Rule, ObjectKey | None, FieldPath]] = set()
         """The places of the differences that a reference has too, such as those that come with time."""
-        self._races: dict[tuple[ObjectKey | None, Path], set[str | None]] = {}
+        self._races: dict[tuple[ObjectKey | None, FieldPath], set[str | None]] = {}
         """The values with which runs have ended before any fault or edit, for each field that has had several."""
         self.timeout_traces: list[Trace] = []
         self.timeout_steps: set[int] = set()

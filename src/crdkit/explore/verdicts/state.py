@@ -11,11 +11,12 @@ from itertools import takewhile, zip_longest
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import IDENTIFIER, Fields, Path, flatten, without_bookkeeping
+from crdkit.explore.traces.fields import IDENTIFIER, Fields, flatten, without_bookkeeping
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import Snapshot, StepTrace
 from crdkit.simulation.objects import annotations_of, controller_of, uid_of
@@ -38,9 +39,9 @@ class Masks:
     fixed_names: frozenset[str] = frozenset()
     prefixes: frozenset[str] = frozenset()
     """The beginnings of random names. They do not apply to ``fixed_names``."""
-    values: Mapping[tuple[ObjectKey, Path], frozenset[str]] = field(default_factory=dict)
+    values: Mapping[tuple[ObjectKey, FieldPath], frozenset[str]] = field(default_factory=dict)
     """The fields that always exist but have different values, each with the `words` that those have in common."""
-    subtrees: frozenset[tuple[ObjectKey, Path]] = frozenset()
+    subtrees: frozenset[tuple[ObjectKey, FieldPath]] = frozenset()
     """The fields that do not always exist, and the maps with random keys."""
 
     def stable_name(self, name: str) -> str:
@@ -135,7 +136,7 @@ class State:
             self._fields[key] = group
         return self._fields[key]
 
-    def value(self, key: ObjectKey | None, path: Path) -> str | None:
+    def value(self, key: ObjectKey | None, path: FieldPath) -> str | None:
         """Return a field of the first object with a key, as JSON, or None if there is no such field."""
         if key is None or key not in self.objects:
             return None
@@ -195,8 +196,9 @@ class State:
     def _without_identifiers(self, text: str) -> str:
         return IDENTIFIER.sub(lambda match: self.snapshot.identifiers.get(match[0], match[0]), text)
 
-    def _order(self, key: ObjectKey, fields: Fields) -> list[tuple[Path, str]]:
-        return sorted(item for item in fields.items() if (key, item[0]) not in self.masks.values)
+    def _order(self, key: ObjectKey, fields: Fields) -> list[tuple[str, str]]:
+        fixed = [path for path in fields if (key, path) not in self.masks.values]
+        return sorted((format_path(path), fields[path]) for path in fixed)
 
     def _content(self, obj: JsonObject) -> JsonObject:
         key = key_of(obj)
@@ -250,12 +252,12 @@ def _shared_prefix(name: str, others: Iterable[str]) -> str:
     return ""
 
 
-def _varying_ancestor(path: Path, versions: Sequence[Fields]) -> Path:
+def _varying_ancestor(path: FieldPath, versions: Sequence[Fields]) -> FieldPath:
     """Return the map with random keys that contains a field which only some runs have, or else the field itself."""
     for length in range(1, len(path)):
         parent = path[:length]
         children = [
-            {other[length] for other in fields if len(other) > length and other[:length] == parent}
+            {other[length] for other in fields if len(other) > length and other.is_within(parent)}
             for fields in versions
         ]
         counts = Counter(child for own in children for child in own)

@@ -7,9 +7,10 @@ from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces import keys, pointers
+from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Edit, ExternalChange, InjectedFault
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
@@ -94,7 +95,7 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
     if trace.error:
         return Verdict(trace, [], trace.error)
     if isinstance(trace.history, Edit):
-        policy = policy._replace(given=policy.given | frozenset(scalars(trace.history.edited)))
+        policy = policy._replace(given=policy.given | frozenset(encoded_scalars(trace.history.edited)))
     if trace.fresh and trace.fresh[-1].failure:
         # What stops the fresh create would stop the edit too.
         failed = replace(trace.fresh[-1], phase=Phase.EDIT, title="creating the edited sample")
@@ -132,9 +133,9 @@ def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> li
     return verdicts
 
 
-def scalars(value: Json) -> Iterator[str]:
-    """Yield the strings and numbers in a value, as JSON."""
-    for _, scalar in pointers.scalars(value):
+def encoded_scalars(value: Json) -> Iterator[str]:
+    """Yield the strings, numbers and Booleans in a value, as JSON."""
+    for _, scalar in paths.scalars(value):
         yield json.encode(scalar).decode()
 
 

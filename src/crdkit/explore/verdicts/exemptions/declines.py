@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.explore.traces import pointers
+from crdkit.apimachinery.meta import paths
 from crdkit.explore.traces.histories import ExternalChange, LateDependency, Neighbor, Renaming
 from crdkit.explore.traces.output import is_conflict, logged_errors, signature_of_message
 from crdkit.explore.traces.requests import REPEATS, rejections
@@ -85,7 +85,7 @@ def _explanations(comparison: Comparison) -> Iterator[str]:
             if is_about_neighbor or is_conflict(message.text):
                 continue
             status = comparison.actual.first(message.key).get("status")
-            is_readable = message.is_event or any(value == message.text for _, value in pointers.scalars(status))
+            is_readable = message.is_event or any(value == message.text for _, value in paths.scalars(status))
             if is_readable and signature_of_message(message) not in comparison.reference.messages:
                 yield message.text
 

@@ -9,11 +9,12 @@ import json
 from datetime import UTC, datetime
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import READY_STATUS, format_path
+from crdkit.explore.traces.fields import READY_STATUS
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.output import logged_errors, summarize
 from crdkit.explore.traces.requests import rejections

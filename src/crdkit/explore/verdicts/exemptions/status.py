@@ -4,20 +4,21 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.values import items_at, value_at
-from crdkit.explore.traces.fields import Path
+from crdkit.checkers.comparison import is_empty_or_zero
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
 
 _METADATA_MAPS: Final = (("metadata", "annotations"), ("metadata", "labels"))
-_ZERO_VALUES: Final = (None, "false", "0", '""', "{}")
 
 
-def condition_status_path(difference: Difference) -> Path | None:
+def condition_status_path(difference: Difference) -> FieldPath | None:
     """Return the path of the ``status`` of the condition that a difference is in, or None if it is in none."""
     path = difference.path
     if difference.is_in_status and len(path) >= 4 and path[-3] == "conditions":
-        return (*path[:-1], "status")
+        return path.parent / "status"
     return None
 
 
@@ -79,4 +80,5 @@ def is_zero_value(difference: Difference, context: Context) -> bool:
     """Return whether a field in the spec of the edited sample is absent in one run, and a zero value in the other."""
     if difference.rule is not Rule.DIFFERENT or difference.key != context.comparison.sample:
         return False
-    return difference.path[0] == "spec" and difference.expected in _ZERO_VALUES and difference.actual in _ZERO_VALUES
+    values = [value for value in (difference.expected, difference.actual) if value is not None]
+    return difference.path[0] == "spec" and len(values) == 1 and is_empty_or_zero(json.decode(values[0].encode()))

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import FieldPath, Step
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import ORDERED_LISTS, Path, without_times
+from crdkit.explore.traces.fields import ORDERED_LISTS, without_times
 from crdkit.explore.traces.secrets import BINARY
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.differences import Difference, Rule
@@ -73,19 +74,19 @@ def is_list_order(difference: Difference, context: Context) -> bool:
     comparison = context.comparison
     path = difference.path
     for length in range(1, len(path)):
-        if path[length].strip("[]").isdecimal() and path[length - 1] not in (*ORDERED_LISTS, "conditions"):
+        if isinstance(path[length], int) and path[length - 1] not in (*ORDERED_LISTS, "conditions"):
             expected = _items(comparison.expected, difference.key, path[:length])
             if expected and expected == _items(comparison.actual, difference.key, path[:length]):
                 return True
     return False
 
 
-def _items(state: State, key: ObjectKey, path: Path) -> Counter[frozenset[tuple[Path, str]]]:
+def _items(state: State, key: ObjectKey, path: FieldPath) -> Counter[frozenset[tuple[FieldPath, str]]]:
     """Return the items of a list, each as the set of its fields."""
-    items: dict[str, set[tuple[Path, str]]] = {}
+    items: dict[Step, set[tuple[FieldPath, str]]] = {}
     for fields in state.fields(key)[:1]:
         for other, value in fields.items():
-            if other[: len(path)] == path and len(other) > len(path):
+            if other.is_within(path) and len(other) > len(path):
                 items.setdefault(other[len(path)], set()).add((other[len(path) + 1 :], value))
     return Counter(map(frozenset, items.values()))
 
