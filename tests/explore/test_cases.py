@@ -59,7 +59,7 @@ def test_the_scenario_of_a_finding_fails_until_the_operator_is_fixed(name: str, 
     title, command, *_ = path.read_text().splitlines()
     *arguments, bug = shlex.split(command.removeprefix("# crdkit explore "))
     result = run_explore(*arguments, bug, directory=tmp_path)
-    assert (result.returncode, f"Bug 1: {title[2:]}" in result.stdout) == (1, True), result.stdout + result.stderr
+    assert (result.returncode, f"Error 1: {title[2:]}" in result.stdout) == (1, True), result.stdout + result.stderr
     assert run_explore(*arguments, directory=tmp_path).returncode == 0
 
 

@@ -82,7 +82,7 @@ def test_a_correct_operator_passes(scenario: Path) -> None:
     assert "created ConfigMap default/a, Secret default/a" in result.stderr
     assert "Varies between runs: Secret default/a: data.password" in result.stderr
     assert "The operator logged 1 error. The most frequent: ERROR: no license" in result.stderr
-    assert result.stderr.endswith("faults: 2 passed\n0 bugs, 0 warnings\n")
+    assert result.stderr.endswith("faults: 2 passed\n0 errors, 0 warnings\n")
 
 
 @pytest.mark.slow
@@ -93,8 +93,8 @@ def test_a_finding_is_printed_when_it_is_confirmed_and_ctrl_c_keeps_it() -> None
         process.send_signal(signal.SIGINT)
         report, summary = process.communicate()
     title = r"After [a-z ]+, Secret default/a is missing\.\n"  # Which fault is confirmed first depends on timing.
-    assert re.fullmatch(f"Found a bug: {title}", announcement)
-    assert re.search(f"Bug 1: {title}", report)
+    assert re.fullmatch(f"Found an error: {title}", announcement)
+    assert re.search(f"Error 1: {title}", report)
     assert "Missing write: create secrets default/a" in report
     assert (process.returncode, "not tried" in summary) == (130, True)
     assert run_explore("--load=traces").stdout == report
@@ -107,7 +107,7 @@ def test_a_hot_loop_is_a_finding_without_a_fault(scenario: Path) -> None:
     options = "--substitute NAME=given --no-render --no-config"
     result = explore("hot-loop", *options.split(), "--time-limit=1us")
     assert result.returncode == 1
-    assert "Bug 1: The operator never stops writing ConfigMap default/given." in result.stdout
+    assert "Error 1: The operator never stops writing ConfigMap default/given." in result.stdout
     assert f"Replay: crdkit explore scenario.yaml --recovery-timeout 1s {options} --only reference:1 " in result.stdout
     assert result.stderr.endswith("but less than half of the faults could be checked: raise --time-limit\n")
 

@@ -43,7 +43,7 @@ def load(name: str, *options: str) -> Result:
 def test_text() -> None:
     result = load("leftover")
     assert result.stdout.splitlines()[1:7] == [
-        "Bug 1: After an edit of spec.color, Service default/a is left behind.",
+        "Error 1: After an edit of spec.color, Service default/a is left behind.",
         "  An edit of Kite a: remove spec.color.",
         "  After the edit:",
         "    Service default/a: should not exist",
@@ -55,7 +55,7 @@ def test_text() -> None:
         in result.stdout
     )
     assert "  Accept: --ignore edits:Kite/a:remove:spec.color\n" in result.stdout
-    assert result.stderr == "edits: 1 failed\n1 bug, 0 warnings\n"
+    assert result.stderr == "edits: 1 failed\n1 error, 0 warnings\n"
 
 
 def test_a_wrong_field_is_accepted_by_its_path() -> None:
@@ -108,11 +108,11 @@ def test_each_exemption_that_was_used_is_named() -> None:
     ("name", "options", "status"),
     [
         ("leftover", [], 1),
-        ("leftover", ["--fail-on=bug"], 1),
+        ("leftover", ["--fail-on=error"], 1),
         ("leftover", ["--ignore=Service"], 0),
         ("leftover", ["--ignore=edits:Kite/a:remove:*"], 0),
         ("no-drift", [], 1),
-        ("no-drift", ["--fail-on=bug"], 0),
+        ("no-drift", ["--fail-on=error"], 0),
         ("correct", [], 0),
         ("correct", ["--fail-on=unchecked"], 1),
         ("refuses", [], 2),
@@ -187,17 +187,42 @@ def test_the_fields_without_an_edit_are_listed(tmp_path: Path) -> None:
 
 def test_the_json_report_serves_as_a_baseline(tmp_path: Path) -> None:
     report = load("ignores", "-o", "json").stdout
-    assert [group["severity"] for group in json.loads(report)["groups"]] == ["bug"]
+    assert [group["severity"] for group in json.loads(report)["groups"]] == ["error"]
     (tmp_path / "known.json").write_text(report)
     result = load("ignores", "--baseline", str(tmp_path / "known.json"))
     assert result.exit_code == 0
-    assert result.stderr.endswith("edits: 2 passed, 3 accepted\n0 bugs, 0 warnings\n")
+    assert result.stderr.endswith("edits: 2 passed, 3 accepted\n0 errors, 0 warnings\n")
 
 
-@pytest.mark.parametrize(("severity", "failures"), [("warning", "2"), ("bug", "0")])
+@pytest.mark.parametrize(("severity", "failures"), [("warning", "2"), ("error", "0")])
 def test_a_junit_case_fails_at_the_chosen_severity(severity: str, failures: str) -> None:
     root = ET.fromstring(load("no-drift", "-o", "junit", "--fail-on", severity).stdout)
     assert root.attrib == {"tests": "2", "failures": failures}
+
+
+def test_sarif_has_the_findings() -> None:
+    result = load("leftover", "-o", "sarif")
+    (finding,) = json.loads(result.stdout)["runs"][0]["results"]
+    assert (result.exit_code, finding["level"], finding["ruleId"]) == (1, "error", "extra")
+    assert finding["locations"][0]["physicalLocation"]["artifactLocation"]["uri"] == "scenario.yaml"
+    assert "After an edit of spec.color, Service default/a is left behind" in finding["message"]["text"]
+
+
+@pytest.mark.parametrize(("output", "start"), [("github", "::error file=scenario.yaml,"), ("markdown", "- **error** ")])
+def test_annotations_and_comments_have_the_findings(output: str, start: str) -> None:
+    result = load("leftover", "-o", output)
+    (line,) = [line for line in result.stdout.splitlines() if line.startswith(start)]
+    assert "After an edit of spec.color, Service default/a is left behind" in line
+    assert "differences: Service default/a: should not exist" in result.stdout
+    assert "replay: crdkit explore scenario.yaml --only edits:Kite/a:remove:spec.color" in result.stdout
+
+
+def test_a_baseline_accepts_what_was_not_checked(tmp_path: Path) -> None:
+    report = load("correct", "--fail-on=unchecked", "-o", "json").stdout
+    messages = [finding["message"] for finding in json.loads(report)["findings"]]
+    assert "not checked: field not exercised: spec.tail (add an object that sets it)" in messages
+    (tmp_path / "known.json").write_text(report)
+    assert load("correct", "--fail-on=unchecked", f"--baseline={tmp_path}/known.json").exit_code == 0
 
 
 def test_an_inconclusive_history_is_a_skipped_junit_case() -> None:
@@ -210,7 +235,7 @@ def test_the_page_has_an_index_and_escapes_its_content(tmp_path: Path) -> None:
     page = (tmp_path / "report.html").read_text()
     targets = re.findall(r'href="#([^"]+)"', page)
     assert targets == re.findall(r'<section class="card" id="([^"]+)"', page)
-    assert targets[0] == "bug-1"
+    assert targets[0] == "error-1"
     assert "&lt;- the injected fault</mark>" in page
 
 
@@ -223,7 +248,7 @@ def test_the_summary_says_how_many_changes_were_only_rejected() -> None:
     assert outcomes.startswith("edits: 1 passed (1 passed because the change was rejected)\n")
 
 
-def test_bugs_come_before_warnings_and_all_histories_of_a_finding_are_shown() -> None:
+def test_errors_come_before_warnings_and_all_histories_of_a_finding_are_shown() -> None:
     source = evaluator([kite(phase="Up"), config("1")])
     traces = [fault([kite(phase="Other"), config("1")], name, timed_out=True) for name in ("kill", "lost")]
     traces += [fault([kite(phase="Up")], name, timed_out=True) for name in ("error", "stale", "lag")]
@@ -231,8 +256,8 @@ def test_bugs_come_before_warnings_and_all_histories_of_a_finding_are_shown() ->
     for own in (*traces, timeout_reference([kite(phase="Up"), config("1")])):
         source.add(own)
     text = render(ExplorationReport(source, lambda entries: [False] * len(entries)))
-    assert re.findall(r"(?m)^(?:Bug|Warning) .*", text) == [
-        "Bug 1: After a failed request, ConfigMap default/a is missing.",
+    assert re.findall(r"(?m)^(?:Error|Warning) .*", text) == [
+        "Error 1: After a failed request, ConfigMap default/a is missing.",
         "Warning 1: After a restart of the operator, Kite.example.com default/a reports a wrong status.",
     ]
     assert all(str(own.history) in text for own in traces)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from functools import partial, wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import click
 from click.shell_completion import CompletionItem
@@ -33,7 +33,6 @@ DIRECTORY: Final = click.Path(file_okay=False, path_type=Path)
 GENERAL: Final = "Options"
 READING: Final = "Reading manifests"
 CLUSTER: Final = "Cluster"
-UNCHECKED: Final = "unchecked"
 COMMON: Final = frozenset({"--kube-version", "--feature-gates", "--simulate", "--exclude", "--helm-values"})
 """The options for the server and for reading manifests that most users of any command need."""
 
@@ -344,39 +343,6 @@ def output(*formats: str) -> Callable[[_Command], _Command]:
     """Return a decorator that adds ``--output``, which accepts ``text`` and the given formats."""
     choices = click.Choice(("text", *formats))
     return click.option("-o", "--output", type=choices, default="text", show_default=True, help="Output format.")
-
-
-class FailOn(NamedTuple):
-    """The values of ``--fail-on``: the mildest ``severity`` that fails a run, and whether ``unchecked`` input does."""
-
-    severity: str
-    unchecked: bool
-
-
-def fail_on(*severities: str, default: str, unchecked: str = "") -> Callable[[_Command], _Command]:
-    """Return a decorator that adds ``--fail-on``, which the command receives as a `FailOn`.
-
-    ``severities`` are ordered from the worst to the mildest. If the command can leave something unchecked,
-    ``unchecked`` says what, for the help.
-    """
-
-    def mildest(values: Sequence[str]) -> str | None:
-        return next((severity for severity in reversed(severities) if severity in values), None)
-
-    def combine(ctx: click.Context, _option: click.Parameter, values: tuple[str, ...]) -> FailOn:
-        # Asking for one of the two settings on the command line must not turn off the other in the configuration file.
-        configured = (ctx.default_map or {}).get("fail_on", ())
-        return FailOn(mildest(values) or mildest(configured) or default, UNCHECKED in (*values, *configured))
-
-    choices = list(severities)
-    description = "Exit with 1 on a finding of this severity or worse."
-    if len(severities) == 1:
-        description = f"With {default}, exit with 1 on any finding."
-    if unchecked:
-        choices.append(UNCHECKED)
-        description += f" With {UNCHECKED}, also exit with 1 {unchecked}. Repeatable."
-    description += f"  [default: {default}]"
-    return click.option("--fail-on", type=click.Choice(choices), multiple=True, callback=combine, help=description)
 
 
 def examples(*commands: str) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager
 from functools import wraps
 from pathlib import Path
@@ -19,7 +19,7 @@ from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.manifests.renderers.kustomize.standalone import UNUSED_PATCH
 from crdkit.checkers.report import baseline, escaping, formats
-from crdkit.checkers.report.findings import Finding, Report, Severity
+from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.cli import options
@@ -31,6 +31,7 @@ PROGRESS_DELAY_SECONDS: Final = 1.0
 """How long a command runs before its progress bar appears."""
 _REFRESH_SECONDS: Final = 0.1
 EXIT_CANNOT_RUN: Final = 2
+_UNCHECKED: Final = "unchecked"
 
 
 def fail(message: str) -> NoReturn:
@@ -175,7 +176,7 @@ class BaselineFiles:
                 report.add_partial(finding.subject, Unchecked(Reason.OTHER_FINDING, "an error in the baseline"))
 
 
-def baseline_options(command: Callable[..., Any]) -> Callable[..., Any]:
+def _baseline_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add ``--baseline`` and ``--write-baseline`` to a command, which receives them as ``baseline``."""
 
     @click.option("--baseline", type=options.FILE, help="Hide the known findings that are listed in this file.")
@@ -189,27 +190,60 @@ def baseline_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return wrapper
 
 
-def report_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add ``--output`` with all formats of a `Report`, and the `baseline_options`."""
-    outputs = (output.value for output in formats.Output if output is not formats.Output.TEXT)
-    return baseline_options(options.output(*outputs)(command))
+class _FailOnValue(click.Choice):  # type: ignore[type-arg]  # generic only since click 8.2
+    """The type of ``--fail-on``. It also accepts a command's own words for the severities."""
+
+    def __init__(self, synonyms: Mapping[str, Severity]) -> None:
+        super().__init__([*(severity.value for severity in Severity), _UNCHECKED])
+        self._synonyms = synonyms
+
+    @override
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        return super().convert(str(self._synonyms.get(value, value)), param, ctx)
+
+
+def report_options(*, fail_on: Severity, synonyms: Mapping[str, Severity] | None = None) -> Callable[..., Any]:
+    """Return a decorator that adds ``--fail-on``, ``--output``, ``--baseline`` and ``--write-baseline``.
+
+    ``fail_on`` is the default severity. The command receives a `FailOn`, the name of a format, and `BaselineFiles`.
+    """
+
+    def combine(ctx: click.Context, option: click.Parameter, given: tuple[str, ...]) -> FailOn:
+        # Asking for one of the two settings on the command line must not turn off the other in the configuration file.
+        configured = option.type_cast_value(ctx, (ctx.default_map or {}).get("fail_on", ()))
+        return FailOn(_mildest(given) or _mildest(configured) or fail_on, _UNCHECKED in (*given, *configured))
+
+    fail_on_option = click.option(
+        "--fail-on",
+        type=_FailOnValue(synonyms or {}),
+        multiple=True,
+        callback=combine,
+        help=f"Exit with 1 on a finding of this severity or worse. With {_UNCHECKED}, anything that was not checked is "
+        f"an error. Repeatable.  [default: {fail_on}]",
+    )
+    output = options.output(*(output.value for output in formats.Output if output is not formats.Output.TEXT))
+    return lambda command: fail_on_option(_baseline_options(output(command)))
+
+
+def _mildest(values: tuple[str, ...]) -> Severity | None:
+    return next((severity for severity in reversed(Severity) if severity in values), None)
 
 
 def finish(
     report: Report,
     output: str,
+    fail_on: FailOn,
     *,
-    failed: bool,
     verbose: bool = False,
     is_brief: bool = False,
     hint: str = "the input contains no CRDs",
 ) -> NoReturn:
-    """Print the report and exit with 1 if ``failed``, with 2 if nothing was checked, and otherwise with 0.
+    """Print the report and its summary, and `exit_for` it.
 
     With ``is_brief``, the text leaves out warnings that are like earlier ones.
     """
     shown = formats.without_repeats(report) if is_brief and output == "text" else report
-    if rendered := formats.render(shown, formats.Output(output)):
+    if rendered := formats.render(shown, formats.Output(output), fail_on.severity):
         write(rendered)
     if hidden := len(report.grouped()) - len(shown.grouped()):
         echo(f"and {hidden} more like these warnings; --verbose lists them")
@@ -217,6 +251,13 @@ def finish(
         if verbose and (listing := formats.unchecked_text(report)):
             write(listing, err=True)
         write(formats.summary(report), err=True)
-    if not (failed or report.checked):
+    exit_for(report, fail_on, hint)
+
+
+def exit_for(report: Report, fail_on: FailOn, hint: str) -> NoReturn:
+    """Exit with 1 if a finding reaches ``--fail-on``, with 2 and a ``hint`` if nothing was checked, or else with 0."""
+    if report.fails_at(fail_on.severity):
+        sys.exit(1)
+    if not report.checked:
         fail(f"nothing was checked: {hint}")
-    sys.exit(1 if failed else 0)
+    sys.exit(0)

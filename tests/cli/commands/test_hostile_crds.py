@@ -148,8 +148,9 @@ def requiring(schema, *names):
         ("versions test crd.json --time-limit 1s", "[not-tested]"),
         ("generate sample crd.json --full", "cannot generate a valid Widget"),
         ("diff crd.json new.json --fail-on review", "1 undecided"),
+        ("diff crd.json new.json --fail-on unchecked", "1 undecided"),
     ],
-    ids=["versions test", "generate sample", "diff"],
+    ids=["versions test", "generate sample", "diff", "unchecked diff"],
 )
 def test_a_schema_that_needs_huge_values_ends_without_a_pass(name, arguments, text):
     write("crd.json", requiring(OVERSIZED[name]))

@@ -61,7 +61,7 @@ def test_custom_resource():
 
 def test_configuration_file():
     keys = export("crdkit-config.json")["properties"]
-    assert keys["diff"]["properties"]["fail-on"]["anyOf"][1] == {"enum": ["breaking", "review"]}
+    assert keys["diff"]["properties"]["fail-on"]["anyOf"][1] == {"enum": ["error", "warning", "note", "unchecked"]}
     assert keys["render"]["type"] == "boolean"
     assert "serve" not in keys
     assert "write-baseline" not in keys["lint"]["properties"]

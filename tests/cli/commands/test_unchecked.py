@@ -187,7 +187,7 @@ EXAMPLES = {
         arguments=[".", "--against=ok.yaml"],
     ),
 }
-OF_OTHER_COMMANDS = {Reason.INCONCLUSIVE, Reason.NOT_EXERCISED}
+OF_OTHER_COMMANDS = {Reason.INCONCLUSIVE, Reason.NOT_EXERCISED, Reason.NOT_EXPLORED}
 """These are tested with ``versions test`` and ``explore``."""
 
 

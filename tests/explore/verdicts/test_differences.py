@@ -158,9 +158,9 @@ def test_an_unfinished_kopf_handler_is_no_change_marker() -> None:
 @pytest.mark.parametrize(
     ("before", "after", "severity"),
     [
-        (config("1"), config("2"), "bug"),
-        (conditions("Ready True"), conditions("Ready False"), "bug"),
-        (kite(observedGeneration=2), kite(observedGeneration=1), "bug"),
+        (config("1"), config("2"), "error"),
+        (conditions("Ready True"), conditions("Ready False"), "error"),
+        (kite(observedGeneration=2), kite(observedGeneration=1), "error"),
         (kite(phase="Created"), kite(phase="Updated"), "warning"),
         (conditions("Ready True"), conditions("Ready True", "Updated True"), "warning"),
     ],
@@ -169,7 +169,7 @@ def test_severity_after_an_edit(before: JsonObject, after: JsonObject, severity:
     assert edit_verdict([before], [before], [after]).failure.severity == severity
 
 
-@pytest.mark.parametrize(("obj", "severity"), [(claim("1Gi"), "bug"), (config("1"), "warning")])
+@pytest.mark.parametrize(("obj", "severity"), [(claim("1Gi"), "error"), (config("1"), "warning")])
 def test_an_object_that_is_created_again_is_a_bug_if_it_has_data(obj: JsonObject, severity: str) -> None:
     assert evaluator([obj]).evaluate(fault([obj], deleted=[obj])).failure.severity == severity
 

@@ -456,7 +456,7 @@ def test_only_a_rolling_update_may_be_stuck_on_an_old_pod(strategy: str, is_exem
     assert ("blocked-rollout" in names, has_failed) == (is_exempt, not is_exempt)
 
 
-@pytest.mark.parametrize(("code", "severity"), [(409, "warning"), (422, "bug")])
+@pytest.mark.parametrize(("code", "severity"), [(409, "warning"), (422, "error")])
 def test_a_running_job_that_misses_an_edit_is_a_bug_only_if_a_write_is_rejected(code: int, severity: str) -> None:
     requests = [request("update", JOB, code)]
     source, evaluated = while_running([JOB], [job("2", is_complete=False)], [JOB], requests=requests)

@@ -71,7 +71,7 @@ def test_only_the_whole_timeout_shows_that_a_rejected_write_is_not_retried(attem
 def test_the_event_for_an_exception_that_kopf_retries_declines_nothing() -> None:
     sample = make("Kite", "a.b", {"annotations": {"kopf/create": '{"success":false,"failure":false}'}})
     message = Message(1, key_of(sample), f"Handler failed: {ERROR}", is_event=True)
-    assert renamed([sample], messages=[message], requests=[REJECTED]).failure.severity == "bug"
+    assert renamed([sample], messages=[message], requests=[REJECTED]).failure.severity == "error"
 
 
 def test_a_child_that_is_missing_without_a_rejection_is_a_warning() -> None:

@@ -55,8 +55,8 @@ def findings(source: Evaluator) -> list[str]:
 @pytest.mark.parametrize(
     ("obj", "severity"),
     [
-        (make("ConfigMap", "a-settings"), "bug"),
-        (make("ConfigMap", "settings", {"labels": {"kite": "a"}}), "bug"),
+        (make("ConfigMap", "a-settings"), "error"),
+        (make("ConfigMap", "settings", {"labels": {"kite": "a"}}), "error"),
         (make("ConfigMap", "shared", {"uid": "1"}), "warning"),
         (secret(), "warning"),
     ],
@@ -115,7 +115,7 @@ def test_the_objects_of_a_remaining_custom_resource_are_no_leftovers() -> None:
     steps = deletion(made, [other, *made], timed_out=True)
     steps[0] = step([kite(), other, *made], requests=steps[0].requests)
     source = evaluator_of([trace(ReferenceRun(number), *steps) for number in range(2)])
-    assert findings(source) == ["bug: Deleting the custom resource leaves ConfigMap default/a-own behind"]
+    assert findings(source) == ["error: Deleting the custom resource leaves ConfigMap default/a-own behind"]
 
 
 def running(container: JsonObject, *volumes: JsonObject, uid: str = "old", version: str = "1") -> Objects:
@@ -201,7 +201,7 @@ def test_a_selector_must_not_match_the_pods_of_another_custom_resource(
     source = evaluator_of(
         [trace(ReferenceRun(number), step(objects, requests=WRITE, timed_out=True)) for number in range(2)]
     )
-    assert findings(source) == ["bug: The pods of another custom resource are selected by Service default/a"] * count
+    assert findings(source) == ["error: The pods of another custom resource are selected by Service default/a"] * count
 
 
 @pytest.mark.parametrize("other", ["b", "a2"])
@@ -212,7 +212,7 @@ def test_without_owners_the_names_show_whose_selector_overlaps(other: str) -> No
     source = evaluator_of(
         [trace(ReferenceRun(number), step(objects, requests=WRITE, timed_out=True)) for number in range(2)]
     )
-    assert findings(source) == ["bug: The pods of another custom resource are selected by Service default/a-web"]
+    assert findings(source) == ["error: The pods of another custom resource are selected by Service default/a-web"]
 
 
 def test_an_orphaned_pod_is_a_leftover() -> None:
@@ -221,4 +221,4 @@ def test_an_orphaned_pod_is_a_leftover() -> None:
     steps = deletion([job], [orphan], timed_out=True)
     steps[0].snapshot.objects.append(owned(orphan, job))
     source = evaluator_of([trace(ReferenceRun(number), *steps) for number in range(2)])
-    assert findings(source) == ["bug: Deleting the custom resource leaves Pod default/a-1 behind"]
+    assert findings(source) == ["error: Deleting the custom resource leaves Pod default/a-1 behind"]

@@ -144,40 +144,42 @@ CASES = {
     "merges": Case(
         "merges one-namespace",
         "edits:Kite/a:set:spec.annotations",
-        [f"bug: An edit of spec.annotations cannot be undone in {_BOTH}"],
+        [f"error: An edit of spec.annotations cannot be undone in {_BOTH}"],
         "edits: 1 failed",
     ),
     "ignores": Case(
         "ignores",
         "edits",
-        [f"bug: An edit of spec.annotations, spec.nodeSelector or spec.lines has no effect on {_BOTH}"],
+        [f"error: An edit of spec.annotations, spec.nodeSelector or spec.lines has no effect on {_BOTH}"],
         "edits: 3 failed, 2 passed",
     ),
     "echoes": Case(
-        "ignores echoes", LINES, [f"bug: An edit of spec.lines has no effect on {_BOTH}"], "edits: 1 failed"
+        "ignores echoes", LINES, [f"error: An edit of spec.lines has no effect on {_BOTH}"], "edits: 1 failed"
     ),
-    "polls": Case("ignores polls", LINES, [f"bug: An edit of spec.lines has no effect on {_BOTH}"], "edits: 1 failed"),
+    "polls": Case(
+        "ignores polls", LINES, [f"error: An edit of spec.lines has no effect on {_BOTH}"], "edits: 1 failed"
+    ),
     "leftover": Case(
         "leftover",
         "edits:Kite/a:remove:spec.color",
-        ["bug: After an edit of spec.color, Service default/a is left behind"],
+        ["error: After an edit of spec.color, Service default/a is left behind"],
         "edits: 1 failed",
     ),
     "regenerates": Case(
         "regenerates",
         LINES,
-        ["bug: After an edit of spec.lines, Secret default/a loses a generated value"],
+        ["error: After an edit of spec.lines, Secret default/a loses a generated value"],
         "edits: 1 failed",
     ),
     "token": Case("token", LINES, [], "edits: 1 passed"),
     "selector": Case(
-        "selector", LINES, [f"bug: After an edit of spec.lines, {_STUCK} StatefulSet default/a"], "edits: 1 failed"
+        "selector", LINES, [f"error: After an edit of spec.lines, {_STUCK} StatefulSet default/a"], "edits: 1 failed"
     ),
     # Its Job is deleted as soon as it has finished, so the edit meets it only if it is kept running.
     "job": Case(
         "job",
         LINES,
-        [f"bug: After an edit of spec.lines, {_STUCK} Job default/a"],
+        [f"error: After an edit of spec.lines, {_STUCK} Job default/a"],
         "edits: 1 failed, 1 passed",
     ),
     "immutable": Case(
@@ -192,35 +194,35 @@ CASES = {
     "crashes": Case(
         "crashes",
         f"{LINES} edits:Kite/a:set:spec.color",
-        ["bug: After an edit of spec.lines, the operator crashes"],
+        ["error: After an edit of spec.lines, the operator crashes"],
         "edits: 1 failed, 1 passed",
     ),
     "leaks": Case(
         "leaks",
         f"{LINES} edits:Kite/a:set:spec.color",
-        ["bug: After an edit of spec.lines is undone, Namespace leak is left behind"],
+        ["error: After an edit of spec.lines is undone, Namespace leak is left behind"],
         "edits: 1 failed, 1 passed",
     ),
     "loops": Case(
         "loops",
         LINES,
-        ["bug: After an edit of spec.lines, the operator never stops writing ConfigMap default/a"],
+        ["error: After an edit of spec.lines, the operator never stops writing ConfigMap default/a"],
         "edits: 1 failed",
     ),
     "refuses": Case("refuses", LINES, [], "edits: 1 inconclusive"),
     "destroys": Case(
-        "destroys", LINES, ["bug: After an edit of spec.lines, StatefulSet default/a is missing"], "edits: 1 failed"
+        "destroys", LINES, ["error: After an edit of spec.lines, StatefulSet default/a is missing"], "edits: 1 failed"
     ),
     "waits": Case(
         "waits",
         "edits:Kite/a:set:spec.nodeSelector",
-        ["bug: An edit of spec.nodeSelector cannot be undone in StatefulSet default/a"],
+        ["error: An edit of spec.nodeSelector cannot be undone in StatefulSet default/a"],
         "edits: 1 failed",
     ),
     "old-generation": Case(
         "old-generation",
         LINES,
-        ["bug: After an edit of spec.lines, Kite.example.com default/a reports an outdated status"],
+        ["error: After an edit of spec.lines, Kite.example.com default/a reports an outdated status"],
         "edits: 1 failed",
     ),
     "no-drift": Case(
@@ -232,33 +234,33 @@ CASES = {
     "cache": Case(
         "cache",
         "faults:lag:1:watch:configmaps",
-        ["bug: With a slow watch, ConfigMap default/a-* is created twice"],
+        ["error: With a slow watch, ConfigMap default/a-* is created twice"],
         "faults: 1 failed",
     ),
     "discovery": Case(
         "discovery",
         "faults:discovery",
-        ["bug: After a failed discovery request, ConfigMap default/a is missing"],
+        ["error: After a failed discovery request, ConfigMap default/a is missing"],
         "faults: 1 failed",
     ),
     "rewind": Case(
         "informer",
         "faults:rewind",
-        ["bug: After a stale read, PersistentVolumeClaim default/a is deleted and created again"],
+        ["error: After a stale read, PersistentVolumeClaim default/a is deleted and created again"],
         "faults: 1 failed",
         ["again.yaml"],
     ),
     "upgrade-selector": Case(
         "selector",
         "upgrade",
-        [f"bug: After an upgrade, {_STUCK} StatefulSet default/a"],
+        [f"error: After an upgrade, {_STUCK} StatefulSet default/a"],
         "upgrade: 1 failed",
         ["scenario.yaml", f"--upgrade-from-program={PROGRAM}"],
     ),
     "upgrade-crd": Case(
         "no-status",
         "upgrade",
-        ["bug: After an upgrade, Kite.example.com default/a can no longer be used"],
+        ["error: After an upgrade, Kite.example.com default/a can no longer be used"],
         "upgrade: 1 failed",
         ["growing.yaml", f"--upgrade-from-program={PROGRAM} no-status", "--upgrade-from=old-crd.yaml"],
     ),
@@ -271,7 +273,7 @@ CASES = {
         "leftover",
         "reference drift:namespace",
         "reference: 1 failed; drift: 1 passed",
-        "bug: Deleting the custom resource leaves ClusterRole lamp-default-desk behind",
+        "error: Deleting the custom resource leaves ClusterRole lamp-default-desk behind",
     ),
     "lamp-takeover": lamp(
         "takeover",
@@ -283,49 +285,49 @@ CASES = {
         "stale",
         "edits:Lamp/desk:set:spec.color",
         "edits: 1 failed",
-        "bug: The pods of Deployment default/desk keep running with their old configuration",
+        "error: The pods of Deployment default/desk keep running with their old configuration",
     ),
     "lamp-shared-role": lamp(
         "shared-role",
         "neighbors:namespace",
         "neighbors: 1 failed",
-        "bug: A second custom resource takes ClusterRole lamp-desk away from the first",
+        "error: A second custom resource takes ClusterRole lamp-desk away from the first",
     ),
     "lamp-shared-config": lamp(
         "shared-config",
         "neighbors:name",
         "neighbors: 1 failed",
-        "bug: Two custom resources share ConfigMap default/settings, so that one harms the other",
+        "error: Two custom resources share ConfigMap default/settings, so that one harms the other",
     ),
     "lamp-selector": lamp(
         "selector",
         "neighbors:name",
         "neighbors: 1 failed",
-        "bug: The pods of another custom resource are selected by Service default/desk-web and Deployment default/desk",
+        "error: The pods of another custom resource are selected by Service default/desk-web and Deployment default/desk",
     ),
     "lamp-names": lamp(
         "any-name",
         "names:Lamp/desk:dot",
         "names: 1 failed",
-        "bug: Lamp resources do not work if their name has a dot",
+        "error: Lamp resources do not work if their name has a dot",
     ),
     "lamp-namespace": lamp(
         "farewell",
         "drift:namespace",
         "drift: 1 failed",
-        "bug: A namespace with a custom resource in it can never be deleted",
+        "error: A namespace with a custom resource in it can never be deleted",
     ),
     "lamp-needs-key": lamp(
         "needs-key",
         "drift:namespace",
         "drift: 1 failed",
-        "bug: A namespace with a custom resource in it can never be deleted",
+        "error: A namespace with a custom resource in it can never be deleted",
     ),
     "lamp-dependency": lamp(
         "reads-once",
         "drift:late edits:Secret/license",
         "edits: 1 failed; drift: 1 failed",
-        "bug: If a dependency is created after the custom resource, ConfigMap default/desk-settings is missing",
+        "error: If a dependency is created after the custom resource, ConfigMap default/desk-settings is missing",
         "warning: An edit of Secret default/license has no effect on Secret default/desk-key and Deployment default/desk",
     ),
     "lamp-wipes": lamp(
@@ -338,7 +340,7 @@ CASES = {
         "fights",
         "drift:inject",
         "drift: 1 failed",
-        "bug: If a webhook injects a container, the operator never stops writing Deployment default/desk",
+        "error: If a webhook injects a container, the operator never stops writing Deployment default/desk",
     ),
     "lamp-no-repair": lamp(
         "no-repair",

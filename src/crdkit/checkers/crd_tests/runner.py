@@ -29,8 +29,9 @@ from crdkit.checkers.validate.results import parse_finding
 class Runner:
     """Runs CRD test files and records their results in ``report``. Calls ``advance`` after each case, for progress."""
 
-    def __init__(self, options: ReadOptions, advance: Callable[[], None]) -> None:
+    def __init__(self, options: ReadOptions, advance: Callable[[], None], *, fail_on_unchecked: bool = False) -> None:
         self.report = Report()
+        self._fail_on_unchecked = fail_on_unchecked
         self._options, self._advance = options, advance
         self._crds_by_source: dict[str, list[CRD]] = {}
         self._crds: dict[tuple[str, bytes], CRD] = {}
@@ -58,7 +59,11 @@ class Runner:
         """Return one line with the numbers of passed and failed cases, and the rule coverage."""
         cases = set(self.report.checked)
         errors = [finding.subject for finding in self.report.findings if finding.severity is Severity.ERROR]
-        parts = [f"{len(cases.difference(errors))} passed", f"{len(cases.intersection(errors))} failed"]
+        failed = cases.intersection(errors)
+        accepted = cases.intersection(self.report.partial) - failed  # A baseline has their errors.
+        parts = [f"{len(cases - failed - accepted)} passed", f"{len(failed)} failed"]
+        if accepted:
+            parts.append(f"{len(accepted)} accepted")
         if others := sum(subject not in cases for subject in errors):
             parts.append(counted(others, "error"))
         if self._rules:
@@ -103,9 +108,11 @@ class Runner:
         elif not self._options.allow_remote:
             raise NoInput(f"{source} needs the network: use --allow-remote")
         if source not in self._crds_by_source:
-            manifests = loading.load([source], replace(self._options, exclude=()))
+            manifests = loading.load(
+                [source], replace(self._options, exclude=(), fail_on_unchecked=self._fail_on_unchecked)
+            )
             report, valid = check_crds(manifests.distinct(), self._options.kube)
-            manifests.add_to(report)
+            manifests.add_to(report, fail_on_unchecked=self._fail_on_unchecked)
             self.report.findings += [finding for finding in report.findings if finding not in self.report.findings]
             self._crds_by_source[source] = [self._tracked(crd) for crd in valid]
         if not self._crds_by_source[source]:

@@ -22,7 +22,7 @@ from crdkit.checkers.manifests.renderers.scheduler import Scheduler
 from crdkit.checkers.manifests.tree import CustomApis, Tree
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
-from crdkit.checkers.report.unchecked import Unchecked
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 
 @record(frozen=False)
@@ -61,10 +61,17 @@ class Manifests:
         """Every file, with the reason why it was skipped, or None if it was used."""
         return self.skipped | dict.fromkeys(self.used)
 
-    def add_to(self, report: Report) -> None:
-        """Add the files and the warnings to a report."""
+    def add_to(self, report: Report, *, fail_on_unchecked: bool = False) -> None:
+        """Add the files and the warnings to a report, or in place of the warnings an error for all that it lacks."""
         report.files |= self.files
-        report.findings += self.warnings
+        if not fail_on_unchecked:
+            report.findings += self.warnings
+            return
+        for file, message in self.notes:
+            report.add_partial(Subject(file, -1), Unchecked(Reason.OTHER_FINDING, message))
+        for file, name, cause, line in self.unrendered:
+            report.add_partial(Subject(file, -1, name, line), cause)
+        report.findings += report.unchecked_errors()
 
     def distinct(self) -> list[Input]:
         """Return the inputs without the objects that an earlier overlay or chart already has with the same spec."""

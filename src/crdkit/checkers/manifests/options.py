@@ -61,14 +61,19 @@ class ReadOptions:
     jobs: int = 1
     follow_releases: bool = False
     """Whether to render all that would be deployed: releases, Applications, and charts with the repository's values."""
-    searches_ignored: bool = False
-    """Whether to look for objects in the hidden files that git ignores, which can take seconds in a ``.venv``."""
+    fail_on_unchecked: bool = False
+    """Whether to look for objects in all skipped files, even those that git ignores. A ``.venv`` can take seconds."""
     is_update: bool = False
     """Whether the objects will be compared with existing ones, so that Helm would upgrade its releases."""
     is_base: bool = False
     """Whether this is the state before a change, which may lack the paths and files that the change adds."""
     notices: set[str] = field(default_factory=set, compare=False)
     """Collects what the user must learn about the whole run. The copies of these options share the set."""
+
+    @property
+    def reports_skipped_objects(self) -> bool:
+        """Whether to report the files with objects that were not read. By default, only validation does."""
+        return self.follow_releases or self.fail_on_unchecked
 
     @property
     def exclusions(self) -> Exclusions:

@@ -1,1 +1,1 @@
-"""The errors and warnings that ``crdkit validate``, ``lint`` and ``test`` report, and their output formats."""
+"""The findings that the checkers and ``crdkit explore`` report, and their output formats."""

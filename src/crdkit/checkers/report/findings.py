@@ -1,4 +1,4 @@
-"""The results of `crdkit validate` and `crdkit lint`, independent of the output format."""
+"""The findings of the checkers and of ``crdkit explore``, independent of the output format."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import dataclasses
 import enum
 from collections import Counter
 from dataclasses import field, replace
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
@@ -27,6 +27,16 @@ class Severity(enum.StrEnum):
     ERROR = "error"
     WARNING = "warning"
     NOTE = "note"
+
+
+class FailOn(NamedTuple):
+    """The values of ``--fail-on``: the mildest ``severity`` that fails a run, and whether ``unchecked`` input does.
+
+    A command reports unchecked input as errors if ``unchecked`` is set, so the severity alone decides the exit status.
+    """
+
+    severity: Severity = Severity.ERROR
+    unchecked: bool = False
 
 
 @record
@@ -81,6 +91,11 @@ class Finding:
         """The ``details`` as lines of text."""
         return format_details(self.details)
 
+    def fails_at(self, severity: Severity) -> bool:
+        """Return whether the finding can fail a run, and has the given severity or a higher one."""
+        rank = list(Severity).index
+        return self.can_fail and rank(self.severity) <= rank(severity)
+
 
 def field_text(path: FieldPath) -> str:
     """Return the ``field`` of a finding about the field at ``path``, which is empty for the whole object."""
@@ -104,7 +119,7 @@ def format_details(details: JsonObject) -> list[str]:
 
 @record(frozen=False)
 class Report:
-    """The result of validating or linting manifests: the problems found, and the objects checked or skipped."""
+    """The result of a command: the problems found, and the objects checked or skipped."""
 
     findings: list[Finding] = field(default_factory=list)
     checked: list[Subject] = field(default_factory=list)
@@ -155,8 +170,7 @@ class Report:
 
     def fails_at(self, severity: Severity) -> bool:
         """Return whether any finding has the given severity or a higher one."""
-        rank = list(Severity).index
-        return any(rank(finding.severity) <= rank(severity) for finding in self.findings if finding.can_fail)
+        return any(finding.fails_at(severity) for finding in self.findings)
 
     @property
     def has_errors(self) -> bool:

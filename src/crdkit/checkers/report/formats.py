@@ -35,11 +35,13 @@ class Output(enum.StrEnum):
     SARIF = "sarif"
 
 
-def render(report: Report, output: Output) -> str:
+def render(report: Report, output: Output, failing: Severity = Severity.ERROR) -> str:
     """Return a report in the ``output`` format, such as text or JSON, without a trailing newline.
 
-    The result may be empty if there are no findings.
+    The result may be empty if there are no findings. A JUnit test case fails at the severity ``failing``.
     """
+    if output is Output.JUNIT:
+        return _junit(report, failing)
     return _RENDERERS[output](report)
 
 
@@ -129,8 +131,10 @@ def unchecked_text(report: Report) -> str:
 
 
 def counted(number: int, noun: str) -> str:
-    """Format a count with its noun: ``1 object``, ``2 objects``."""
-    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+    """Format a count with its noun: ``1 object``, ``2 objects``, ``2 histories``."""
+    if number == 1:
+        return f"1 {noun}"
+    return f"{number} {noun[:-1]}ies" if noun.endswith("ry") else f"{number} {noun}s"
 
 
 def abbreviate(items: list[str], limit: int = 3) -> str:
@@ -211,12 +215,17 @@ def finding_json(finding: Finding) -> JsonObject:
     }
 
 
-def _json(report: Report) -> str:
+def report_json(report: Report) -> JsonObject:
+    """Return a report as ``-o json`` prints it."""
     findings = [finding_json(finding) for finding in report.ordered()]
     counts = {"checked": len(report.checked), "skipped": dict(report.skipped), **report.statistics}
     used = [file for file, cause in report.files.items() if cause is None]
     coverage = {"files": used, "unchecked": unchecked(report)} | ({"hints": report.hints} if report.hints else {})
-    return escaping.json({"findings": findings, **counts, **coverage}, whole=WHOLE_IN_JSON)
+    return {"findings": findings, **counts, **coverage}
+
+
+def _json(report: Report) -> str:
+    return escaping.json(report_json(report), whole=WHOLE_IN_JSON)
 
 
 def _github(report: Report) -> str:
@@ -234,8 +243,8 @@ def _annotation(finding: Finding) -> str:
     return escaping.annotation(command, properties, finding.text + advice)
 
 
-def _junit(report: Report) -> str:
-    """Format a report as JUnit XML, with a suite per file and a test case per object. Only errors fail a case."""
+def _junit(report: Report, failing: Severity) -> str:
+    """Format a report as JUnit XML, with a suite per file and a test case per object."""
     by_subject: dict[Subject, list[Finding]] = {subject: [] for subject in (*report.checked, *report.skip_reasons)}
     for finding in report.ordered():
         by_subject.setdefault(finding.subject, []).append(finding)
@@ -243,7 +252,7 @@ def _junit(report: Report) -> str:
     files = dict.fromkeys(subject.file for subject in by_subject)
     suites = {file: ET.SubElement(root, "testsuite", name=file) for file in files}
     for subject, findings in by_subject.items():
-        suites[subject.file].append(_case(subject, findings, report.skip_reasons.get(subject)))
+        suites[subject.file].append(_case(subject, findings, report.skip_reasons.get(subject), failing))
     for element in (root, *root):
         element.set("tests", str(len(element.findall(".//testcase"))))
         element.set("failures", str(len(element.findall(".//testcase[failure]"))))
@@ -252,12 +261,14 @@ def _junit(report: Report) -> str:
     return escaping.junit(root)
 
 
-def _case(subject: Subject, findings: Iterable[Finding], skip_reason: Unchecked | None) -> ET.Element:
+def _case(
+    subject: Subject, findings: Iterable[Finding], skip_reason: Unchecked | None, failing: Severity
+) -> ET.Element:
     case = ET.Element("testcase", classname=subject.file, name=subject.name or "file")
     if skip_reason:
         ET.SubElement(case, "skipped", message=str(skip_reason))
     for finding in findings:
-        if finding.severity is Severity.ERROR:
+        if finding.fails_at(failing):
             ET.SubElement(case, "failure", message=finding.text).text = _format_finding(finding)
         else:
             ET.SubElement(case, "system-out").text = _format_finding(finding)
@@ -268,7 +279,6 @@ _RENDERERS: Final[dict[Output, Callable[[Report], str]]] = {
     Output.TEXT: _text,
     Output.MARKDOWN: _markdown,
     Output.JSON: _json,
-    Output.JUNIT: _junit,
     Output.GITHUB: _github,
     Output.SARIF: sarif.render,
 }

@@ -36,6 +36,7 @@ class Reason(enum.Enum):
     UNSUPPORTED = "not supported", "check it with its own tool"
     INCONCLUSIVE = "inconclusive", "allow more time"
     NOT_EXERCISED = "field not exercised", "add an object that sets it"
+    NOT_EXPLORED = "not explored", "change the scenario"
 
 
 class Unchecked(NamedTuple):

@@ -73,7 +73,7 @@ def _rendered(
         if must_render:
             reading = replace(options.reading, kube=kube, follow_releases=True)
             current_reading = replace(
-                reading, is_update=bool(options.against), searches_ignored=options.fail_on_unchecked
+                reading, is_update=bool(options.against), fail_on_unchecked=options.fail_on_unchecked
             )
             current = loading.load(options.paths, current_reading, progress, library.apis)
             existing = loading.load(old_paths, replace(reading, is_base=True), progress, library.apis)

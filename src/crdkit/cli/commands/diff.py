@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import sys
-from itertools import compress
+from dataclasses import replace
 from typing import Any
 
 import click
 
 from crdkit.checkers.diff.changes import Change, Verdict
-from crdkit.checkers.diff.objects import ObjectReport, check_objects
+from crdkit.checkers.diff.objects import check_objects
 from crdkit.checkers.diff.report import findings
 from crdkit.checkers.diff.report.output import DiffReport
 from crdkit.checkers.diff.revisions import Revision, compared_names, diff_revisions
-from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.formats import Output
 from crdkit.cli import inputs, options, reporting
 
@@ -50,9 +49,8 @@ from crdkit.cli import inputs, options, reporting
     metavar="PATTERN",
     help="Ignore changes to a version, such as v1alpha*. Repeatable.",
 )
-@options.fail_on("breaking", "review", default="breaking")
 @options.kube_version
-@reporting.report_options
+@reporting.report_options(fail_on=Severity.ERROR, synonyms={"breaking": Severity.ERROR, "review": Severity.WARNING})
 @inputs.read_options
 @reporting.input_errors()
 def diff(
@@ -61,7 +59,7 @@ def diff(
     new: str,
     reading: ReadOptions,
     objects: tuple[str, ...],
-    fail_on: options.FailOn,
+    fail_on: FailOn,
     output: str,
     **values: Any,
 ) -> None:
@@ -79,27 +77,36 @@ def diff(
     One argument can be just a git revision. For example, "v1.0.0 config/crd" compares config/crd in v1.0.0 with your
     files. If OLD is a branch, crdkit uses the commit at which your work branched off from it.
 
-    Exits with 1 if a change is breaking or affects an object in --objects, with 2 if the input could not be read or
-    has an invalid CRD, and otherwise with 0.
+    A breaking change or an affected object in --objects is an error, and a change to review is a warning. --fail-on
+    also accepts breaking and review for these severities.
+
+    Exits with 1 if a finding reaches the --fail-on severity, 2 if the input could not be read or has an invalid CRD,
+    and otherwise 0.
     """
+    reading = replace(reading, fail_on_unchecked=fail_on.unchecked)
     revisions = Revision(old, new, reading, is_old=True), Revision(new, old, reading)
     changes = _compare(*revisions, checks_objects=old in objects)
+    unchecked: list[Finding] = []
     for revision in revisions:
-        reporting.warn_about(revision.manifests, includes_patches=False)
+        if fail_on.unchecked:
+            coverage = Report()
+            revision.manifests.add_to(coverage, fail_on_unchecked=True)
+            unchecked += coverage.findings
+        else:
+            reporting.warn_about(revision.manifests, includes_patches=False)
     affected = check_objects(objects, *revisions) if objects else None
     ignored_fields = values["ignore_field"]
     ignored_versions = values["ignore_version"]
     relevant = [change for change in changes if not findings.is_ignored(change, ignored_fields, ignored_versions)]
     known = revisions[0].documents | revisions[1].documents
     documents = {name: known[name] for name in compared_names(*revisions)}
-    remaining = _apply_baseline(values["baseline"], relevant, affected, documents)
-    report = DiffReport(documents, remaining, affected, len(changes) - len(remaining))
+    report = DiffReport(documents, relevant, affected, len(changes) - len(relevant), fail_on, unchecked)
+    report = _apply_baseline(values["baseline"], report)
     if rendered := report.render(Output(output)):
         reporting.write(rendered)
     if output in ("github", "sarif"):
         reporting.warn(report.summary())
-    failing = (Verdict.BREAKING, Verdict(fail_on.severity))
-    sys.exit(1 if report.verdict in failing else 0)
+    reporting.exit_for(report.as_report(), fail_on, "the input contains no CRDs")
 
 
 def _compare(old: Revision, new: Revision, *, checks_objects: bool) -> list[Change]:
@@ -113,17 +120,14 @@ def _compare(old: Revision, new: Revision, *, checks_objects: bool) -> list[Chan
     return changes
 
 
-def _apply_baseline(
-    baseline: reporting.BaselineFiles,
-    changes: list[Change],
-    objects: ObjectReport | None,
-    documents: dict[str, Document],
-) -> list[Change]:
-    """Return the changes that the baseline does not accept, and remove accepted ``objects`` in place."""
-    objects = objects or ObjectReport()
-    notable = [change for change in changes if change.verdict is not Verdict.COMPATIBLE]
-    found = [findings.change_finding(change, documents[change.crd]) for change in notable]
-    found += map(findings.object_finding, objects.affected)
-    is_new = [not accepted for accepted in baseline.accepted(found)]
-    objects.affected = list(compress(objects.affected, is_new[len(notable) :]))
-    return [*compress(notable, is_new), *(change for change in changes if change.verdict is Verdict.COMPATIBLE)]
+def _apply_baseline(baseline: reporting.BaselineFiles, report: DiffReport) -> DiffReport:
+    """Return a report without the changes, the objects and the unchecked input that the baseline accepts."""
+    accepted = iter(baseline.accepted(report.as_report().findings))  # The findings are in that order.
+    notable = [change for change in report.changes if change.verdict is not Verdict.COMPATIBLE and not next(accepted)]
+    changes = notable + [change for change in report.changes if change.verdict is Verdict.COMPATIBLE]
+    objects = report.objects
+    if objects:
+        objects = replace(objects, affected=[obj for obj in objects.affected if not next(accepted)])
+    unchecked = [finding for finding in report.unchecked if not next(accepted)]
+    ignored = report.ignored + len(report.changes) - len(changes)
+    return replace(report, changes=changes, objects=objects, ignored=ignored, unchecked=unchecked)

@@ -19,6 +19,7 @@ from crdkit.checkers.manifests import parallel
 from crdkit.checkers.manifests.identity import object_key
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
+from crdkit.checkers.report.findings import FailOn, Severity
 from crdkit.cli import inputs, options, reporting
 from crdkit.simulation.supervision.command import forwarded_signals
 
@@ -120,7 +121,6 @@ class _Outcome:
     show_default=True,
     help="How long the operator may take to recover. This must exceed its back-off.",
 )
-@options.fail_on("bug", "warning", default="warning", unchecked="on a history that was not tried or is inconclusive")
 @click.option(
     "-j", "--jobs", "runs", type=options.COUNT, metavar="N", help="Number of runs at a time.  [default: 2 to 4 per CPU]"
 )
@@ -133,15 +133,14 @@ class _Outcome:
 )
 @click.option("--save", type=options.FILE, help="Also write the traces of all runs to this file.")
 @click.option("--load", type=options.FILE, help="Evaluate the traces in a file from --save, and run nothing.")
-@reporting.baseline_options
-@options.output("json", "junit")
+@reporting.report_options(fail_on=Severity.WARNING)
 @options.section(options.CLUSTER, options.kube_version, options.gates, options.simulation_rules)
 @inputs.read_options_without_jobs
 def explore(  # noqa: PLR0913 (one parameter per option)
     *,
     ignore: tuple[str, ...],
     no_exemption: tuple[str, ...],
-    fail_on: options.FailOn,
+    fail_on: FailOn,
     html: Path | None,
     write_scenarios: Path | None,
     save: Path | None,
@@ -158,7 +157,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     Each PATH is a manifest, kustomization or chart that has the operator's CRDs and sample custom resources. PATH can
     also be a scenario file.
 
-    Exits with 0 if nothing was found, 1 on findings, and 2 if the operator could not be explored.
+    Exits with 1 if a finding reaches the --fail-on severity, 2 if the operator could not be explored, and otherwise 0.
     """
     if not load:
         reporting.require_unix("explore")
@@ -181,7 +180,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
             outcome = _explore(run_options, list(ignore), frozenset(no_exemption))
         if save:
             _save(outcome.evaluator.exploration, save)
-        report = ExplorationReport(outcome.evaluator, baseline.accepted)
+        report = ExplorationReport(outcome.evaluator, baseline.accepted, fail_on_unchecked=fail_on.unchecked)
     except (ExploreError, MalformedPath) as error:
         reporting.fail(str(error))
     except KeyboardInterrupt:
@@ -189,7 +188,8 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     _print(report, output, html, fail_on)
     if write_scenarios:
         _write_scenarios(report, write_scenarios)
-    sys.exit(_exit_status(report, outcome, fail_on))
+    _exit_if_incomplete(report, outcome)
+    reporting.exit_for(report.as_report(), fail_on, "no history could be tried")
 
 
 def _load(path: Path) -> Exploration:
@@ -357,20 +357,22 @@ def _replayed_options() -> Iterator[str]:
                 yield from (option.opts[-1], item)
 
 
-def _print(report: ExplorationReport, output: str, html: Path | None, fail_on: options.FailOn) -> None:
+def _print(report: ExplorationReport, output: str, html: Path | None, fail_on: FailOn) -> None:
     from crdkit.explore.report import page, structured, text
-    from crdkit.explore.verdicts.causes import Severity
 
     if output == "json":
         reporting.write(structured.to_json(report))
-    elif output == "junit":
-        reporting.write(structured.to_junit(report, Severity(fail_on.severity)))
+    elif output != "text":
+        if rendered := formats.render(report.as_report(), formats.Output(output), fail_on.severity):
+            reporting.write(rendered)
     elif rendered := text.render(report):
         reporting.write(f"\n{rendered}\n")
     if not report.exploration.only:  # With fewer histories, entries for the others would match nothing.
         for entry in report.ignore.unused():
             reporting.warn(f"crdkit: warning: nothing was ignored by {entry!r}")
     reporting.write(text.summary(report), err=True)
+    if names := list(dict.fromkeys(error.subject.name for error in report.unchecked_errors)):
+        reporting.warn(f"crdkit: not checked: {formats.abbreviate(names)}")
     if html:
         try:
             html.write_text(page.render(report), encoding="utf-8")
@@ -388,20 +390,11 @@ def _write_scenarios(report: ExplorationReport, directory: Path) -> None:
         reporting.fail(f"{directory}: {error.strerror}")
 
 
-def _exit_status(report: ExplorationReport, outcome: _Outcome, fail_on: options.FailOn) -> int:
-    """Return the exit status, or exit with 2 and a message if the exploration proves nothing."""
-    from crdkit.explore.verdicts.causes import Severity
-    from crdkit.explore.verdicts.evaluator import Status
-
+def _exit_if_incomplete(report: ExplorationReport, outcome: _Outcome) -> None:
+    """Exit if the user has stopped the exploration, or with 2 and a message if it proves nothing."""
     if outcome.is_interrupted:
-        return _INTERRUPTED
+        sys.exit(_INTERRUPTED)
     if errors := outcome.evaluator.internal_errors:
         reporting.fail(f"the results are incomplete because of an internal error: {errors[0]}")
     if not report.findings and (reason := report.why_unchecked()):
         reporting.fail(reason)
-    unchecked = report.with_status(Status.INCONCLUSIVE, Status.NOT_TRIED)
-    if fail_on.unchecked and unchecked:
-        reporting.warn(f"crdkit: not checked: {formats.abbreviate([result.history.id for result in unchecked])}")
-        return 1
-    failing = {Severity.BUG, Severity(fail_on.severity)}
-    return int(any(finding.severity in failing for finding in report.findings))

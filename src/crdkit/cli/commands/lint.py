@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import click
@@ -10,7 +11,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.lint import linter
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.report.findings import Report, Severity
+from crdkit.checkers.report.findings import FailOn, Report, Severity
 from crdkit.cli import inputs, options, reporting
 
 
@@ -32,17 +33,16 @@ class _Options:
 @click.option("--style", is_flag=True, help="Also run the style rules, which report notes.")
 @click.option("--only-rule", multiple=True, metavar="RULE", help="Run only this rule. Repeatable.")
 @click.option("--ignore-rule", multiple=True, metavar="RULE", help="Do not run this rule. Repeatable.")
-@options.fail_on("error", "warning", "note", default="warning")
 @click.option("--list-rules", is_flag=True, help="List the rules with their rationale and fix, and exit.")
 @options.kube_version
-@reporting.report_options
+@reporting.report_options(fail_on=Severity.WARNING)
 @options.verbose
 @inputs.read_options
 @reporting.input_errors()
 def lint(
     *,
     list_rules: bool,
-    fail_on: options.FailOn,
+    fail_on: FailOn,
     output: str,
     verbose: bool,
     baseline: reporting.BaselineFiles,
@@ -61,9 +61,11 @@ def lint(
             reporting.echo(f"    why: {rule.why}")
             reporting.echo(f"    fix: {rule.fix}")
         return
-    report = _run(_Options(**values))
-    baseline.apply(report, eligible=lambda finding: finding.rule)  # No rule runs on a CRD that the server rejects.
-    reporting.finish(report, output, failed=report.fails_at(Severity(fail_on.severity)), verbose=verbose)
+    report = _run(_Options(**values), fail_on)
+    unchecked = set(report.unchecked_errors())
+    # The server's errors cannot be accepted, since no rule runs on a CRD that it rejects.
+    baseline.apply(report, eligible=lambda finding: finding.rule or finding in unchecked)
+    reporting.finish(report, output, fail_on, verbose=verbose)
 
 
 def _enabled_rules(given: _Options) -> frozenset[str]:
@@ -73,12 +75,12 @@ def _enabled_rules(given: _Options) -> frozenset[str]:
     return frozenset(given.only_rule or (known if given.style else linter.DEFAULT_RULES)).difference(given.ignore_rule)
 
 
-def _run(given: _Options) -> Report:
+def _run(given: _Options, fail_on: FailOn) -> Report:
     enabled = _enabled_rules(given)
     with reporting.progress() as progress:
-        manifests = inputs.load(given.paths, given.reading, progress)
+        manifests = inputs.load(given.paths, replace(given.reading, fail_on_unchecked=fail_on.unchecked), progress)
         found = manifests.distinct()
         progress.begin("Checking", len(found))
         report = linter.lint(found, given.kube_version, enabled=enabled, advance=progress.advance)
-    manifests.add_to(report)
+    manifests.add_to(report, fail_on_unchecked=fail_on.unchecked)
     return report

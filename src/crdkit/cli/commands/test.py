@@ -13,6 +13,7 @@ from crdkit.checkers.crd_tests.runner import Runner
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
+from crdkit.checkers.report.findings import FailOn, Severity
 from crdkit.cli import inputs, options, reporting
 
 
@@ -30,26 +31,42 @@ from crdkit.cli import inputs, options, reporting
 )
 @options.kube_version
 @options.gates
-@options.output("json", "junit", "github")
+@reporting.report_options(fail_on=Severity.ERROR)
 @inputs.read_options
 @reporting.input_errors()
-def test(*, paths: Sequence[str], min_coverage: int, reading: ReadOptions, output: str, **_: object) -> None:
+def test(
+    *,
+    paths: Sequence[str],
+    min_coverage: int,
+    reading: ReadOptions,
+    fail_on: FailOn,
+    output: str,
+    baseline: reporting.BaselineFiles,
+    **_: object,
+) -> None:
     """Run YAML test cases against CRDs without a server, and report the CEL rules that they do not cover.
 
-    Directories, by default the current one, are searched for *.test.yaml files. The exit status is 1 if a case or a
-    file has an error, and 2 if there are no cases.
+    Directories, by default the current one, are searched for *.test.yaml files. A failed case is an error, and a
+    rule that is not covered is a warning.
+
+    Exits with 1 if a finding reaches the --fail-on severity, 2 if there are no cases, and otherwise 0.
     """
     suites = [file for path in paths or ["."] for file in _find_files(path, reading)]
     with reporting.progress() as bar:
-        found, runner = inputs.load(suites, replace(reading, substitute=()), bar).inputs, Runner(reading, bar.advance)
+        manifests = inputs.load(suites, replace(reading, substitute=()), bar)
+        runner = Runner(reading, bar.advance, fail_on_unchecked=fail_on.unchecked)
         bar.begin("Testing")
-        runner.run(found, min_coverage)
-    if not (runner.report.checked or runner.report.has_errors):
+        runner.run(manifests.inputs, 100 if fail_on.unchecked else min_coverage)
+    report = runner.report
+    if not (report.checked or report.has_errors):
         reporting.fail("no test cases found")
-    if rendered := formats.render(runner.report, formats.Output(output)):
+    if fail_on.unchecked:
+        manifests.add_to(report, fail_on_unchecked=True)
+    baseline.apply(report)
+    if rendered := formats.render(report, formats.Output(output), fail_on.severity):
         reporting.write(rendered)
     reporting.warn(runner.summary())
-    raise SystemExit(1 if runner.report.has_errors else 0)
+    reporting.exit_for(report, fail_on, "no test cases found")
 
 
 def _find_files(path: str, reading: ReadOptions) -> list[str]:

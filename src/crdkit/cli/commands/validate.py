@@ -9,7 +9,7 @@ import click
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.report.findings import FailOn, Severity
 from crdkit.checkers.validate import pipeline
 from crdkit.checkers.validate.runner import Settings
 from crdkit.cli import inputs, options, reporting
@@ -65,16 +65,13 @@ from crdkit.cli import inputs, options, reporting
     show_default=True,
     help="How to handle unknown fields.",
 )
-@options.fail_on("error", "warning", default="error", unchecked="if anything is skipped or checked only in part")
 @options.kube_versions
 @options.gates
-@reporting.report_options
+@reporting.report_options(fail_on=Severity.ERROR)
 @options.verbose
 @inputs.read_options
 @reporting.input_errors()
-def validate(
-    *, fail_on: options.FailOn, output: str, verbose: bool, baseline: reporting.BaselineFiles, **values: Any
-) -> None:
+def validate(*, fail_on: FailOn, output: str, verbose: bool, baseline: reporting.BaselineFiles, **values: Any) -> None:
     """Validate built-in objects, CRDs and custom resources as the API server would.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, REVISION:PATH, or - for
@@ -99,7 +96,5 @@ def validate(
     hint = "the input contains no objects"
     if report.skipped:
         hint = "everything was skipped; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"
-    severity = Severity(fail_on.severity)
-    failed = report.fails_at(severity)
-    is_brief = severity is Severity.ERROR and not verbose
-    reporting.finish(report, output, failed=failed, verbose=verbose, is_brief=is_brief, hint=hint)
+    is_brief = fail_on.severity is Severity.ERROR and not verbose
+    reporting.finish(report, output, fail_on, verbose=verbose, is_brief=is_brief, hint=hint)

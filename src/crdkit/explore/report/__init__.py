@@ -1,1 +1,1 @@
-"""Formats the findings and results of an exploration as text, JSON, JUnit XML and HTML."""
+"""Formats the findings and results of an exploration as text, as HTML, and in the formats of the checkers."""

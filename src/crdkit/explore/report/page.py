@@ -10,7 +10,7 @@ from itertools import zip_longest
 from typing import Final
 
 from crdkit.explore.report import text, timeline
-from crdkit.explore.report.report import ExplorationFinding, ExplorationReport
+from crdkit.explore.report.report import ExplorationReport, FailureGroup
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS
@@ -66,7 +66,7 @@ def _index(report: ExplorationReport) -> str:
     return f'<nav class="card"><ul>{"".join(entries)}</ul><pre>{outcomes}</pre><p class="links">{others}</p></nav>'
 
 
-def _finding(finding: ExplorationFinding, report: ExplorationReport) -> str:
+def _finding(finding: FailureGroup, report: ExplorationReport) -> str:
     first, *others = finding.results
     parts = [
         f"<p>{escape(str(first.history))}</p><h3>After {escape(finding.step.title)}</h3>",
@@ -86,7 +86,7 @@ def _finding(finding: ExplorationFinding, report: ExplorationReport) -> str:
     return _section(_anchor(finding), heading, "".join(parts))
 
 
-def _timeline_rows(finding: ExplorationFinding, report: ExplorationReport) -> Iterator[str]:
+def _timeline_rows(finding: FailureGroup, report: ExplorationReport) -> Iterator[str]:
     """Yield the writes of both runs, with those that they share in the same row, and the others marked."""
     steps = [step for step in finding.trace.steps if step.began < finding.step.began]
     for step in (*steps, finding.step):
@@ -150,7 +150,7 @@ def _result(result: Result) -> str:
     return _details(summary, _lines(lines))
 
 
-def _anchor(finding: ExplorationFinding) -> str:
+def _anchor(finding: FailureGroup) -> str:
     return finding.label.lower().replace(" ", "-")
 
 

@@ -8,15 +8,15 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from crdkit.checkers.report import findings
+from crdkit.checkers.report.findings import Finding, Report, Severity, Subject, field_text
 from crdkit.checkers.report.formats import abbreviate
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.explore.report import timeline
 from crdkit.explore.traces.ignore import entry_for
 from crdkit.explore.traces.keys import describe
 from crdkit.explore.traces.output import is_panic, logged_errors, signature_of, summarize
 from crdkit.explore.traces.trace import Exploration, Phase, StepTrace, Trace
 from crdkit.explore.verdicts import invariants
-from crdkit.explore.verdicts.causes import Severity
 from crdkit.explore.verdicts.differences import Difference
 from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
 from crdkit.explore.verdicts.reference import Reference
@@ -24,17 +24,19 @@ from crdkit.explore.verdicts.verdict import StepVerdict
 
 _MAX_ACCEPTING_ENTRIES: Final = 4
 _LAST_LINES: Final = 4
+_WHY: Final = "An operator should bring its objects into the desired state, whatever has happened before."
+_FIX: Final = "Replay the history and correct the operator, or accept the finding with --ignore."
 
-Accepts = Callable[[list[findings.Finding]], list[bool]]
+Accepts = Callable[[list[Finding]], list[bool]]
 """Returns whether a baseline accepts each of some entries."""
 
 
 @dataclass
-class ExplorationFinding:
-    """The histories that have failed for one cause. The first has been confirmed."""
+class FailureGroup:
+    """The histories that have failed for one cause, with the evidence for it. The first has been confirmed."""
 
     label: str
-    """Such as ``Bug 1``."""
+    """Such as ``Error 1``."""
     severity: Severity
     title: str
     results: list[Result]
@@ -68,18 +70,20 @@ class ExplorationFinding:
 
 
 class ExplorationReport:
-    """The findings of an exploration, the bugs first, and the result of each history."""
+    """The findings of an exploration, the errors first, and the result of each history."""
 
-    def __init__(self, evaluator: Evaluator, accepts: Accepts) -> None:
+    def __init__(self, evaluator: Evaluator, accepts: Accepts, *, fail_on_unchecked: bool = False) -> None:
         self.exploration = evaluator.exploration
         self.reference = evaluator.reference
         self.ignore = evaluator.policy.ignore
-        self.results = self._with_baseline(evaluator.results(), accepts)
+        self.results = evaluator.results()
         self.kept = _kept_data(evaluator)
         """The objects with data that the references leave after the deletion of the samples."""
         self.omissions = [*self.exploration.omissions, *_late_objects(self.reference)]
         """A description of each thing that could not be checked, with the reason."""
-        self.findings: list[ExplorationFinding] = []
+        self.unchecked_errors = self._coverage().unchecked_errors() if fail_on_unchecked else []
+        self._apply_baseline(accepts)
+        self.findings: list[FailureGroup] = []
         numbers: Counter[Severity] = Counter()
         for results in _by_root(self.with_status(Status.FAILED)):
             severity = _failure(results[0]).severity
@@ -89,6 +93,17 @@ class ExplorationReport:
     def with_status(self, *statuses: Status) -> list[Result]:
         """Return the results with one of some statuses."""
         return [result for result in self.results if result.status in statuses]
+
+    def as_report(self) -> Report:
+        """Return the report for the formats and the exit status that all commands share.
+
+        Each history is a subject. One that has failed has a finding at the line of its step in the scenario.
+        """
+        report = self._coverage()
+        for group in self.findings:
+            report.findings += [self._history_finding(result, group) for result in group.results]
+        report.findings += self.unchecked_errors
+        return report
 
     def exemption_uses(self) -> dict[str, dict[str, Difference]]:
         """Return the first difference that each exemption has removed from each history, by name and ID."""
@@ -110,9 +125,9 @@ class ExplorationReport:
             return "nothing was checked"
         return ""
 
-    def baseline_entries(self, results: Iterable[Result]) -> list[findings.Finding]:
+    def baseline_entries(self, results: Iterable[Result]) -> list[Finding]:
         """Return the differences of some results as a baseline has them, without the values that may vary."""
-        entries: dict[findings.Finding, None] = {}
+        entries: dict[Finding, None] = {}
         for result in results:
             assert result.step is not None
             step = result.step.step
@@ -120,33 +135,66 @@ class ExplorationReport:
             message = f"{result.history.id}, after {step.title}"
             if step.phase in (Phase.FAULT, Phase.SCENARIO):
                 message = f"after {outline.title}"
-            severity = findings.Severity.ERROR if result.step.severity is Severity.BUG else findings.Severity.WARNING
+            severity = result.step.severity
             for difference in result.differences:
-                subject = findings.Subject(self.exploration.file, 0, difference.subject or "the operator")
-                field = findings.field_text(difference.path)
+                subject = Subject(self.exploration.file, 0, difference.subject or "the operator")
+                field = field_text(difference.path)
                 text = message
                 if is_panic(difference.detail):  # An entry for one panic must not accept another.
                     text = f"{message}: {signature_of(difference.detail)}"
-                entries[findings.Finding(subject, outline.line, severity, field, text, difference.rule.value)] = None
+                entries[Finding(subject, outline.line, severity, field, text, difference.rule.value)] = None
         return list(entries)
 
-    def _with_baseline(self, results: list[Result], accepts: Accepts) -> list[Result]:
-        entries = self.baseline_entries(result for result in results if result.status is Status.FAILED)
+    def _apply_baseline(self, accepts: Accepts) -> None:
+        entries = self.baseline_entries(self.with_status(Status.FAILED)) + self.unchecked_errors
         accepted = {entry for entry, is_accepted in zip(entries, accepts(entries), strict=True) if is_accepted}
-        for index, result in enumerate(results):
+        for index, result in enumerate(self.results):
             if result.status is Status.FAILED and accepted.issuperset(self.baseline_entries([result])):
-                results[index] = replace(result, status=Status.ACCEPTED)
-        return results
+                self.results[index] = replace(result, status=Status.ACCEPTED)
+        self.unchecked_errors = [error for error in self.unchecked_errors if error not in accepted]
 
-    def _finding(self, label: str, results: Sequence[Result]) -> ExplorationFinding:
+    def _coverage(self) -> Report:
+        """Return a report with what was checked and what was not, but without findings."""
+        file = self.exploration.file
+        report = Report(noun="history")
+        for result in self.results:
+            subject = Subject(file, 0, result.history.id)
+            if result.status in (Status.INCONCLUSIVE, Status.NOT_TRIED):
+                report.skip(subject, Unchecked(Reason.INCONCLUSIVE, result.reason or "not tried"))
+            elif subject not in report.checked:  # A reference has a result for each of its findings.
+                report.checked.append(subject)
+        if not self.results:
+            report.checked.append(Subject(file, 0, "reference"))
+        for number, omission in enumerate(self.omissions):
+            report.skip(Subject(file, number, "the scenario"), Unchecked(Reason.NOT_EXPLORED, omission))
+        for kind, fields in self.exploration.unedited.items():
+            report.skip(Subject(file, 0, kind), Unchecked(Reason.NOT_EXERCISED, abbreviate(fields)))
+        return report
+
+    def _history_finding(self, result: Result, group: FailureGroup) -> Finding:
+        subject = Subject(self.exploration.file, 0, result.history.id)
+        line = self.exploration.steps[_failure(result).step.index].line
+        rule = group.results[0].differences[0].rule.value
+        details = {
+            "history": str(result.history),
+            "differences": list(map(str, result.differences)),
+            "replay": self._replay(result),
+            "accept": group.accepting_options,
+        }
+        return Finding(subject, line, group.severity, "", group.title, rule, _WHY, _FIX, details=details)
+
+    def _replay(self, result: Result) -> str:
+        exploration = self.exploration
+        return command_line(exploration, [*exploration.paths, *exploration.options, "--only", result.history.id])
+
+    def _finding(self, label: str, results: Sequence[Result]) -> FailureGroup:
         first = results[0]
         candidate = first.candidate
         assert first.verdict is not None
         assert first.step is not None
         assert candidate is not None
         attempts = candidate.attempts[first.history.id]
-        words = [*self.exploration.paths, *self.exploration.options, "--only", first.history.id]
-        return ExplorationFinding(
+        return FailureGroup(
             label=label,
             severity=first.step.severity,
             title=str(first.step.title.merged(_failure(result).title for result in results)),
@@ -157,7 +205,7 @@ class ExplorationReport:
             recurrences=candidate.recurrences(attempts),
             explanation=timeline.decisive_write(first.verdict.trace, first.step, self.reference.traces[0]),
             last_output=self._last_output(first.step.step),
-            replay=command_line(self.exploration, words),
+            replay=self._replay(first),
         )
 
     def _last_output(self, step: StepTrace) -> list[str]:
@@ -183,7 +231,7 @@ def _failure(result: Result) -> StepVerdict:
 
 
 def _by_root(failed: Sequence[Result]) -> list[list[Result]]:
-    """Group some failed histories into findings, the bugs first. Each begins with a history that has recurred."""
+    """Group some failed histories into findings, the errors first. Each begins with a history that has recurred."""
     groups: list[tuple[set[object], list[Result]]] = []
     for result in sorted(
         failed, key=lambda result: not result.candidate or result.candidate.first is not result.verdict

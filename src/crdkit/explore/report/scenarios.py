@@ -10,7 +10,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.report import escaping
-from crdkit.explore.report.report import ExplorationFinding, ExplorationReport, command_line
+from crdkit.explore.report.report import ExplorationReport, FailureGroup, command_line
 from crdkit.explore.traces.histories import History, InjectedFault
 from crdkit.explore.verdicts import invariants
 
@@ -28,7 +28,7 @@ def write(report: ExplorationReport, directory: Path) -> list[Path]:
     return paths
 
 
-def _file_name(finding: ExplorationFinding) -> str:
+def _file_name(finding: FailureGroup) -> str:
     """Return a name that the same finding gets in each exploration, so that it replaces no other test."""
     first = finding.results[0]
     name = first.history.id
@@ -37,7 +37,7 @@ def _file_name(finding: ExplorationFinding) -> str:
     return "-".join(re.findall(r"[a-z0-9]+", name.lower()))[:_MAX_NAME_LENGTH]
 
 
-def render(finding: ExplorationFinding, report: ExplorationReport, path: Path) -> str:
+def render(finding: FailureGroup, report: ExplorationReport, path: Path) -> str:
     """Return a scenario, to be saved at ``path``, that ends with the step of a finding and tries only its history."""
     exploration = report.exploration
     # A scenario in which the operator does nothing cannot be explored.

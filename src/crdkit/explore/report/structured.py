@@ -1,21 +1,20 @@
-"""Formats an exploration as JSON and as JUnit XML."""
+"""Formats an exploration as JSON."""
 
 from __future__ import annotations
 
-from crdkit.apimachinery.gocompat import json
+from dataclasses import replace
+
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.report import findings, formats
-from crdkit.checkers.report.unchecked import Reason, Unchecked
+from crdkit.checkers.report import escaping, formats
 from crdkit.explore.report import text, timeline
-from crdkit.explore.report.report import ExplorationFinding, ExplorationReport
-from crdkit.explore.verdicts.causes import Severity
+from crdkit.explore.report.report import ExplorationReport, FailureGroup
 from crdkit.explore.verdicts.evaluator import Result, Status
 
 
 def to_json(report: ExplorationReport) -> str:
     """Return the differences as ``findings``, which can serve as a baseline, their ``groups``, and each history."""
-    content = {
-        "findings": list(map(formats.finding_json, report.baseline_entries(report.with_status(Status.FAILED)))),
+    entries = report.baseline_entries(report.with_status(Status.FAILED)) + report.unchecked_errors
+    content = formats.report_json(replace(report.as_report(), findings=entries)) | {
         "groups": list(map(_finding_json, report.findings)),
         "histories": list(map(_result_json, report.results)),
         "kept": report.kept,
@@ -23,27 +22,10 @@ def to_json(report: ExplorationReport) -> str:
         "unedited": report.exploration.unedited,
         "varying": text.varying_fields(report.reference),
     }
-    return json.encode(content).decode()
+    return escaping.json(content, whole=(*formats.WHOLE_IN_JSON, "replay", "ignore"))
 
 
-def to_junit(report: ExplorationReport, failing: Severity) -> str:
-    """Return a test case for each history. It fails if its finding is at least ``failing``."""
-    cases = findings.Report()
-    by_result = {result: finding for finding in report.findings for result in finding.results}
-    for result in report.results:
-        subject = findings.Subject(report.exploration.file, 0, result.history.id)
-        cases.checked.append(subject)
-        if finding := by_result.get(result):
-            is_failure = finding.severity is Severity.BUG or failing is Severity.WARNING
-            severity = findings.Severity.ERROR if is_failure else findings.Severity.WARNING
-            line = report.exploration.steps[finding.step.index].line
-            cases.findings.append(findings.Finding(subject, line, severity, "", text.describe_finding(finding)))
-        elif result.status in (Status.INCONCLUSIVE, Status.NOT_TRIED):
-            cases.skip(subject, Unchecked(Reason.INCONCLUSIVE, result.reason or "not tried"))
-    return formats.render(cases, formats.Output.JUNIT)
-
-
-def _finding_json(finding: ExplorationFinding) -> JsonObject:
+def _finding_json(finding: FailureGroup) -> JsonObject:
     first = finding.results[0]
     return {
         "severity": finding.severity.value,

@@ -9,14 +9,14 @@ from typing import Final
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report import escaping
+from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate, counted
 from crdkit.explore.report import timeline
-from crdkit.explore.report.report import ExplorationFinding, ExplorationReport
+from crdkit.explore.report.report import ExplorationReport, FailureGroup
 from crdkit.explore.traces.fields import sorted_fields, without_times
 from crdkit.explore.traces.histories import CHECKS
 from crdkit.explore.traces.keys import JOB, describe, key_of
 from crdkit.explore.traces.output import logged_errors, summarize
-from crdkit.explore.verdicts.causes import Severity
 from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.evaluator import Candidate, Result, Status
 from crdkit.explore.verdicts.reference import Reference
@@ -80,7 +80,8 @@ def varying_fields(reference: Reference) -> dict[str, list[str]]:
 def announcement(finding: Candidate) -> str:
     """Return the lines that are printed when a finding is confirmed."""
     failure = finding.failure
-    return _joined([f"Found a {failure.severity}: {failure.title}.", f"  {finding.first.trace.history}"])
+    article = "an" if failure.severity is Severity.ERROR else "a"
+    return _joined([f"Found {article} {failure.severity}: {failure.title}.", f"  {finding.first.trace.history}"])
 
 
 def render(report: ExplorationReport) -> str:
@@ -104,12 +105,12 @@ def render(report: ExplorationReport) -> str:
         lines = ["Exemptions that were used (--html and -o json have each difference):"]
         for name, differences in uses.items():
             example = str(next(iter(differences.values())))[:_MAX_EXAMPLE_LENGTH]
-            lines.append(f"  {name}, in {_histories(len(differences))}. For example: {example}")
+            lines.append(f"  {name}, in {counted(len(differences), 'history')}. For example: {example}")
         parts.append(_joined(lines))
     return "\n\n".join(parts)
 
 
-def describe_finding(finding: ExplorationFinding) -> str:
+def describe_finding(finding: FailureGroup) -> str:
     """Return a finding with its history, differences, writes and output, and how to replay or accept it."""
     first, *others = finding.results
     lines = [f"{finding.label}: {finding.title}.", f"  {first.history}", f"  After {finding.step.title}:"]
@@ -160,9 +161,9 @@ def summary(report: ExplorationReport) -> str:
 
 
 def count_findings(report: ExplorationReport) -> str:
-    """Return the number of findings of each severity, such as ``1 bug, 2 warnings``."""
+    """Return the number of findings of each severity, such as ``1 error, 2 warnings``."""
     counts = Counter(finding.severity for finding in report.findings)
-    return ", ".join(counted(counts[severity], severity) for severity in Severity)
+    return ", ".join(counted(counts[severity], severity) for severity in (Severity.ERROR, Severity.WARNING))
 
 
 def _rejections(report: ExplorationReport, check: str) -> str:
@@ -180,10 +181,6 @@ def _inconclusive_lines(result: Result) -> list[str]:
     if result.step and result.differences:
         lines.append(f"    After {result.step.step.title}:")
     return lines + _indented(_indented(_shortened(list(map(str, result.differences)), 3)))
-
-
-def _histories(number: int) -> str:
-    return "1 history" if number == 1 else f"{number} histories"
 
 
 def _described(keys: Iterable[ObjectKey]) -> list[str]:

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import enum
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.checkers.report.findings import Severity
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import without_items
 from crdkit.explore.traces.histories import Edit, History, Neighbor, Renaming
@@ -36,15 +36,6 @@ _MAPS: Final = ("labels", "annotations", "matchLabels", "nodeSelector", "resourc
 _WARNINGS: Final = (Rule.TAKEN_OVER, Rule.NOT_RESTORED, Rule.NOT_REPAIRED, Rule.ADDITION_REMOVED, Rule.RESTARTED)
 _ONE_REMEDY: Final = (*_WARNINGS, *invariants.RULES)
 """The rules for which an operator has the same fix, whatever the object."""
-
-
-class Severity(enum.StrEnum):
-    """How serious a finding is. The members are ordered from most to least serious."""
-
-    BUG = "bug"
-    """The operator loses data, crashes, stays stuck, ignores an edit or leaves something wrong behind."""
-    WARNING = "warning"
-    """The behavior may be a design choice."""
 
 
 class Cause(NamedTuple):
@@ -80,7 +71,7 @@ def cause_of(history: History, step: StepTrace, differences: Sequence[Difference
 
 
 def severity_of(difference: Difference, comparison: Comparison) -> Severity:
-    """Return how serious a difference is."""
+    """Return how serious a difference is. It is only a warning if the behavior may be a design choice."""
     if difference.rule in _WARNINGS or _may_be_intended(difference, comparison):
         return Severity.WARNING
     if difference.key in comparison.running_jobs and difference.rule in (Rule.DIFFERENT, Rule.MISSING):
@@ -92,7 +83,7 @@ def severity_of(difference: Difference, comparison: Comparison) -> Severity:
         return Severity.WARNING  # It may have been derived from what was deleted.
     if difference.is_in_status and not _is_wrong_by_convention(difference, comparison):
         return Severity.WARNING
-    return Severity.BUG
+    return Severity.ERROR
 
 
 def roots_of(differences: Sequence[Difference], comparison: Comparison) -> frozenset[object]:

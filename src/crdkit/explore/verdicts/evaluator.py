@@ -7,12 +7,13 @@ import logging
 from dataclasses import dataclass, field
 from typing import Final
 
+from crdkit.checkers.report.findings import Severity
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import Edit, History, InjectedFault, ReferenceRun, TimeoutReference
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Exploration, Trace
 from crdkit.explore.verdicts import soundness
-from crdkit.explore.verdicts.causes import Cause, Severity
+from crdkit.explore.verdicts.causes import Cause
 from crdkit.explore.verdicts.differences import Difference
 from crdkit.explore.verdicts.reference import Reference, learn_masks
 from crdkit.explore.verdicts.state import Masks
@@ -236,11 +237,11 @@ class Evaluator:
         return [other for other in candidates if not self.policy.ignore.matches_history(other.first.trace.history.id)]
 
     def findings(self) -> list[Candidate]:
-        """Return the confirmed candidates, the bugs first."""
+        """Return the confirmed candidates, the errors first."""
         confirmed = [
             candidate for candidate in (*self.reference_candidates(), *self.candidates()) if candidate.is_confirmed
         ]
-        return sorted(confirmed, key=lambda candidate: candidate.failure.severity is not Severity.BUG)
+        return sorted(confirmed, key=lambda candidate: candidate.failure.severity is not Severity.ERROR)
 
     def results(self) -> list[Result]:
         """Return the outcome of each planned history, after that of a reference with a finding."""

@@ -10,12 +10,13 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.report.findings import Severity
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Edit, ExternalChange, InjectedFault
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import activity, causes, invariants, soundness
-from crdkit.explore.verdicts.causes import Cause, Severity
+from crdkit.explore.verdicts.causes import Cause
 from crdkit.explore.verdicts.comparison import Comparison, TraceStates, failure_difference
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
@@ -52,7 +53,7 @@ class StepVerdict:
     """The name of the exemption that makes the step inconclusive, if there is one."""
     inconclusive: str = ""
     """Why the differences are no finding although they remain."""
-    severity: Severity = Severity.BUG
+    severity: Severity = Severity.ERROR
     title: Title = field(default_factory=Title)
     roots: frozenset[object] = frozenset()
     """The failures with one of these in common make one finding."""
@@ -213,10 +214,10 @@ def _compare(comparison: Comparison, differences: Sequence[Difference], policy: 
             verdict.exemption = rule.name
             verdict.inconclusive = f"{rule.name}: {evidence}"
             return verdict
-    bugs = [found for found in verdict.differences if causes.severity_of(found, comparison) is Severity.BUG]
-    verdict.severity = Severity.BUG if bugs else Severity.WARNING
-    verdict.title = title_of(bugs or verdict.differences, comparison)
+    errors = [found for found in verdict.differences if causes.severity_of(found, comparison) is Severity.ERROR]
+    verdict.severity = Severity.ERROR if errors else Severity.WARNING
+    verdict.title = title_of(errors or verdict.differences, comparison)
     verdict.roots = frozenset(
-        (verdict.severity, root) for root in causes.roots_of(bugs or verdict.differences, comparison)
+        (verdict.severity, root) for root in causes.roots_of(errors or verdict.differences, comparison)
     )
     return verdict

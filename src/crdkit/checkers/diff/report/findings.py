@@ -40,20 +40,21 @@ def crd_subject(name: str, document: Document) -> Subject:
     return Subject(document.file, 0, name)
 
 
-def change_finding(change: Change, document: Document) -> Finding:
+def change_finding(change: Change, document: Document, *, fail_on_unchecked: bool = False) -> Finding:
     """Return the finding for a change that is not compatible, located in the CRD's manifest."""
-    severity = Severity.ERROR if change.verdict is Verdict.BREAKING else Severity.WARNING
+    is_error = change.verdict is Verdict.BREAKING or (change.undecided and fail_on_unchecked)
+    severity = Severity.ERROR if is_error else Severity.WARNING
     message = f"{change.message} (in {change.version})" if change.version else change.message
     line = document.line(schema_path(change.version, change.path) if change.version else change.path)
     subject = crd_subject(change.crd, document)
     return Finding(subject, line, severity, field_text(change.path), message, change.label, _ADVICE[change.label])
 
 
-def entry_finding(entry: Entry, documents: Mapping[str, Document]) -> Finding:
+def entry_finding(entry: Entry, documents: Mapping[str, Document], *, fail_on_unchecked: bool) -> Finding:
     """Return one finding for all places of a change, located at the first. ``documents`` has the CRDs by name."""
     first = entry.first
     places = entry.places
-    finding = change_finding(first, documents[first.crd])
+    finding = change_finding(first, documents[first.crd], fail_on_unchecked=fail_on_unchecked)
     if len(places) > 1:
         message = f"{first.message}{entry.note} ({len(places)} places: {'; '.join(map(str, places))})"
     elif places[0].versions:

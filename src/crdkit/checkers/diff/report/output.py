@@ -18,7 +18,7 @@ from crdkit.checkers.diff.report import findings
 from crdkit.checkers.diff.schema.declarations import Entry, Place, group
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.report import escaping
-from crdkit.checkers.report.findings import Finding, Report, field_text
+from crdkit.checkers.report.findings import FailOn, Finding, Report, field_text
 from crdkit.checkers.report.formats import (
     WHOLE_IN_JSON,
     MarkdownItem,
@@ -47,6 +47,9 @@ class DiffReport:
     objects: ObjectReport | None = None
     ignored: int = 0
     """The number of places that filters or a baseline left out."""
+    fail_on: FailOn = FailOn()  # noqa: RUF009 (a tuple)
+    unchecked: Sequence[Finding] = ()
+    """With ``--fail-on unchecked``, the errors about input that was skipped or not rendered."""
 
     @property
     def verdict(self) -> Verdict:
@@ -64,14 +67,21 @@ class DiffReport:
         if output is Output.MARKDOWN:
             return markdown_report(f"## CRD changes: {self.verdict}\n\n{self.summary()}", list(self._markdown_items()))
         if output is not Output.JSON:
-            return render(self._report(self._entry_findings(output)), output)
+            return render(self._report(self._entry_findings(output)), output, self.fail_on.severity)
         result: JsonObject = {"verdict": self.verdict, "changes": [entry.as_json() for entry in group(self.changes)]}
         if self.objects:
             result["objects"] = asdict(self.objects)
-        # These serve as a baseline, which accepts each place by itself.
-        located = [findings.change_finding(change, self.documents[change.crd]) for change in self._notable]
-        result["findings"] = list(map(finding_json, self._report(located).ordered()))
+        result["findings"] = list(map(finding_json, self.as_report().ordered()))
         return escaping.json(result, whole=WHOLE_IN_JSON, indented=True)
+
+    def as_report(self) -> Report:
+        """Return a report with a finding for each place of a change, as a baseline has them."""
+        return self._report(
+            [
+                findings.change_finding(change, self.documents[change.crd], fail_on_unchecked=self.fail_on.unchecked)
+                for change in self._notable
+            ]
+        )
 
     @property
     def _notable(self) -> list[Change]:
@@ -82,11 +92,13 @@ class DiffReport:
         if output is Output.JUNIT:  # Each CRD is a test case, which must fail if it has any of the places.
             by_crd = ([change for change in self._notable if change.crd == name] for name in self.documents)
             entries = [entry for changes in by_crd for entry in group(changes)]
-        return [findings.entry_finding(entry, self.documents) for entry in entries]
+        return [
+            findings.entry_finding(entry, self.documents, fail_on_unchecked=self.fail_on.unchecked) for entry in entries
+        ]
 
     def _report(self, located: list[Finding]) -> Report:
         checked = [findings.crd_subject(name, document) for name, document in self.documents.items()]
-        return Report([*located, *map(findings.object_finding, self._affected)], checked)
+        return Report([*located, *map(findings.object_finding, self._affected), *self.unchecked], checked)
 
     def _groups(self) -> Iterator[tuple[str, Iterator[Entry]]]:
         """Group the entries by CRD and versions, with the worst first."""
@@ -118,6 +130,7 @@ class DiffReport:
         for obj in self._affected:
             headline, *details = _describe_object(obj)
             yield from (headline, *(f"  {detail}" for detail in details))
+        yield from map(_describe_unchecked, self.unchecked)
         yield self.summary()
 
     def _markdown_items(self) -> Iterator[MarkdownItem]:
@@ -133,6 +146,8 @@ class DiffReport:
         for obj in self._affected:
             headline, *details = map(escaping.markdown, _describe_object(obj))
             yield MarkdownItem("\n  - ".join([f"- {headline}", *details]), 0, "Existing objects")
+        for finding in self.unchecked:
+            yield MarkdownItem(f"- {escaping.markdown(_describe_unchecked(finding))}", 0, "Not checked")
 
 
 def _heading(entry: Entry) -> str:
@@ -195,6 +210,10 @@ def _yaml(obj: JsonObject) -> str:
     if len(document) > _MAX_EXAMPLE_LENGTH:
         return f"{document[: _MAX_EXAMPLE_LENGTH // 3]}...\n# Shortened; -o json has the whole object."
     return document
+
+
+def _describe_unchecked(finding: Finding) -> str:
+    return ": ".join(filter(None, (finding.file, finding.subject.name, finding.text)))
 
 
 def _describe_object(obj: AffectedObject) -> list[str]:

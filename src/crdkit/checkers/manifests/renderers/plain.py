@@ -125,7 +125,7 @@ def has_objects(tree: Tree, path: Path) -> bool:
     """Return whether a path that no build has used is a manifest or a template, or a hidden directory with one."""
     if path in tree.listing.found:
         return has_manifests(tree, path) or _has_object_list(tree.content(path))
-    if not tree.options.follow_releases:  # Only validation promises to account for everything.
+    if not tree.options.reports_skipped_objects:
         return False
     candidates = _files_to_search(tree, path) if path in tree.listing.hidden else [path]
     for file in candidates:
@@ -161,7 +161,7 @@ def _contains_object(tree: Tree, path: Path) -> bool:
 
 def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
     """Return the files at or below a hidden path that are searched for objects."""
-    if not tree.options.searches_ignored:
+    if not tree.options.fail_on_unchecked:
         return repositories.hidden_files(tree).get(entry, [])
     scope = tree.listing.hidden[entry]
     if scope.is_excluded(entry):

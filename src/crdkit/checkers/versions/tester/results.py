@@ -22,6 +22,9 @@ class ConversionFinding:
     such as ``spec.ports[*].name`` in the schema of ``version``, or "" for the whole object. ``example`` is a smallest
     object that shows the problem. A client that takes the ``steps`` with it gets the ``result``.
     Findings that are probably fixed together have the same number as their ``cause``.
+
+    The other checkers' findings have a file and a line. `check_conversion` is given a CRD that need not come from a
+    file, and its callers use the example and the steps as data. ``crdkit versions test`` adds the location.
     """
 
     rule: str

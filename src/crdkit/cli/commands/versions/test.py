@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import click
@@ -9,7 +10,7 @@ import click
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.checkers import limits
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.report.findings import FailOn, Severity
 from crdkit.checkers.versions.tester.inputs import Results, Settings
 from crdkit.cli import conversion, inputs, options, reporting
 
@@ -35,9 +36,8 @@ from crdkit.cli import conversion, inputs, options, reporting
     metavar="PATTERN",
     help="Ignore findings at or below a field, such as status. Repeatable.",
 )
-@options.fail_on("error", "warning", default="error", unchecked="if a field was not exercised or the time ran out")
 @options.kube_version
-@reporting.report_options
+@reporting.report_options(fail_on=Severity.ERROR)
 @options.verbose
 @inputs.read_options
 @reporting.input_errors()
@@ -46,7 +46,7 @@ def test(
     paths: tuple[str, ...],
     reading: ReadOptions,
     ignore_field: tuple[FieldPath, ...],
-    fail_on: options.FailOn,
+    fail_on: FailOn,
     output: str,
     verbose: bool,
     baseline: reporting.BaselineFiles,
@@ -64,18 +64,10 @@ def test(
     """
     results = Results()
     with reporting.progress() as progress:
-        manifests = inputs.load(paths, reading, progress)
+        manifests = inputs.load(paths, replace(reading, fail_on_unchecked=fail_on.unchecked), progress)
         settings = Settings(allow_remote=reading.allow_remote, **values)
         limits.run_interruptibly(results.test(manifests.distinct(), settings, progress))
     report = results.report(ignore_field, baseline.accepted)
-    manifests.add_to(report)
-    if fail_on.unchecked:
-        report.findings += report.unchecked_errors()
-    failed = report.fails_at(Severity(fail_on.severity))
-    reporting.finish(
-        report,
-        output,
-        failed=failed,
-        verbose=verbose,
-        hint="the input has no CRD with two versions that are served or stored",
-    )
+    manifests.add_to(report, fail_on_unchecked=fail_on.unchecked)
+    hint = "the input has no CRD with two versions that are served or stored"
+    reporting.finish(report, output, fail_on, verbose=verbose, hint=hint)

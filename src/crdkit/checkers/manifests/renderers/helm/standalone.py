@@ -81,7 +81,7 @@ class Helm(Renderer):
             return Unchecked(Reason.NOT_DEPLOYED, "library chart")
         if documents.chart_subdirectory(place) not in ("templates", "crds"):
             return Unchecked(Reason.NOT_DEPLOYED, "not a template of its chart")
-        if not self.tree.options.follow_releases:  # Only validation promises to account for everything.
+        if not self.tree.options.reports_skipped_objects:
             return Unchecked(Reason.NO_OBJECTS, "not known to render with these values")
         if Path(place).name.startswith("_"):  # Helm names only the template that includes it.
             return Unchecked(Reason.NOT_DEPLOYED, "a partial, which is checked only where a template includes it")
