@@ -38,6 +38,7 @@ def files(tmp_path, monkeypatch):
         ("good.json one.json --fail-on unchecked", 0, "1 skipped (no conversion to test: 1)"),
         ("lossy.json", 1, "spec.tls.host: lost in v1 -> v2 -> v1 [value-lost]\n    also: spec.tls.user\n    example: "),
         ("lossy.json --ignore-field spec.tls", 0, "0 errors"),
+        ("lossy.json --ignore-field spec..tls", 2, "invalid field path 'spec..tls'"),
         ("lossy.json --ignore-field *.host", 1, "spec.tls.user: lost"),
         (f"durations.json --using {__name__}:parse_duration", 0, "0 errors, 1 warning"),
         (f"durations.json --using {__name__}:parse_duration --fail-on warning", 1, "0 errors, 1 warning"),
@@ -55,6 +56,12 @@ def test_exit_status(arguments, code, text):
     result = run(f"versions test {arguments}")
     assert text in result.output
     assert result.exit_code == code
+
+
+def test_baseline_accepts_a_field_that_is_not_exercised():
+    run("versions test gap.json --fail-on unchecked --write-baseline known.json")
+    assert run("versions test gap.json --fail-on unchecked --baseline known.json").exit_code == 0
+    assert run("versions test gap.json --fail-on unchecked --baseline known.json --time-limit 1ns").exit_code == 1
 
 
 def test_json():

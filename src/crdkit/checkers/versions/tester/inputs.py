@@ -113,23 +113,31 @@ class Results:
                 raise NoInput(f"{document.file}:{document.line()}: {error}") from error
         return targets
 
-    def report(self, ignored_fields: Sequence[FieldPath], accepted: Callable[[list[Finding]], list[bool]]) -> Report:
-        """Return the report, with one finding for each cause.
+    def report(
+        self,
+        ignored_fields: Sequence[FieldPath],
+        add_input: Callable[[Report], None],
+        accepted: Callable[[list[Finding]], list[bool]],
+    ) -> Report:
+        """Return the report, with one finding for each cause. ``add_input`` adds the files and what they lack.
 
         It leaves out the findings at or below ``ignored_fields``, and those for which ``accepted`` returns True.
         """
         report = self._report
         relevant = []
+        incomplete = []
         for target, tested in self._tested:
             report.checked.append(target.subject)
             _add_gaps(report, target, tested, ignored_fields)
             for finding in tested.findings:
                 if RULES[finding.rule] in (Rule.NOT_TESTED, Rule.TIME_LIMIT):  # A baseline must not hide these.
-                    report.findings.append(_finding(target, finding))
+                    incomplete.append(_finding(target, finding))
                 elif not (finding.path and _is_ignored(finding.path, ignored_fields)):
                     relevant.append((target, finding))
-        is_accepted = accepted([_finding(target, finding) for target, finding in relevant])
-        remaining = [entry for entry, is_known in zip(relevant, is_accepted, strict=True) if not is_known]
+        add_input(report)
+        is_accepted = iter(accepted([*(_finding(target, finding) for target, finding in relevant), *report.findings]))
+        remaining = [entry for entry in relevant if not next(is_accepted)]
+        report.findings = incomplete + [finding for finding in report.findings if not next(is_accepted)]
         for target, _ in self._tested:
             own = (finding for owner, finding in remaining if owner is target)
             report.findings += [_finding(target, finding) for finding in results.one_per_cause(own)]
