@@ -71,8 +71,8 @@ def differences(schema, before, after):
         (mapping(string()), {"a": "x"}, {"a": "x", "b": "y"}, "ADDED"),
         ({"type": "object"}, {}, ABSENT, "AMBIGUOUS"),
         (ITEM, ABSENT, {}, "EQUIVALENT"),
-        (ITEM, {}, ABSENT, "EQUIVALENT"),
-        (struct({"matchLabels": mapping(string())}), {}, ABSENT, "AMBIGUOUS"),
+        (ITEM, {}, ABSENT, "AMBIGUOUS"),
+        (mapping(string()), {}, ABSENT, "EQUIVALENT"),
     ],
 )
 def test_outcome(schema, before, after, outcome):

@@ -96,6 +96,7 @@ HARMLESS = {
 }
 WARNINGS = {
     "zero-omitted": Case(INTEGER, 0, GONE),
+    "empty-object-omitted": Case(struct(medium=STRING), {}, GONE),
     "false-added": Case(BOOLEAN, GONE, converted=False),
     "new-default-added": Case(INTEGER, GONE, GONE, new_default=7),
     "map-list-sorted": Case(PORTS, [B, A], [A, B]),
@@ -178,10 +179,12 @@ def test_value_that_may_change_its_meaning_is_not_written(server: Server, tmp_pa
         apps.assert_blocked("default/a and 1 other object: spec.x may change its meaning")
 
 
-def test_omitted_empty_object_is_a_warning(server: Server, tmp_path: Path) -> None:
-    with stored_in_v1(server.url, tmp_path, Case(struct(medium=STRING), {}, GONE)) as apps:
-        warning = "warning: default/a and 1 other object: spec.x may change its meaning: {} comes back as no value"
-        assert warning in apps.migrate("--dry-run").stderr
+def test_default_of_another_field_does_not_excuse_an_invented_value(server: Server, tmp_path: Path) -> None:
+    case = Case(BOOLEAN, GONE, converted=True)
+    with stored_in_v1(server.url, tmp_path, case) as apps:
+        apps.schemas["v2"]["spec"]["properties"]["tls"] = BOOLEAN | {"default": True}
+        apps.release("v2", v1=True, v2=True)
+        apps.assert_blocked("default/a and 1 other object: spec.x would be added: no value comes back as true")
 
 
 def test_report_has_the_value_before_and_after(server: Server, tmp_path: Path) -> None:
@@ -220,4 +223,5 @@ def test_webhook_may_rewrite_the_annotation_in_which_it_keeps_data(server: Serve
     with stored_in_v1(server.url, tmp_path, HARMLESS["duration"], keep_data, annotations=annotations) as apps:
         result = apps.migrate("--dry-run")
         assert "would be" not in result.stderr
-        assert "2 objects" in result.stdout
+        assert apps.migrate("--force").exit_code == 0
+        assert read(apps, "b")["metadata"]["annotations"] == {"example.com/data": "new"}

@@ -116,6 +116,7 @@ def test_a_wait_belongs_to_the_step_before_it(tmp_path: Path, apiserver: Server)
         ("steps: [{wait: a}]", "expected KIND/NAME"),
         ("steps: [{wait: a/b, until: c}]", "wait does not take 'until'"),
         ("steps: [{wait: a/b, for: metadata.labels.example.com/tier=a}]", "steps[0]: invalid field path"),
+        ("steps: [{wait: a/b, for: 'status.pods[*].ready=true'}]", "does not select a single value"),
         ("steps: [{wait: a/b, for: status.phase}]", "expected FIELD=VALUE"),
         ("steps: [{patch: a/b}]", "patch needs"),
         ("steps: [{advance: soon}]", "invalid duration"),

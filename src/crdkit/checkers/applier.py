@@ -13,7 +13,7 @@ from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document, Input, ScanResult
 from crdkit.checkers.manifests.identity import defined_kind, group_kind
-from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
+from crdkit.checkers.report.findings import Finding, Report, Severity, Subject, field_text
 from crdkit.checkers.validate import validator
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.plan import Plan
@@ -69,7 +69,7 @@ class Applier:
         def warn(subject: Subject, path: FieldPath, message: str) -> None:
             document = inputs[subject.number].document
             assert isinstance(document, Document)
-            report.findings.append(Finding(subject, document.line(path), Severity.WARNING, str(path), message))
+            report.findings.append(Finding(subject, document.line(path), Severity.WARNING, field_text(path), message))
 
         for subject, reason in report.skip_reasons.items():
             warn(subject, ROOT, f"not applied: {reason}")

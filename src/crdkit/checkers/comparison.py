@@ -17,7 +17,7 @@ from crdkit.apimachinery.gocompat import duration, json, rfc3339
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, FieldPath, Step
 from crdkit.apimachinery.meta.quantity import Quantity, parse_quantity
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
-from crdkit.apimachinery.meta.values import deep_equal, fingerprint, mapping_at
+from crdkit.apimachinery.meta.values import deep_equal, fingerprint, is_empty, mapping_at
 
 CONVERTIBLE_METADATA: Final = ("labels", "annotations")
 """The only metadata that a conversion can change."""
@@ -132,7 +132,7 @@ def _compare(pair: Difference) -> Iterator[Difference]:
         return
     values = [value for value in (before, after) if value is not ABSENT and value is not None]
     if is_empty(before) and is_empty(after):
-        is_ambiguous = before == {} and _has_meaning_while_empty(pair.schema)
+        is_ambiguous = before == {} and not _is_map(pair.schema)
         yield pair._replace(outcome=Outcome.AMBIGUOUS if is_ambiguous else Outcome.EQUIVALENT)
     elif all(isinstance(value, dict) for value in values) and (pair.schema.properties or len(values) > 1):
         yield from _compare_objects(pair)
@@ -142,10 +142,9 @@ def _compare(pair: Difference) -> Iterator[Difference]:
         yield pair._replace(outcome=_outcome(pair.schema, before, after))
 
 
-def _has_meaning_while_empty(schema: Structural) -> bool:
-    """Return whether an object is a label selector, or cannot have any fields, as in ``selfSigned: {}``."""
-    can_have_fields = schema.properties or schema.additional_properties or schema.preserve_unknown_fields
-    return not can_have_fields or "matchLabels" in schema.properties
+def _is_map(schema: Structural) -> bool:
+    """Return whether an object has arbitrary keys. Any other may mean something while empty, as ``emptyDir: {}``."""
+    return not schema.properties and bool(schema.additional_properties or schema.preserve_unknown_fields)
 
 
 def _compare_objects(pair: Difference) -> Iterator[Difference]:
@@ -215,11 +214,6 @@ def _outcome(schema: Structural, before: Json, after: Json) -> Outcome:
     # Without a unit, "1.10" may be a version, and "80" the name of a port.
     has_units = str(before)[-1].isalpha() and str(after)[-1].isalpha()
     return Outcome.EQUIVALENT if has_units or _holds_quantity(schema) else Outcome.AMBIGUOUS
-
-
-def is_empty(value: Json) -> bool:
-    """Return whether a value is absent, null, or an empty string, list or object."""
-    return value is ABSENT or value in (None, "", [], {})
 
 
 def is_empty_or_zero(value: Json) -> bool:

@@ -184,8 +184,8 @@ class Explorer:
             self._waiting.forget(history.id)
         if ended.batch_size:
             for start in range(0, len(remaining), ended.batch_size):
-                part = remaining[start : start + ended.batch_size]
-                self._urgent.append(Job(part, in_copies=len(part) > 1))
+                batch = remaining[start : start + ended.batch_size]
+                self._urgent.append(Job(batch, in_copies=len(batch) > 1))
             return
         for history in remaining:
             self._add(Trace(history, [], error=error))

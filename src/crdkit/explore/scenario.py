@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import duration, json, yaml
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath, get, parse
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Wildcard, get, parse
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -385,7 +385,10 @@ def _condition(kind: str, name: str, namespace: str, expression: str) -> Conditi
     match = _FIELD_AND_VALUE.fullmatch(expression)
     if match is None:
         raise ValueError(f"expected FIELD=VALUE, not {expression!r}")
-    return Condition(kind, name, namespace, expression, parse(match[1]), match[2])
+    path = parse(match[1])
+    if any(isinstance(step, Wildcard) for step in path):
+        raise ValueError(f"{match[1]} does not select a single value: use an index or a key")
+    return Condition(kind, name, namespace, expression, path, match[2])
 
 
 def _describe(value: object) -> str:

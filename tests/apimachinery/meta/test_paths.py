@@ -60,7 +60,7 @@ def test_spellings_of_a_key(text):
 
 @pytest.mark.parametrize(
     "text",
-    ["", "a.", "a..b", "a[", "a[]", "a[0", "a]", "a[0]b", "a[-1]", "a['b]", 'a["\\x"]', "a b", "labels.example.com/tier",
+    ["", "a.", "a..b", "a[", "a[]", "a[0", "a]", "a[0]b", "a[-1]", "a['b]", 'a["\\x"]', "a b", "a.0.b", "labels.example.com/tier",
      "/spec/size", "$.spec", "{.spec}", "a[?(@.type=='Ready')]"],
 )  # fmt: skip
 def test_malformed_path_is_rejected(text):
@@ -123,6 +123,7 @@ def test_get(text, value):
         ("a", ABSENT, {}),
         ("b.c", ABSENT, {"a": [1, 2]}),
         ("b[c.d][*]", 1, {"a": [1, 2], "b": {"c.d": [1]}}),
+        ("a.b", 1, {"a": {"b": 1}}),
         (".", 1, 1),
     ],
 )

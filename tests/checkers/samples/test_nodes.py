@@ -5,9 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apiextensions.schema.structural import build
-from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY
-from crdkit.apimachinery.meta.types import ABSENT
+from crdkit.apimachinery.meta.paths import ANY_ITEM
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import Node
@@ -18,21 +16,6 @@ A = {"a": integer()}
 
 def node(schema):
     return Node(build(schema), DEFAULT)
-
-
-@pytest.mark.parametrize(
-    ("value", "path", "expected"),
-    [
-        ({"a": [{"b": 1, "c": 2}, {}]}, ("a", ANY_ITEM, ANY_KEY), 1),
-        ({"a": None}, ("a",), None),
-        ({"a": 1}, ("b",), ABSENT),
-        ({"a": 1}, (ANY_ITEM,), ABSENT),
-        ([1], ("a",), ABSENT),
-        ([], (ANY_ITEM,), ABSENT),
-    ],
-)
-def test_value_at(value, path, expected):
-    assert paths.get(value, path) == expected
 
 
 @pytest.mark.parametrize(

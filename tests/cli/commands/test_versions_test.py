@@ -137,7 +137,7 @@ def test_the_time_limit_ends_a_call_that_hangs():
     finished = threading.Event()
     with conversion_webhook(by_spec(lambda _: finished.wait(60))) as conversion:
         write("crd.json", crd_with(SIZE, SIZE, conversion=conversion))
-        result = run_process("crd.json --time-limit 1s --fail-on unchecked")
+        result = run_process("crd.json --time-limit 1s --fail-on unchecked --write-baseline known.json")
         finished.set()
     assert result.returncode == 1
     assert "time limit" in result.stdout

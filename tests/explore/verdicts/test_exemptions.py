@@ -58,7 +58,7 @@ def changed(before: JsonObject, fresh: JsonObject, after: JsonObject) -> Case:
     return edited([before], [fresh], [after])
 
 
-def with_long(case: Case, objects: Sequence[JsonObject], **details: Any) -> Case:
+def with_timeout_reference(case: Case, objects: Sequence[JsonObject], **details: Any) -> Case:
     case[0].add(timeout_reference(objects, **details))
     return case
 
@@ -144,7 +144,9 @@ def upgraded(*requests: Any) -> Case:
 def leftover(**fresh_details: Any) -> Case:
     """Return an edit after which a ConfigMap stays that the fresh create lacks."""
     objects = [kite(), config("1")]
-    return with_long(edited(objects, step([kite()], **fresh_details), objects), objects, output=repeated("usual"))
+    return with_timeout_reference(
+        edited(objects, step([kite()], **fresh_details), objects), objects, output=repeated("usual")
+    )
 
 
 def ignored_edit(status: JsonObject, undone: JsonObject, fresh: JsonObject, **details: Any) -> Case:
@@ -154,7 +156,7 @@ def ignored_edit(status: JsonObject, undone: JsonObject, fresh: JsonObject, **de
 
 def unreachable(in_reference: str) -> Case:
     case = ignored_edit(kite(), kite(), kite(), output=repeated("dial tcp 10.0.0.1:5432"))
-    return with_long(case, [kite(), config("1")], output=repeated(in_reference))
+    return with_timeout_reference(case, [kite(), config("1")], output=repeated(in_reference))
 
 
 def while_running(before: Objects, fresh: Objects, after: Objects, **details: Any) -> Case:
@@ -225,10 +227,10 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: faulty(kite(nodePort=30001), kite(nodePort=30002)),
     ),
     "also-in-reference": (
-        lambda: with_long(faulty(config("1"), config("2")), [config("3")]),
-        lambda: with_long(faulty(config("1"), config("2")), [config("1")]),
-        lambda: with_long(changed(config("1"), config("2"), config("1")), [config("3")]),
-        lambda: with_long(edited([kite()], [kite()], [kite(), config("1")]), [kite(), config("1")]),
+        lambda: with_timeout_reference(faulty(config("1"), config("2")), [config("3")]),
+        lambda: with_timeout_reference(faulty(config("1"), config("2")), [config("1")]),
+        lambda: with_timeout_reference(changed(config("1"), config("2"), config("1")), [config("3")]),
+        lambda: with_timeout_reference(edited([kite()], [kite()], [kite(), config("1")]), [kite(), config("1")]),
     ),
     "declined": (
         lambda: edited([kite()], [kite()], [kite()], failure=Failure('admission webhook "a" denied the request', 500)),
@@ -435,7 +437,7 @@ def test_one_failure_to_connect_is_evidence_only_while_a_kopf_handler_is_unfinis
     annotations = {"kopf/update": '{"success":false,"failure":false}'} if is_retrying else {}
     after = make("Kite", metadata={"annotations": annotations})
     case = ignored_edit(after, kite(), kite(), output=repeated("Cannot connect to host scheduler", 1))
-    names, has_failed = evaluate(with_long(case, [kite(), config("1")]))
+    names, has_failed = evaluate(with_timeout_reference(case, [kite(), config("1")]))
     assert ("needs-application" in names, has_failed) == (is_retrying, not is_retrying)
 
 

@@ -81,13 +81,13 @@ class FieldError:
     check: Check = field(default=NO_CHECK, compare=False, repr=False)
 
     @property
-    def field_text(self) -> str:
+    def path_in_message(self) -> str:
         """The path as the message has it. That of the whole object is ``<nil>``."""
         return str(self.path) or "<nil>"
 
     @property
     def location(self) -> FieldPath:
-        """The field that is at fault, without the stray dots of `below`, and even if the message names none."""
+        """The field that is at fault, even if the message names none. It lacks the empty steps that `below` adds."""
         return FieldPath(step for step in self.path if step != "") or self.check.path
 
     @property
@@ -104,11 +104,11 @@ class FieldError:
 
     def text(self, kube: KubeVersion) -> str:
         """Return the message, prefixed with the field path."""
-        return f"{self.field_text}: {self.body(kube)}"
+        return f"{self.path_in_message}: {self.body(kube)}"
 
     def cause(self, kube: KubeVersion) -> JsonObject:
         """Return the error as a StatusCause."""
-        return {"reason": self.kind.reason, "message": self.body(kube), "field": self.field_text}
+        return {"reason": self.kind.reason, "message": self.body(kube), "field": self.path_in_message}
 
 
 def format_value(value: Any, kube: KubeVersion) -> str:
@@ -137,7 +137,7 @@ def join_messages(messages: Iterable[str]) -> str:
 def below(parent: FieldPath, relative: FieldPath) -> FieldPath:
     """Join two paths as kube-apiserver does, which writes a dot between them even before a bracket: ``a.[0]``.
 
-    A field without a name stands for that dot.
+    An empty step prints as that extra dot.
     """
     if relative and isinstance(relative[0], int | Key):
         parent /= ""

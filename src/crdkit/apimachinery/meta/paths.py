@@ -4,7 +4,8 @@ A path has two texts. `format_path` writes the syntax of crdkit's options and re
 writes what kube-apiserver has in its messages. That does not escape dots, so `locate` needs the object to read it.
 
 Other syntaxes belong to the Kubernetes API, and are read where the server needs them, with its errors: JSON Pointer,
-JSONPath, the ``fieldPath`` of a validation rule, the paths of the scale subresource, and those of managedFields.
+JSONPath, the ``fieldPath`` of a validation rule, the paths of the scale subresource, and those of managedFields. The
+server also builds some paths as text, where they are only a part of a message or warning that it must reproduce.
 """
 
 from __future__ import annotations
@@ -21,7 +22,8 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import ABSENT, Json
 
-_NAME: Final = re.compile(r"[\w*-]++")
+_NAME: Final = re.compile(r"(?![0-9]++(?![\w*-]))[\w*-]++")
+"""A name cannot be a number, so that ``ports.0`` is not mistaken for an index."""
 _BARE_KEY: Final = re.compile(r"[\w.*][\w./*-]*+")
 _STEP: Final = re.compile(
     rf"""\.(?P<name>{_NAME.pattern})
@@ -301,7 +303,8 @@ def _position(parent: Json, step: Step) -> str | int | None:
 def replace(value: Json, path: FieldPath, new: Json) -> Json:
     """Return a copy of a value that has ``new`` at a path, or lacks that field if ``new`` is `ABSENT`.
 
-    Missing parents are added, and an item that a list lacks is appended. The copy shares all that is not on the path.
+    A parent that is missing or has another type is created, and an item that a list lacks is appended. The copy shares
+    all that is not on the path.
     """
     if not path:
         return new
@@ -317,10 +320,8 @@ def replace(value: Json, path: FieldPath, new: Json) -> Json:
 
 
 def _added(parent: Json, step: Step, child: Json) -> Json:
-    if isinstance(parent, list):
-        return [*parent, child]
     if isinstance(step, int) or step is ANY_ITEM:
-        return [child]
+        return [*parent, child] if isinstance(parent, list) else [child]
     fields = parent if isinstance(parent, dict) else {}
     return fields | {"*" if step is ANY_KEY else str(step): child}
 

@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 import orjson
 
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 
 
 def deep_copy(value: Json) -> Json:
@@ -112,3 +112,8 @@ def without(value: Json, is_removed: Callable[[str, Json], bool]) -> Json:
     if isinstance(value, list):
         return [without(item, is_removed) for item in value if not is_removed("", item)]
     return value
+
+
+def is_empty(value: Json) -> bool:
+    """Return whether a value is absent, null, or an empty string, list or object."""
+    return value is ABSENT or value in (None, "", [], {})

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from crdkit.apimachinery.meta.paths import format_path
+from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import Outcome, compare
 from crdkit.checkers.dry_run.result import ValidationResult
@@ -54,11 +54,13 @@ def _compare_values(expected: JsonObject, actual: Json) -> Iterator[str]:
 
     Extra fields in ``actual`` are ignored, and an expected null matches a missing field.
     """
+    reported: list[FieldPath] = []
     for difference in compare(expected, actual):
         wanted = difference.before
         found = None if difference.after is ABSENT else difference.after
         is_same = wanted == found and difference.outcome is Outcome.EQUIVALENT
-        if wanted is not ABSENT and not is_same:
+        if wanted is not ABSENT and not is_same and not any(map(difference.path.is_within, reported)):
+            reported.append(difference.path)
             yield f"{format_path(difference.path)}: expected {_show(wanted)}, got {_show(found)}"
 
 

@@ -20,7 +20,7 @@ from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import documents, files, loading, sources
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
+from crdkit.checkers.report.findings import Finding, Report, Severity, Subject, field_text
 from crdkit.checkers.report.formats import counted
 from crdkit.checkers.validate.crds import ValidCRD, check_crds
 from crdkit.checkers.validate.results import parse_finding
@@ -29,9 +29,8 @@ from crdkit.checkers.validate.results import parse_finding
 class Runner:
     """Runs CRD test files and records their results in ``report``. Calls ``advance`` after each case, for progress."""
 
-    def __init__(self, options: ReadOptions, advance: Callable[[], None], *, fail_on_unchecked: bool = False) -> None:
+    def __init__(self, options: ReadOptions, advance: Callable[[], None]) -> None:
         self.report = Report()
-        self._fail_on_unchecked = fail_on_unchecked
         self._options, self._advance = options, advance
         self._crds_by_source: dict[str, list[CRD]] = {}
         self._crds: dict[tuple[str, bytes], CRD] = {}
@@ -108,11 +107,9 @@ class Runner:
         elif not self._options.allow_remote:
             raise NoInput(f"{source} needs the network: use --allow-remote")
         if source not in self._crds_by_source:
-            manifests = loading.load(
-                [source], replace(self._options, exclude=(), fail_on_unchecked=self._fail_on_unchecked)
-            )
+            manifests = loading.load([source], replace(self._options, exclude=()))
             report, valid = check_crds(manifests.distinct(), self._options.kube)
-            manifests.add_to(report, fail_on_unchecked=self._fail_on_unchecked)
+            manifests.add_to(report)
             self.report.findings += [finding for finding in report.findings if finding not in self.report.findings]
             self._crds_by_source[source] = [self._tracked(crd) for crd in valid]
         if not self._crds_by_source[source]:
@@ -144,7 +141,9 @@ class Runner:
 
     def _add_errors(self, document: Document, subject: Subject, errors: Iterable[tuple[FieldPath, str]]) -> None:
         for path, message in errors:
-            self.report.findings.append(Finding(subject, document.line(path), Severity.ERROR, str(path), message))
+            self.report.findings.append(
+                Finding(subject, document.line(path), Severity.ERROR, field_text(path), message)
+            )
 
 
 def _write(crds: Sequence[CRD], case: JsonObject, base: JsonObject | None) -> ValidationResult:

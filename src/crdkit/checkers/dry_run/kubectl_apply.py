@@ -67,7 +67,7 @@ def recorded(live: JsonObject) -> JsonObject | None:
 
 
 class _Merge(NamedTuple):
-    """A three-way merge, with the patch strategies of one kind by path."""
+    """A three-way merge, with the patch strategies of one kind by dotted path, the form that the scheme gives them."""
 
     keys: Mapping[str, str]
     retained: Collection[str]

@@ -10,8 +10,8 @@ from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apiserver.conversion.losses import find_pruned_fields
-from crdkit.checkers.lint.rules import Rules, Violation, field_label
-from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.lint.rules import Rules, Violation
+from crdkit.checkers.report.findings import Severity, field_label
 from crdkit.checkers.report.formats import abbreviate
 
 RULES: Final = Rules[CRD]()

@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final, Generic, NamedTuple, TypeVar
 
 from crdkit.apiextensions.crd.model import CRDVersion
-from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, STATUS, FieldPath, format_path
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, STATUS, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.report.findings import Severity, field_label
 
 Target = TypeVar("Target")
 _SET_BY_SERVER: Final = (ROOT / "apiVersion", ROOT / "kind", METADATA, METADATA / "name")
@@ -130,11 +130,6 @@ class Node:
         yield self
         for node in self.children():
             yield from node.walk()
-
-
-def field_label(field: FieldPath) -> str:
-    """Return a path with the leading dot that sets it apart from the words of a message, as in ``.spec.size``."""
-    return f".{format_path(field)}" if field else "."
 
 
 def root(version: CRDVersion) -> Node:

@@ -43,6 +43,8 @@ class Manifests:
     """The prefix, such as ``main:``, that the names of the files of each git revision have."""
     depends_on_version: bool = False
     """Whether another Kubernetes version could give other objects."""
+    fail_on_unchecked: bool = False
+    """The `ReadOptions.fail_on_unchecked` with which they were read."""
 
     @property
     def warnings(self) -> list[Finding]:
@@ -61,10 +63,10 @@ class Manifests:
         """Every file, with the reason why it was skipped, or None if it was used."""
         return self.skipped | dict.fromkeys(self.used)
 
-    def add_to(self, report: Report, *, fail_on_unchecked: bool = False) -> None:
-        """Add the files and the warnings to a report, or in place of the warnings an error for all that it lacks."""
+    def add_to(self, report: Report) -> None:
+        """Add the files and the warnings to a report. With ``fail_on_unchecked``, add errors instead of warnings."""
         report.files |= self.files
-        if not fail_on_unchecked:
+        if not self.fail_on_unchecked:
             report.findings += self.warnings
             return
         for file, message in self.notes:
@@ -120,7 +122,8 @@ def load(
             local.append(location)
     parts += [_load_revision(paths, options, load_files) for paths in revisions.values()]
     parts.append(load_files(local, Path()))
-    return replace(_combined(parts), revisions=[f"{revision}:" for revision in revisions])
+    prefixes = [f"{revision}:" for revision in revisions]
+    return replace(_combined(parts), revisions=prefixes, fail_on_unchecked=options.fail_on_unchecked)
 
 
 def _render(tree: Tree) -> Manifests:

@@ -102,6 +102,11 @@ def field_text(path: FieldPath) -> str:
     return format_path(path) if path else ""
 
 
+def field_label(field: FieldPath) -> str:
+    """Return a path with the leading dot that sets it apart from the words of a message, as in ``.spec.size``."""
+    return f".{format_path(field)}" if field else "."
+
+
 def format_details(details: JsonObject) -> list[str]:
     """Return a line such as ``name: value`` for each detail of a finding. A long list of strings is cut short."""
     lines = []

@@ -1,6 +1,8 @@
 """Generates values for a schema, by building one and editing it until the CEL rules pass.
 
-This is the one generator for samples, proofs, the conversion test and explore's edits. They differ in their `Choices`.
+This is the one generator for samples, proofs, the conversion test and explore's edits, which configure it with
+`Choices`. Its three methods differ in what they do when a rule fails: `minimal` searches for edits that satisfy it,
+`generate` quickly leaves fields out, and `full` repairs each field in turn, which is slow but keeps the most.
 """
 
 from __future__ import annotations
@@ -33,7 +35,7 @@ _EMBEDDED_TYPE: Final = {"apiVersion": "example.com/v1", "kind": "Example"}
 
 
 class Choices:
-    """Decides what a `Generator` puts in a value where the schema leaves that open. This class adds nothing."""
+    """Decides what a `Generator` puts in a value where the schema leaves that open. By default, nothing is added."""
 
     def values(self, node: Node) -> Iterable[Json]:
         """Return valid values for a field without subfields. The first one is used, or else the simplest."""

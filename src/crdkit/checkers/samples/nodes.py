@@ -30,7 +30,7 @@ _CHARACTERS_PER_VALUE: Final = 32
 
 
 def size_of(value: Json) -> int:
-    """Count the values in a value, and long strings and keys as several. A part that is shared counts each time."""
+    """Count the values in a value, and long strings and keys as several. A value that is shared counts each time."""
     if isinstance(value, dict):
         return 1 + sum(len(key) // _CHARACTERS_PER_VALUE + size_of(child) for key, child in value.items())
     if isinstance(value, list):

@@ -213,7 +213,7 @@ def changed_text(text: str, step: int = 1) -> str:
 
 
 def _next_number(digits: str, step: int) -> str:
-    """Return the number after or before another. A request such as ``1G`` is halved, since none is often invalid."""
+    """Return the number after or before another. A request such as ``1G`` is halved, since zero is often invalid."""
     number = int(digits[:18]) + step
     return "0.5" if number == 0 else str(number)
 

@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
-from crdkit.checkers.comparison import Difference, Outcome, compare
+from crdkit.checkers.comparison import Difference, compare
 from crdkit.checkers.dry_run.cluster import TargetCluster, start_cluster
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
@@ -31,7 +31,7 @@ class GateHints:
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
         self._candidates: list[tuple[Step, dict[FieldPath, str], bool]] = []
-        """Each object with the paths of its faulty fields, and whether it was accepted without them."""
+        """Each object with its `_faulty_fields`, and whether it was accepted without them."""
         self._clusters: dict[frozenset[str], TargetCluster] = {}
         self._running = AsyncExitStack()
 
@@ -132,4 +132,4 @@ def _is_dropped(difference: Difference) -> bool:
     """Return whether a field is missing or a list is shorter. Empty values are omitted with any gates."""
     if isinstance(difference.before, list) and isinstance(difference.after, list):
         return len(difference.after) < len(difference.before)
-    return difference.after is ABSENT and difference.outcome is Outcome.LOST
+    return difference.after is ABSENT and bool(difference.before)

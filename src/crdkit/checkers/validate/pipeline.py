@@ -117,7 +117,10 @@ def _local_path(file: str) -> str:
 
 
 def _add_unrendered(report: Report, manifests: Manifests) -> None:
-    """Add the files to a report, and count what deploys more than was rendered as checked only in part."""
+    """Add the files to a report, and count what deploys more than was rendered as checked only in part.
+
+    Unlike `Manifests.add_to`, this attaches that to the validated object, and is repeated for each Kubernetes version.
+    """
     report.files |= manifests.files
     subjects = {}
     for subject in (*report.checked, *report.skip_reasons):

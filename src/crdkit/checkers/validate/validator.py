@@ -69,7 +69,7 @@ def validate(
 
 def _findings_between_objects(plan: Plan, steps: Sequence[Step], settings: Settings) -> Iterator[Finding]:
     """Yield the findings that no single request to a server would show."""
-    steps = [step for step in steps if not step.document.is_approximate]  # Their names may be blank.
+    steps = [step for step in steps if not step.document.is_approximate]  # Their names may be empty.
     current = [step for step in steps if step.role is Role.CHECKED]
     not_ignored = [step for step in steps if not settings.ignores(step.key.group_kind)]
     checked = [step for step in not_ignored if step.role is Role.CHECKED]

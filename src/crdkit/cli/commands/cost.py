@@ -1,4 +1,7 @@
-"""``crdkit cost``: estimate the cost of the CEL rules in CRDs."""
+"""``crdkit cost``: estimate the cost of the CEL rules in CRDs.
+
+It prints estimates, not findings. ``crdkit validate`` and ``lint`` report a rule that is too expensive.
+"""
 
 from __future__ import annotations
 

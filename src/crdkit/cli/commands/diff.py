@@ -90,7 +90,7 @@ def diff(
     for revision in revisions:
         if fail_on.unchecked:
             coverage = Report()
-            revision.manifests.add_to(coverage, fail_on_unchecked=True)
+            revision.manifests.add_to(coverage)
             unchecked += coverage.findings
         else:
             reporting.warn_about(revision.manifests, includes_patches=False)

@@ -82,5 +82,5 @@ def _run(given: _Options, fail_on: FailOn) -> Report:
         found = manifests.distinct()
         progress.begin("Checking", len(found))
         report = linter.lint(found, given.kube_version, enabled=enabled, advance=progress.advance)
-    manifests.add_to(report, fail_on_unchecked=fail_on.unchecked)
+    manifests.add_to(report)
     return report

@@ -51,17 +51,18 @@ def test(
 
     Exits with 1 if a finding reaches the --fail-on severity, 2 if there are no cases, and otherwise 0.
     """
+    reading = replace(reading, fail_on_unchecked=fail_on.unchecked)
     suites = [file for path in paths or ["."] for file in _find_files(path, reading)]
     with reporting.progress() as bar:
         manifests = inputs.load(suites, replace(reading, substitute=()), bar)
-        runner = Runner(reading, bar.advance, fail_on_unchecked=fail_on.unchecked)
+        runner = Runner(reading, bar.advance)
         bar.begin("Testing")
         runner.run(manifests.inputs, 100 if fail_on.unchecked else min_coverage)
     report = runner.report
     if not (report.checked or report.has_errors):
         reporting.fail("no test cases found")
     if fail_on.unchecked:
-        manifests.add_to(report, fail_on_unchecked=True)
+        manifests.add_to(report)
     baseline.apply(report)
     if rendered := formats.render(report, formats.Output(output), fail_on.severity):
         reporting.write(rendered)

@@ -126,7 +126,10 @@ class ExplorationReport:
         return ""
 
     def baseline_entries(self, results: Iterable[Result]) -> list[Finding]:
-        """Return the differences of some results as a baseline has them, without the values that may vary."""
+        """Return the differences of some results as a baseline has them, without the values that may vary.
+
+        These are finer than the findings of `as_report`, so that accepting one difference does not accept a new one.
+        """
         entries: dict[Finding, None] = {}
         for result in results:
             assert result.step is not None
@@ -168,7 +171,7 @@ class ExplorationReport:
         for number, omission in enumerate(self.omissions):
             report.skip(Subject(file, number, "the scenario"), Unchecked(Reason.NOT_EXPLORED, omission))
         for kind, fields in self.exploration.unedited.items():
-            report.skip(Subject(file, 0, kind), Unchecked(Reason.NOT_EXERCISED, abbreviate(fields)))
+            report.partial[Subject(file, 0, kind)] = [Unchecked(Reason.NOT_EXERCISED, field) for field in fields]
         return report
 
     def _history_finding(self, result: Result, group: FailureGroup) -> Finding:

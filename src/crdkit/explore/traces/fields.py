@@ -15,7 +15,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, STATUS, FieldPath, Key, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.checkers.comparison import is_empty
+from crdkit.apimachinery.meta.values import is_empty
 from crdkit.checkers.manifests.identity import ObjectKey
 
 Fields = dict[FieldPath, str]
@@ -115,7 +115,10 @@ def _flatten(value: Any, path: FieldPath) -> Iterator[tuple[FieldPath, str]]:
 
 
 def _differs_from_absent(empty: Any, path: FieldPath) -> bool:
-    """Return whether an empty value has a meaning, as ``storageClassName: ""`` has, or ``{}`` as a selector or rule."""
+    """Return whether an empty value has a meaning, as ``storageClassName: ""`` has, or ``{}`` as a selector or rule.
+
+    `compare` decides that from a schema, which a trace lacks.
+    """
     if empty == {}:
         return isinstance(path[-1], int) or str(path[-1]).endswith("elector")
     return isinstance(empty, str)

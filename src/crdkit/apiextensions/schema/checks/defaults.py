@@ -42,7 +42,7 @@ class _DefaultChecker:
         """Validate the default values of a schema node and its descendants.
 
         ``at`` is the node's path in the CRD, for error messages. ``field`` is the path of the corresponding field in
-        the custom resource or embedded resource, such as ``("metadata", "labels")``.
+        the custom resource or embedded resource, such as ``metadata.labels``.
         """
         if node.embedded_resource:
             field = ROOT

@@ -117,7 +117,7 @@ class SchemaReport:
 
 
 def _without_dot(path: FieldPath) -> FieldPath:
-    """Remove the dot that messages have before a key of the root, and that the path of the error lacks."""
+    """Remove the leading dot of a top-level key, as kube-apiserver does in the path of an error."""
     if not path or not isinstance(path[0], str):
         return path
     name = path[0].removeprefix(".")

@@ -122,15 +122,15 @@ def _contains(node: Node, value: Json, path: FieldPath) -> bool:
         return True
     match path[0], value:
         case Wildcard.ANY_ITEM, list():
-            parts = value
+            children = value
         case Wildcard.ANY_KEY, dict():
-            parts = [part for name, part in value.items() if name not in node.properties]
+            children = [item for name, item in value.items() if name not in node.properties]
         case str(name), dict() if name in value:
-            parts = [value[name]]
+            children = [value[name]]
         case _:
             return False
     child = node.child(path[0])
-    return child is not None and any(_contains(child, part, path[1:]) for part in parts)
+    return child is not None and any(_contains(child, item, path[1:]) for item in children)
 
 
 def _defaulted(obj: JsonObject, version: CRDVersion) -> JsonObject:

@@ -73,18 +73,18 @@ def _describe(mismatch: Mismatch, old_storage: Sampler) -> Change:
     if own and stored:
         difference = f"{name} has {DESCRIPTIONS[aspect](own)} but {storage_name} has {DESCRIPTIONS[aspect](stored)}"
         return _change(mismatch, f"{difference}, so {_EFFECTS[aspect]}")
-    part = "the arbitrary fields" if path[-1] is ANY_KEY else "this field"
+    fields = "the arbitrary fields" if path[-1] is ANY_KEY else "this field"
     has_data = old_storage.root.find(path) is not None
     if own and has_data:
         proof = release_proofs.update_through(path, other, storage)
-        return _change(mismatch, f"{storage_name} lacks {part}, so updates delete the data", proof)
+        return _change(mismatch, f"{storage_name} lacks {fields}, so updates delete the data", proof)
     if own:
-        return _change(mismatch, f"{storage_name} lacks {part}, so the data is never stored")
+        return _change(mismatch, f"{storage_name} lacks {fields}, so the data is never stored")
     effect = f"server-side apply cannot set the data while an object's managedFields name {name}"
     if other.version.served:
         effect = f"updates through {name} delete the data, and {effect}"
     proof = release_proofs.update_through(path, storage, other) if has_data else None
-    return _change(mismatch, f"{name} lacks {part}, so {effect}", proof)
+    return _change(mismatch, f"{name} lacks {fields}, so {effect}", proof)
 
 
 def _change(mismatch: Mismatch, message: str, proof: Proof | None = None) -> Change:

@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests.origin import Tool
-from crdkit.checkers.report.findings import Finding, Severity
+from crdkit.checkers.report.findings import Finding, Severity, field_text
 from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.plan import Step, grouped
 
@@ -73,7 +73,7 @@ def findings(steps: Sequence[Step]) -> Iterator[Finding]:
                 message += f"; did you mean {intended}?"
             elif not of_kind or of_kind == [_identity(step)] or any("${" in str(other) for other in of_kind):
                 continue
-            yield Finding(step.subject, step.document.line(field), Severity.WARNING, str(field), message)
+            yield Finding(step.subject, step.document.line(field), Severity.WARNING, field_text(field), message)
     for members in grouped(referrers, lambda step: step.overlay).values():
         owner_files = {step.document.owner.file for step in members if step.document.owner}
         roots = [step for step in referrers if step.overlay.is_plain and step.document.file in owner_files]
@@ -156,7 +156,7 @@ def _cycles(steps: Sequence[Step]) -> Iterator[Finding]:
             ready = _Event(target, is_ready=True)
             if ready in prerequisites[applied] and applied in _reachable(ready, prerequisites):
                 message = f"{target} waits for this object in turn, so neither is ever deployed"
-                yield replace(relation_finding(step, field, message), field=str(field))
+                yield replace(relation_finding(step, field, message), field=field_text(field))
 
 
 def _order(step: Step) -> Iterator[tuple[_Event, _Event]]:

@@ -1,6 +1,8 @@
 """Finds the errors that an object has whatever its unknown values are, by trying several guesses for each.
 
 An error is left out if it is in an unknown field, if a guess changes it, or if its CEL rule reads an unknown field.
+The guesses do not come from `samples`, because they must fit the known text around them, and built-in kinds have their
+constraints in code rather than in a schema.
 """
 
 from __future__ import annotations

@@ -14,10 +14,11 @@ from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ANY_ITEM, METADATA, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.apimachinery.meta.values import deep_copy, deep_equal
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
 from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_zero
 from crdkit.checkers.remote.client import Client
+from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER
 
 _EFFECTS: Final = {
@@ -25,18 +26,19 @@ _EFFECTS: Final = {
     Outcome.CHANGED: "would be changed",
     Outcome.ADDED: "would be added",
     Outcome.AMBIGUOUS: "may change its meaning",
-    Outcome.EQUIVALENT: "may change its meaning",
 }
 _MAX_DETAIL_LENGTH: Final = 300
 
 
 class Problem(NamedTuple):
-    """A reason not to migrate an object. ``message`` is the same for all objects with it, and ``detail`` is not."""
+    """Something that a migration may do to an object. ``message`` names the field, and ``detail`` has its values.
+
+    An error stops the migration. It is not a `Finding`, since it is about a cluster and no baseline may accept it.
+    """
 
     message: str
     detail: str = ""
-    is_warning: bool = False
-    """Whether the object is migrated nevertheless."""
+    severity: Severity = Severity.ERROR
 
 
 class DryRun(NamedTuple):
@@ -67,21 +69,23 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
 
     ``written`` is the dry run in the version that the migration writes.
     """
-    defaults = [difference.after for difference in compare_resources(written.before, written.defaulted, written.schema)]
+    defaults = list(compare_resources(written.before, written.defaulted, written.schema))
     for difference in compare_resources(dry_run.defaulted, dry_run.after, dry_run.schema):
-        # In a union such as a volume's source, even an empty object has a meaning.
-        is_omitted_object = difference.before == {} and bool(difference.schema.properties)
-        if difference.outcome is Outcome.EQUIVALENT and not is_omitted_object:
+        if difference.outcome is Outcome.EQUIVALENT or _is_conversion_data(difference, written.before):
             continue
-        if _is_conversion_data(difference, written.before):
-            continue
-        is_default = difference.before is ABSENT and difference.after in defaults
         field = FieldPath(ANY_ITEM if isinstance(step, int) else step for step in difference.path)
-        message = f"{format_path(field)} {_EFFECTS[difference.outcome]}"
         detail = str(difference)
         if len(detail) > _MAX_DETAIL_LENGTH:
             detail = f"{detail[:_MAX_DETAIL_LENGTH]}..."
-        yield Problem(message, detail, is_warning=is_default or _is_usually_harmless(difference))
+        is_warning = _is_new_default(difference, defaults) or _is_usually_harmless(difference)
+        message = f"{format_path(field)} {_EFFECTS[difference.outcome]}"
+        yield Problem(message, detail, Severity.WARNING if is_warning else Severity.ERROR)
+
+
+def _is_new_default(difference: Difference, defaults: list[Difference]) -> bool:
+    """Return whether an absent field gets the value that ``defaults`` add to a field of that name, wherever it is."""
+    named = [default.after for default in defaults if default.path[-1] == difference.path[-1]]
+    return difference.before is ABSENT and any(deep_equal(difference.after, value) for value in named)
 
 
 def _is_conversion_data(difference: Difference, converted: JsonObject) -> bool:
@@ -95,5 +99,7 @@ def _is_conversion_data(difference: Difference, converted: JsonObject) -> bool:
 def _is_usually_harmless(difference: Difference) -> bool:
     """Return whether an empty or zero value is omitted or added, as Go does, or a list with keys is reordered."""
     if difference.outcome is not Outcome.AMBIGUOUS:
-        return difference.outcome is Outcome.EQUIVALENT
+        return False
+    if difference.before == {}:  # An object without any fields is a marker, and an empty selector matches everything.
+        return bool(difference.schema.properties) and "matchLabels" not in difference.schema.properties
     return is_zero(difference.before) or is_zero(difference.after) or isinstance(difference.after, list)

@@ -15,7 +15,7 @@ from crdkit.checkers.comparison import show
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
-from crdkit.checkers.versions.tester.round_trips import Conversions, RoundTrip
+from crdkit.checkers.versions.tester.round_trips import RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.shrinking import shrink
 
 
@@ -146,7 +146,9 @@ class Edits:
         problem = Problem(Rule.CONVERSION_FAILS, element.field, message, conversions.failure.message, element.path)
         return [_Result(problem, edited, values[element.path])]
 
-    async def _restored(self, elements: list[Element], edited: JsonObject, conversions: Conversions) -> list[Element]:
+    async def _restored(
+        self, elements: list[Element], edited: JsonObject, conversions: RoundTripResult
+    ) -> list[Element]:
         """Return the edited ``elements`` that have their old value after a round trip only because of an annotation."""
         changed = [difference.path for difference in self._round_trip.differences(edited, conversions)]
         different = [element for element in elements if any(path.is_within(element.path) for path in changed)]
@@ -159,7 +161,7 @@ class Edits:
         recreated = self._with_old_value(restored, plain)
         return [element for element in restored if element not in recreated]
 
-    def _with_old_value(self, elements: list[Element], conversions: Conversions) -> list[Element]:
+    def _with_old_value(self, elements: list[Element], conversions: RoundTripResult) -> list[Element]:
         if not elements:
             return []
         returned = {
@@ -167,7 +169,7 @@ class Edits:
         }
         return [element for element in elements if returned.get(element.path, ABSENT) == element.value]
 
-    async def _run_without_annotations(self, obj: JsonObject) -> Conversions:
+    async def _run_without_annotations(self, obj: JsonObject) -> RoundTripResult:
         return await self._round_trip.run(paths.replace(obj, METADATA / "annotations", {}))
 
     def _reverted(self, element: Element, value: Json) -> Problem:

@@ -45,7 +45,8 @@ def _distinct(test: RoundTripTest) -> Iterator[Proof]:
     lost = _lost_fields(test)
     for proof in test.proofs.values():
         problem = proof.problem
-        if problem.rule is Rule.RESULT_PRUNED and any(other.is_within(problem.field) for other in lost):
+        has_lost_field = any(other.is_within(problem.field) for other in lost)
+        if has_lost_field and (problem.rule is Rule.RESULT_PRUNED or _is_about_empty_object(test, problem)):
             continue
         if problem.rule in (Rule.AMBIGUOUS_VALUE, Rule.ZERO_VALUE_LOST) and problem.field in lost:
             continue
@@ -54,6 +55,11 @@ def _distinct(test: RoundTripTest) -> Iterator[Proof]:
             yield proof._replace(problem=test.round_trip.rejection(problem.field, problem.result))
         else:
             yield proof
+
+
+def _is_about_empty_object(test: RoundTripTest, problem: Problem) -> bool:
+    node = test.generator.root.find(problem.field)
+    return problem.rule is Rule.AMBIGUOUS_VALUE and node is not None and bool(node.properties)
 
 
 def _lost_fields(test: RoundTripTest) -> list[FieldPath]:

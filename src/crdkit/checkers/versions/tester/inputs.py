@@ -19,6 +19,7 @@ from crdkit.checkers.limits import LimitReached
 from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
 from crdkit.checkers.manifests.identity import display_name, group_kind
 from crdkit.checkers.manifests.lines import schema_path
+from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Subject
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import Progress
@@ -30,6 +31,7 @@ from crdkit.checkers.versions.tester.results import ConversionFinding, Conversio
 from crdkit.checkers.versions.tester.tester import ConversionTest, enforce_limits
 from crdkit.checkers.versions.webhooks import GuardedCaller
 
+_TIME_LIMIT: Final = Unchecked(Reason.INCONCLUSIVE, "the time limit ended the test")
 _LISTED_FIELDS: Final = 10
 _READING_SECONDS: Final = 5.0
 """How long after the time limit the input may still be validated, so that a short limit gives a report."""
@@ -115,29 +117,35 @@ class Results:
 
     def report(
         self,
+        manifests: Manifests,
         ignored_fields: Sequence[FieldPath],
-        add_input: Callable[[Report], None],
         accepted: Callable[[list[Finding]], list[bool]],
     ) -> Report:
-        """Return the report, with one finding for each cause. ``add_input`` adds the files and what they lack.
+        """Return the report about the ``manifests`` that were tested, with one finding for each cause.
 
         It leaves out the findings at or below ``ignored_fields``, and those for which ``accepted`` returns True.
         """
         report = self._report
         relevant = []
-        incomplete = []
+        unfinished = Report()  # A baseline must not hide that a test has not finished.
         for target, tested in self._tested:
             report.checked.append(target.subject)
-            _add_gaps(report, target, tested, ignored_fields)
+            _add_gaps(report, target, ignored_fields)
+            if any(RULES[finding.rule] is Rule.TIME_LIMIT for finding in tested.findings):
+                unfinished.add_partial(target.subject, _TIME_LIMIT)
             for finding in tested.findings:
-                if RULES[finding.rule] in (Rule.NOT_TESTED, Rule.TIME_LIMIT):  # A baseline must not hide these.
-                    incomplete.append(_finding(target, finding))
+                if RULES[finding.rule] in (Rule.NOT_TESTED, Rule.TIME_LIMIT):
+                    unfinished.findings.append(_finding(target, finding))
                 elif not (finding.path and _is_ignored(finding.path, ignored_fields)):
                     relevant.append((target, finding))
-        add_input(report)
+        manifests.add_to(report)
         is_accepted = iter(accepted([*(_finding(target, finding) for target, finding in relevant), *report.findings]))
         remaining = [entry for entry in relevant if not next(is_accepted)]
-        report.findings = incomplete + [finding for finding in report.findings if not next(is_accepted)]
+        report.findings = unfinished.findings + [finding for finding in report.findings if not next(is_accepted)]
+        if manifests.fail_on_unchecked:
+            report.findings += unfinished.unchecked_errors()
+        for subject in unfinished.partial:
+            report.add_partial(subject, _TIME_LIMIT)
         for target, _ in self._tested:
             own = (finding for owner, finding in remaining if owner is target)
             report.findings += [_finding(target, finding) for finding in results.one_per_cause(own)]
@@ -151,16 +159,12 @@ def _is_ignored(field: FieldPath, patterns: Sequence[FieldPath]) -> bool:
     return any(paths.matches(pattern, field) for pattern in patterns)
 
 
-def _add_gaps(report: Report, target: _Target, tested: ConversionReport, ignored_fields: Sequence[FieldPath]) -> None:
+def _add_gaps(report: Report, target: _Target, ignored_fields: Sequence[FieldPath]) -> None:
     """Record what the test of a CRD has not covered."""
-    missing = [
-        label for label in tested.not_exercised if not _is_ignored(paths.parse(label.partition(" ")[2]), ignored_fields)
-    ]
+    missing = [label for label, field in target.test.not_exercised.items() if not _is_ignored(field, ignored_fields)]
     if missing:
         report.partial[target.subject] = [Unchecked(Reason.NOT_EXERCISED, field) for field in missing]
         report.add_hint(f"not exercised in {target.subject.name}: {abbreviate(missing, _LISTED_FIELDS)}")
-    if any(RULES[finding.rule] is Rule.TIME_LIMIT for finding in tested.findings):
-        report.add_partial(target.subject, Unchecked(Reason.INCONCLUSIVE, "the time limit ended the test"))
     for version in target.test.crd.stored.versions:
         if not version.served:
             report.add_hint(f"{target.subject.name} does not serve {version.name}, so no objects were written in it")

@@ -118,7 +118,7 @@ class _RandomChoices(Choices):
         options = owner.usable(node)
         if not options:
             return ()
-        # Going through the values in turn makes the items of a list differ. Booleans must not change in step.
+        # Going through the values in turn makes list items differ. A random step keeps two Booleans apart.
         owner.uses[node] += self._random.randint(1, 2) if len(options) == _SEVERAL else 1
         return [options[owner.uses[node] % len(options)]]
 

@@ -18,7 +18,7 @@ from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.failures import Diagnosis
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
-from crdkit.checkers.versions.tester.round_trips import Conversions, Failure, RoundTrip
+from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.shrinking import shrink
 
 _STYLES: Final = (
@@ -128,7 +128,7 @@ class RoundTripTest:
                 if not conversions.failure:
                     self._note_filled(conversions)
 
-    def _note_filled(self, conversions: Conversions) -> None:
+    def _note_filled(self, conversions: RoundTripResult) -> None:
         self._filled.update(
             element.field for element in self.round_trip.first_result(conversions).walk() if element.value
         )

@@ -47,7 +47,7 @@ class Failure(NamedTuple):
 
 
 @dataclass
-class Conversions:
+class RoundTripResult:
     """The results of converting one object along a `RoundTrip`."""
 
     views: list[JsonObject] = field(default_factory=list)
@@ -90,9 +90,9 @@ class RoundTrip:
             decoded["metadata"].setdefault("namespace", DEFAULT_NAMESPACE)
         return decoded
 
-    async def run(self, obj: JsonObject, *, defaults: bool = True) -> Conversions:
+    async def run(self, obj: JsonObject, *, defaults: bool = True) -> RoundTripResult:
         """Convert an object from version to version. Without ``defaults``, only the first version's are applied."""
-        conversions = Conversions()
+        conversions = RoundTripResult()
         current = self.decode(obj)
         for source, target in pairwise(self.versions):
             try:
@@ -109,15 +109,15 @@ class RoundTrip:
             conversions.views.append(deep_copy(current) if target.storage else view)
         return conversions
 
-    def differences(self, obj: JsonObject, conversions: Conversions) -> list[Difference]:
+    def differences(self, obj: JsonObject, conversions: RoundTripResult) -> list[Difference]:
         """Compare an object with the result of its round trip, which must not have failed."""
         return list(compare_resources(self.decode(obj), conversions.views[-1], self.source.root.schema))
 
-    def invalid_results(self, obj: JsonObject, conversions: Conversions) -> list[Problem]:
+    def invalid_results(self, obj: JsonObject, conversions: RoundTripResult) -> list[Problem]:
         """Return what the other version prunes or rejects, for a round trip that has not failed."""
         return [*self._pruned(conversions), *self._rejected(obj, conversions)]
 
-    async def losses(self, obj: JsonObject, conversions: Conversions, *, is_generated: bool) -> list[Problem]:
+    async def losses(self, obj: JsonObject, conversions: RoundTripResult, *, is_generated: bool) -> list[Problem]:
         """Return the values that are lost, changed or added, for a round trip that has not failed."""
         differences = [other for other in self.differences(obj, conversions) if other.outcome is not Outcome.EQUIVALENT]
         defaulted = await self._defaulted(obj, differences)
@@ -157,7 +157,7 @@ class RoundTrip:
             return omitted
         return omitted | (replaced - _replaced_fields(self.differences(obj, plain)))
 
-    def _pruned(self, conversions: Conversions) -> Iterator[Problem]:
+    def _pruned(self, conversions: RoundTripResult) -> Iterator[Problem]:
         target = self.samplers[1]
         message = f"the conversion from {self.versions[0].name} returns this field, which {target.version.name} lacks"
         for path in conversions.pruned:
@@ -168,12 +168,12 @@ class RoundTrip:
                     Rule.RESULT_PRUNED, element.field, message, f".{path}: field not declared in schema", element.path
                 )
 
-    def first_result(self, conversions: Conversions) -> Element:
+    def first_result(self, conversions: RoundTripResult) -> Element:
         """Return the first result of a round trip that a client can read."""
         index = self._first_served()
         return root_element(self.samplers[index].root, conversions.views[index - 1])
 
-    def _rejected(self, obj: JsonObject, conversions: Conversions) -> Iterator[Problem]:
+    def _rejected(self, obj: JsonObject, conversions: RoundTripResult) -> Iterator[Problem]:
         target = self.samplers[self._first_served()]
         result = self.first_result(conversions)
         errors = [(result.find(error.location), error) for error in write_errors(target, result.value)]

@@ -87,6 +87,8 @@ class ConversionTest:
         self._gaps: list[ConversionFinding] | None = None
         """The findings about what was not tested, or None if there was no time to finish."""
         self._has_tried_all_round_trips = False
+        self.not_exercised: dict[str, FieldPath] = {}
+        """After `report`, the fields that no object has set, by their text in `ConversionReport.not_exercised`."""
         self.unreachable = ""
         """The error of a webhook that has never responded."""
 
@@ -194,7 +196,6 @@ class ConversionTest:
             round_trips.update((name, field) for field in test.generator.exercised)
             changed_form.update((name, field) for field in test.equivalent)
         exercised = []
-        not_exercised = []
         equivalent = []
         for name in self.crd.versions:
             for field, node in self._samplers[name].root.descendants():
@@ -206,8 +207,8 @@ class ConversionTest:
                 if round_trips[name, field] == self._count_round_trips(name):
                     exercised.append(label)
                 else:
-                    not_exercised.append(label)
-        return exercised, not_exercised, equivalent
+                    self.not_exercised[label] = field
+        return exercised, list(self.not_exercised), equivalent
 
 
 def _gap(rule: Rule, message: str, result: str = "") -> ConversionFinding:

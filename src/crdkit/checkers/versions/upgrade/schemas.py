@@ -7,6 +7,8 @@ from typing import Any, Final
 
 from ruamel.yaml.comments import CommentedMap
 
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath
+from crdkit.checkers.report.findings import field_label
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.versions.upgrade.notes import Notes
 from crdkit.checkers.versions.upgrade.trees import fields
@@ -25,13 +27,13 @@ def make_structural(schema: Any, notes: Notes, *, keep_unknown: bool) -> None:
     """
     marked: list[str] = []
     typed: list[str] = []
-    for node, path, is_metadata in _nodes(schema, "", is_resource=True):
+    for node, path, is_metadata in _nodes(schema, ROOT, is_resource=True):
         _merge_int_or_string(node)
         if _infer_type(node):
-            typed.append(path or "the root")
+            typed.append(field_label(path) if path else "the root")
         if keep_unknown and not is_metadata and _would_be_pruned(node):
             node[PRESERVE] = True
-            marked.append(path or "the root")
+            marked.append(field_label(path) if path else "the root")
     if typed:
         notes.info(f"inferred the type that v1 requires (other types are now rejected) at {abbreviate(typed)}")
     if marked:
@@ -39,8 +41,8 @@ def make_structural(schema: Any, notes: Notes, *, keep_unknown: bool) -> None:
 
 
 def _nodes(
-    node: Any, path: str, *, is_resource: bool = False, is_metadata: bool = False
-) -> Iterator[tuple[Any, str, bool]]:
+    node: Any, path: FieldPath, *, is_resource: bool = False, is_metadata: bool = False
+) -> Iterator[tuple[Any, FieldPath, bool]]:
     """Walk a schema, yielding ``(node, field path, is_metadata)`` for the given node and the fields and items below it.
 
     ``is_metadata`` is true for the ``metadata`` field of the custom resource or of an embedded resource.
@@ -50,9 +52,9 @@ def _nodes(
     yield node, path, is_metadata
     for name, child in fields(node.get("properties")).items():
         has_metadata = name == "metadata" and (is_resource or bool(node.get(EMBEDDED)))
-        yield from _nodes(child, f"{path}.{name}", is_metadata=has_metadata)
-    yield from _nodes(node.get("items"), f"{path}[]")
-    yield from _nodes(node.get("additionalProperties"), f"{path}.*")
+        yield from _nodes(child, path / str(name), is_metadata=has_metadata)
+    yield from _nodes(node.get("items"), path / ANY_ITEM)
+    yield from _nodes(node.get("additionalProperties"), path / ANY_KEY)
 
 
 def _merge_int_or_string(node: Any) -> None:

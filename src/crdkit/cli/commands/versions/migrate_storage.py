@@ -10,6 +10,7 @@ import click
 
 from crdkit.checkers.remote.client import ApiError, Client, Unreachable
 from crdkit.checkers.remote.kubeconfig import ConfigError, default_paths, load_context
+from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import counted
 from crdkit.checkers.versions.migration import migrator
 from crdkit.checkers.versions.migration.migrator import Migration
@@ -78,10 +79,10 @@ def _report_losses(client: Client, migration: Migration) -> bool:
     for loss in losses:
         reporting.warn(f"{name}: {loss}")
     for problem, affected in problems.items():
-        severity = "warning" if problem.is_warning else ""
+        severity = "" if problem.severity is Severity.ERROR else problem.severity
         texts = (name, severity, _describe_objects(affected), problem.message, problem.detail)
         reporting.warn(": ".join(filter(None, texts)))
-    return bool(losses) or not all(problem.is_warning for problem in problems)
+    return bool(losses) or any(problem.severity is Severity.ERROR for problem in problems)
 
 
 def _describe_objects(names: list[str]) -> str:

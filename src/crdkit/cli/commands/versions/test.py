@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from functools import partial
 from typing import Any
 
 import click
@@ -68,7 +67,6 @@ def test(
         manifests = inputs.load(paths, replace(reading, fail_on_unchecked=fail_on.unchecked), progress)
         settings = Settings(allow_remote=reading.allow_remote, **values)
         limits.run_interruptibly(results.test(manifests.distinct(), settings, progress))
-    add_input = partial(manifests.add_to, fail_on_unchecked=fail_on.unchecked)
-    report = results.report(ignore_field, add_input, baseline.accepted)
+    report = results.report(manifests, ignore_field, baseline.accepted)
     hint = "the input has no CRD with two versions that are served or stored"
     reporting.finish(report, output, fail_on, verbose=verbose, hint=hint)

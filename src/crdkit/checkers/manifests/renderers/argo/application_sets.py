@@ -155,6 +155,7 @@ def _template(spec: JsonObject, generator: Json) -> JsonObject:
 
 
 def _without_empty_fields(value: JsonObject) -> JsonObject:
+    """Remove the fields that have Go's zero values, which Argo CD does not let override others."""
     return {
         name: _without_empty_fields(item) if isinstance(item, dict) else item for name, item in value.items() if item
     }

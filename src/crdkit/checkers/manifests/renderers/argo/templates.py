@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapped
 from crdkit.checkers.manifests.documents import DocumentError
@@ -166,14 +167,9 @@ def _substitute(text: str, parameters: JsonObject) -> str:
 
 
 def _strings(value: Json) -> Iterator[str]:
-    if isinstance(value, str):
-        yield value
-    elif isinstance(value, dict):
-        yield from value
-        yield from _strings(list(value.values()))
-    elif isinstance(value, list):
-        for item in value:
-            yield from _strings(item)
+    """Yield the keys and the strings in a value."""
+    for path, item in paths.walk(value):
+        yield from (text for text in (*path[-1:], item) if isinstance(text, str))
 
 
 def _with_texts(value: Json, texts: dict[str, str]) -> Json:

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import mapped, value_at, without
+from crdkit.apimachinery.meta.values import is_empty, mapped, value_at, without
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart, is_template
 from crdkit.checkers.manifests.renderers.helm.schemas import SCHEMA, is_schema
 from crdkit.checkers.manifests.renderers.helm.template import Command
@@ -129,7 +129,8 @@ def _is_requirement(keyword: str, value: Json) -> bool:
 
 
 def _is_unset(_name: str, value: Json) -> bool:
-    return value in (None, "")
+    """Return whether a default is only a placeholder. An empty list or map stays, since templates look into it."""
+    return is_empty(value) and not isinstance(value, dict | list)
 
 
 def unset_in(defaults: Json, values: JsonObject) -> JsonObject:
@@ -137,7 +138,7 @@ def unset_in(defaults: Json, values: JsonObject) -> JsonObject:
     result = {}
     for name, value in values.items():
         default = value_at(defaults, name)
-        if default in (None, "", [], {}):
+        if is_empty(default):
             result[name] = value
         elif isinstance(default, dict) and isinstance(value, dict) and (nested := unset_in(default, value)):
             result[name] = nested

@@ -8,7 +8,9 @@ from functools import partial
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.checkers.manifests.renderers.helm.alternatives import edited
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart, Package, is_template
@@ -58,30 +60,28 @@ class MissingDependencies:
         )
 
 
-def _with_values(package: Package, is_wanted: Callable[[list[str]], bool], *, fills_leaves: bool) -> Package:
+def _with_values(package: Package, is_wanted: Callable[[FieldPath], bool], *, fills_leaves: bool) -> Package:
     """Return the default values of each chart in a package, with the wanted paths that its templates read."""
-    paths_by_file: dict[str, list[list[str]]] = {}
+    paths_by_file: dict[str, list[FieldPath]] = {}
     for name, content in package.items():
         if is_template(name):
             directory = f"/{name}".rpartition("/templates/")[0]
-            paths = [match.decode().split(".")[1:] for match in _VALUE_PATH.findall(content)]
-            paths_by_file.setdefault(f"{directory}/{VALUES}".removeprefix("/"), []).extend(filter(is_wanted, paths))
+            # A Go template has no keys in brackets, and allows names that `paths.parse` does not.
+            fields = [FieldPath(match.decode().split(".")[1:]) for match in _VALUE_PATH.findall(content)]
+            paths_by_file.setdefault(f"{directory}/{VALUES}".removeprefix("/"), []).extend(filter(is_wanted, fields))
     return {
-        name: edited(package.get(name, b""), partial(_with_paths, paths, fills_leaves=fills_leaves))
-        for name, paths in paths_by_file.items()
-        if paths
+        name: edited(package.get(name, b""), partial(_with_paths, fields, fills_leaves=fills_leaves))
+        for name, fields in paths_by_file.items()
+        if fields
     }
 
 
-def _with_paths(paths: Collection[list[str]], values: JsonObject, *, fills_leaves: bool) -> JsonObject:
-    for path in sorted(paths, key=len, reverse=True):
-        parent = values
-        for key in path[:-1]:
-            if not isinstance(parent.get(key), dict):
-                parent[key] = {}
-            parent = parent[key]
-        if fills_leaves:
-            parent.setdefault(path[-1], "1")
+def _with_paths(fields: Collection[FieldPath], values: Json, *, fills_leaves: bool) -> Json:
+    for field in sorted(fields, key=len, reverse=True):
+        if not isinstance(paths.get(values, field.parent), dict):
+            values = paths.replace(values, field.parent, {})
+        if fills_leaves and paths.get(values, field) is ABSENT:
+            values = paths.replace(values, field, "1")
     return values
 
 

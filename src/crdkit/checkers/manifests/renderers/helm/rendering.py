@@ -230,7 +230,7 @@ class Rendering:
             return []
         try:
             objects = self._release.post_render(objects)
-        except DocumentError:  # A patch may name an object whose name is blank. The chart is marked already.
+        except DocumentError:  # A patch may name an object whose name is empty. The chart is marked already.
             return []
         return [document for document in objects if not defined_kind(document.value).kind]
 
