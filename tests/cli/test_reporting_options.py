@@ -60,6 +60,16 @@ def test_a_skipped_file_is_unchecked_until_a_baseline_accepts_it(command: str) -
     assert crdkit(*strict, "--baseline=known.json").exit_code == 0
 
 
+def test_a_skipped_file_among_the_objects_of_diff_is_unchecked() -> None:
+    write_crds()
+    crontab = {"apiVersion": "example.com/v1", "kind": "CronTab", "metadata": {"name": "one"}}
+    write({"objects/one.yaml": crontab | {"spec": {"schedule": "daily"}}})
+    command = ["diff", "crds", "crds", "--objects=objects", "--fail-on=unchecked"]
+    assert crdkit(*command).exit_code == 0
+    write({"objects/.hidden.yaml": crontab})
+    assert crdkit(*command).exit_code == 1
+
+
 @needs_helm
 @pytest.mark.parametrize(("is_enabled", "status"), [(True, 0), (False, 1)])
 def test_a_crd_that_a_chart_leaves_out_is_unchecked(is_enabled: bool, status: int) -> None:

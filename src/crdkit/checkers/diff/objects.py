@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from crdkit.apimachinery.meta.paths import format_path
@@ -58,12 +58,13 @@ class ObjectReport:
     """The result of checking existing custom resources against changed CRDs.
 
     ``affected`` lists those that become invalid or lose fields. ``skipped`` counts objects of other kinds or
-    versions.
+    versions. ``files`` has what was loaded from each source that is not a cluster.
     """
 
     checked: int = 0
     skipped: int = 0
     affected: list[AffectedObject] = field(default_factory=list)
+    files: list[loading.Manifests] = field(default_factory=list)
 
 
 def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -> ObjectReport:
@@ -75,7 +76,12 @@ def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -
     served = {(f"{crd.group}/{version}", crd.kind): crd for crd in crds for version in crd.versions}
     report = ObjectReport()
     for source in object_sources:
-        for document in _read(source, crds, new):
+        if source.startswith(sources.CLUSTER):
+            documents: Iterable[Document] = _fetch(source, crds, new)
+        else:
+            report.files.append(loading.load([source], new.options))
+            documents = parsed(report.files[-1].distinct())
+        for document in documents:
             crd = served.get((str(document.value.get("apiVersion")), str(document.value.get("kind"))))
             if crd is None:
                 report.skipped += 1
@@ -88,10 +94,7 @@ def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -
     return report
 
 
-def _read(source: str, crds: list[CRD], new: Revision) -> Iterator[Document]:
-    if not source.startswith(sources.CLUSTER):
-        yield from parsed(loading.load([source], new.options).distinct())
-        return
+def _fetch(source: str, crds: list[CRD], new: Revision) -> Iterator[Document]:
     for crd in crds:
         remaining = new.load(crd.name).versions if crd.name in new.documents else []
         versions = sorted(crd.stored.served_versions, key=lambda version: version.name not in remaining)

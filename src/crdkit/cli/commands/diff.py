@@ -86,15 +86,19 @@ def diff(
     reading = replace(reading, fail_on_unchecked=fail_on.unchecked)
     revisions = Revision(old, new, reading, is_old=True), Revision(new, old, reading)
     changes = _compare(*revisions, checks_objects=old in objects)
+    read = [revision.manifests for revision in revisions]
+    affected = None
+    if objects:
+        affected = check_objects(objects, *revisions)
+        read += affected.files
     unchecked: list[Finding] = []
-    for revision in revisions:
+    for manifests in read:
         if fail_on.unchecked:
             coverage = Report()
-            revision.manifests.add_to(coverage)
+            manifests.add_to(coverage)
             unchecked += coverage.findings
         else:
-            reporting.warn_about(revision.manifests, includes_patches=False)
-    affected = check_objects(objects, *revisions) if objects else None
+            reporting.warn_about(manifests, includes_patches=False)
     ignored_fields = values["ignore_field"]
     ignored_versions = values["ignore_version"]
     relevant = [change for change in changes if not findings.is_ignored(change, ignored_fields, ignored_versions)]

@@ -70,7 +70,11 @@ class DiffReport:
             return render(self._report(self._entry_findings(output)), output, self.fail_on.severity)
         result: JsonObject = {"verdict": self.verdict, "changes": [entry.as_json() for entry in group(self.changes)]}
         if self.objects:
-            result["objects"] = asdict(self.objects)
+            result["objects"] = {
+                "checked": self.objects.checked,
+                "skipped": self.objects.skipped,
+                "affected": [asdict(affected) for affected in self.objects.affected],
+            }
         result["findings"] = list(map(finding_json, self.as_report().ordered()))
         return escaping.json(result, whole=WHOLE_IN_JSON, indented=True)
 
@@ -117,6 +121,8 @@ class DiffReport:
             summary += f"; {len(objects.affected)} of {objects.checked} objects affected"
             if objects.skipped:
                 summary += f", {objects.skipped} of other kinds or versions skipped"
+        if self.unchecked:
+            summary += f"; {len(self.unchecked)} not checked"
         return summary
 
     def _text(self) -> Iterator[str]:
