@@ -12,7 +12,7 @@ import pytest
 import crdkit
 from scripts.differential.servers import Server
 from tests.support.checkers.migration import BOOLEAN, INTEGER, STRING, Apps, installed_apps, keyed, struct
-from tests.support.crds import MERGE
+from tests.support.crds import CRDS, MERGE
 
 Json = Any
 GONE = object()
@@ -90,8 +90,8 @@ HARMLESS = {
     "duration": Case(STRING, "60s", "1m0s"),
     "quantity": Case(STRING, "1024Mi", "1Gi"),
     "time-zone": Case(STRING, "2025-01-01T01:00:00+01:00", "2025-01-01T00:00:00Z"),
-    "empty-string-omitted": Case(STRING, "", GONE),
     "empty-list-added": Case(STRINGS, GONE, []),
+    "go-struct-added": Case(FREE, {"a": 1}, {"a": 1, "metadata": {"creationTimestamp": None}}),
     "set-sorted": Case(STRINGS | {"x-kubernetes-list-type": "set"}, ["b", "a"], ["a", "b"]),
 }
 WARNINGS = {
@@ -104,6 +104,9 @@ WARNINGS = {
 UNCERTAIN = {
     "number-in-string": Case(STRING, "1.10", "1.1"),
     "object-without-fields-omitted": Case(struct(), {}, GONE),
+    "version-with-a-pattern": Case(STRING | {"pattern": r"^v?[0-9]+(\.[0-9]+)*"}, "1.10", "1.1"),
+    "empty-selector-added": Case(struct(matchLabels=MAP), GONE, {}),
+    "selector-without-labels-omitted": Case(struct(matchLabels=MAP), {"matchLabels": {}}, GONE),
     "empty-selector-omitted": Case(struct(matchLabels=MAP), {}, GONE),
 }
 
@@ -211,17 +214,61 @@ def test_dropped_label_is_a_loss(server: Server, tmp_path: Path) -> None:
         apps.assert_blocked("default/a and 1 other object: metadata.labels[example.com/tier] would be lost")
 
 
-def test_webhook_may_rewrite_the_annotation_in_which_it_keeps_data(server: Server, tmp_path: Path) -> None:
-    def keep_data(obj: Json, api_version: str) -> Json:
-        annotations = obj.setdefault("metadata", {}).setdefault("annotations", {})
-        annotations.pop("example.com/data", None)
-        if api_version.endswith("v1"):
-            annotations["example.com/data"] = "new"
-        return obj | {"apiVersion": api_version}
+def keep_data(obj: Json, api_version: str) -> Json:
+    """Consume an annotation on the way to v2, and write it with another number on the way back."""
+    annotations = obj.setdefault("metadata", {}).setdefault("annotations", {})
+    if api_version.endswith("v2"):
+        obj["spec"]["name"] = annotations.pop("example.com/data")
+    else:
+        annotations["example.com/data"] = obj["spec"]["name"].replace("365", "30")
+        obj["spec"]["name"] = "n"
+    return obj | {"apiVersion": api_version}
 
-    annotations = {"example.com/data": "old"}
+
+@pytest.mark.parametrize(("text", "severity"), [("365", ""), ('{"days":365}', "warning: ")])
+def test_only_a_json_annotation_counts_as_data_of_the_webhook(
+    server: Server, tmp_path: Path, text: str, severity: str
+) -> None:
+    annotations = {"example.com/data": text}
     with stored_in_v1(server.url, tmp_path, HARMLESS["duration"], keep_data, annotations=annotations) as apps:
-        result = apps.migrate("--dry-run")
-        assert "would be" not in result.stderr
+        problem = "default/a and 1 other object: metadata.annotations[example.com/data] would be changed"
+        assert f"{apps.name}: {severity}{problem}" in apps.migrate("--dry-run").stderr
+
+
+def never_convert(obj: Json, api_version: str) -> Json:
+    obj.get("spec", {}).pop("x", None)
+    return obj | {"apiVersion": api_version}
+
+
+def test_dropped_value_is_lost_even_if_it_is_the_old_default(server: Server, tmp_path: Path) -> None:
+    case = Case(INTEGER | {"default": 365}, 365, GONE, new_default=7)
+    with stored_in_v1(server.url, tmp_path, case, never_convert) as apps:
+        apps.assert_blocked("default/a and 1 other object: spec.x would be lost: 365 comes back as no value\n")
         assert apps.migrate("--force").exit_code == 0
-        assert read(apps, "b")["metadata"]["annotations"] == {"example.com/data": "new"}
+        assert apps.get()["spec"]["x"] == 7
+
+
+def test_omitted_empty_string_is_a_warning(server: Server, tmp_path: Path) -> None:
+    with stored_in_v1(server.url, tmp_path, Case(STRING, "", GONE)) as apps:
+        result = apps.migrate()
+        assert result.exit_code == 0
+        assert 'warning: default/a and 1 other object: spec.x may change its meaning: "" comes back' in result.stderr
+
+
+def test_object_of_the_new_version_need_not_be_valid_in_the_old_one(server: Server, tmp_path: Path) -> None:
+    old = struct(x=INTEGER | {"default": 1}, name=STRING) | {"required": ["name"]}
+    schemas = {"v1": {"spec": old}, "v2": {"spec": struct(x=INTEGER, name=STRING)}}
+    with installed_apps(server.url, tmp_path, schemas, never_convert) as apps:
+        apps.release("v2", v1=True, v2=True)
+        apps.apply("deployer", "v2", spec={})
+        apps.assert_migrates()
+
+
+def test_write_through_a_third_version_is_not_made_unchecked(server: Server, tmp_path: Path) -> None:
+    with stored_in_v1(server.url, tmp_path, HARMLESS["duration"]) as apps:
+        apps.schemas["v3"] = apps.schemas["v2"]
+        crd = apps.manifest("v3", {"v1": True, "v2": True, "v3": False})
+        apps.client.call("PATCH", f"{CRDS}/{apps.name}", {"spec": crd["spec"]}, content_type=MERGE)
+        result = apps.migrate()
+        assert result.exit_code == 1
+        assert "cannot check which values the webhook would lose, because v3 is not served" in result.stderr

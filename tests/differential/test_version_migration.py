@@ -372,13 +372,18 @@ def test_webhook_that_is_down_is_reported_although_the_object_is_readable(apps: 
     apps.assert_blocked("default/a: cannot determine the field managers: ")
 
 
-def test_moved_fields_of_a_removed_version_are_reported_until_it_is_back(apps: Apps) -> None:
+@pytest.mark.parametrize("keeps_webhook", [True, False])
+def test_moved_fields_of_a_removed_version_are_reported_until_it_is_back(apps: Apps, *, keeps_webhook: bool) -> None:
     apps.apply("deployer", "v1", spec={"size": 3})
     apps.release("v2", v1=False, v2=True)
     apps.update("editor", "v2", spec={"same": "x"})
     apps.client.call("PATCH", f"{CRDS}/{apps.name}/status", {"status": {"storedVersions": ["v2"]}}, content_type=MERGE)
+    webhook = apps.conversion
+    if not keeps_webhook:
+        apps.conversion = {"strategy": "None"}
     apps.release("v2", v2=True)
     apps.assert_blocked('default/a: cannot determine where the fields of field manager "deployer" have moved; add v1')
+    apps.conversion = webhook
     apps.release("v2", v1=False, v2=True)
     apps.assert_migrates()
     assert apps.owners()["deployer"] == spec_fields("replicas")

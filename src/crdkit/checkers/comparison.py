@@ -131,7 +131,11 @@ def _compare(pair: Difference) -> Iterator[Difference]:
     if deep_equal(before, after):
         return
     values = [value for value in (before, after) if value is not ABSENT and value is not None]
-    if is_empty(before) and is_empty(after):
+    if len(values) == 1 and is_selector(pair.schema) and _has_no_values(values[0]):
+        yield pair._replace(outcome=Outcome.AMBIGUOUS)  # An empty selector matches everything, and none nothing.
+    elif len(values) == 1 and pair.schema is _UNDECLARED and _has_no_values(values[0]):
+        yield pair._replace(outcome=Outcome.EQUIVALENT)
+    elif is_empty(before) and is_empty(after):
         is_ambiguous = before == {} and not _is_map(pair.schema)
         yield pair._replace(outcome=Outcome.AMBIGUOUS if is_ambiguous else Outcome.EQUIVALENT)
     elif all(isinstance(value, dict) for value in values) and (pair.schema.properties or len(values) > 1):
@@ -140,6 +144,16 @@ def _compare(pair: Difference) -> Iterator[Difference]:
         yield from _compare_lists(pair)
     else:
         yield pair._replace(outcome=_outcome(pair.schema, before, after))
+
+
+def is_selector(schema: Structural) -> bool:
+    """Return whether a schema is that of a label selector."""
+    return "matchLabels" in schema.properties
+
+
+def _has_no_values(value: Json) -> bool:
+    """Return whether a value is an object with only nulls, lists and maps that are empty, as Go writes a struct."""
+    return isinstance(value, dict) and all(is_empty(item) and item != "" for item in value.values())
 
 
 def _is_map(schema: Structural) -> bool:
@@ -256,4 +270,4 @@ def _quantity(value: Json) -> Quantity | None:
 def _holds_quantity(schema: Structural) -> bool:
     """Return whether a field's pattern is one for quantities, such as the one that controller-gen writes."""
     matches = compile_pattern(schema.pattern).matches
-    return bool(matches("1") and matches("1Gi") and not matches("text"))
+    return bool(matches("1") and matches("1Gi") and not matches("1text"))

@@ -9,11 +9,10 @@ from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd.schemas import version_schema
 from crdkit.apiextensions.schema import structural
-from crdkit.apiextensions.schema.defaulting import Defaulter
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, value_at
+from crdkit.apimachinery.meta.values import value_at
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.managedfields import type_converter
 from crdkit.apiserver.managedfields.entries import ManagedFields, VersionedSet
@@ -23,6 +22,7 @@ from crdkit.apiserver.managedfields.typed.list_items import InvalidListItem
 from crdkit.apiserver.managedfields.typed.schema import Type
 from crdkit.checkers.comparison import CONVERTIBLE_METADATA
 from crdkit.checkers.remote.client import ApiError, Client
+from crdkit.checkers.versions.migration.lost_values import with_defaults
 from crdkit.checkers.versions.migration.managed_fields import (
     is_empty_at,
     present_fields,
@@ -31,7 +31,7 @@ from crdkit.checkers.versions.migration.managed_fields import (
     version_name,
 )
 from crdkit.checkers.versions.migration.merge_types import fits_merge_types, merge_types_differ
-from crdkit.checkers.versions.migration.object_fields import Field, list_fields
+from crdkit.checkers.versions.migration.object_fields import Field, list_fields, unmanaged_values
 from crdkit.checkers.versions.migration.ownership import Ownership, resolve_ownership
 from crdkit.checkers.versions.migration.probes import Prober, Source
 from crdkit.checkers.versions.migration.sources import Observations, OldFields
@@ -75,17 +75,11 @@ class EntryConverter:
     def _types(self) -> dict[str, Type]:
         return {name: type_converter.from_structural(schema, DEFAULT) for name, schema in self._schemas.items()}
 
-    @cached_property
-    def _defaulter(self) -> Defaulter:
-        return Defaulter(self._schemas[self._api_version])
-
     def lacks_defaults(self, obj: JsonObject) -> bool:
         """Return whether an object lacks defaults of its version, as one that is stored in another version can."""
         if self._crd["spec"].get("preserveUnknownFields"):  # Such a CRD has no defaults.
             return False
-        defaulted = deep_copy(obj)
-        self._defaulter.apply(defaulted)
-        return bool(defaulted != obj)
+        return with_defaults(obj, self._schemas[self._api_version]) != obj
 
     def names_removed_version(self, obj: JsonObject) -> bool:
         """Return whether an object's managedFields name a version that the CRD lacks, so that it cannot be applied."""
@@ -120,7 +114,8 @@ class EntryConverter:
         removed = sorted({entry.api_version for entry in read_entries(obj).values()} - self._versions.keys())
         return [
             f"cannot determine where the fields of field manager {manager} have moved;"
-            f" add {' and '.join(map(version_name, removed))} to the CRD again, with served: false"
+            f" add {' and '.join(map(version_name, removed))} to the CRD again, with served: false,"
+            " and any conversion webhook that it had"
             for manager, entry in self._old_entries(obj).items()
             if not self._keeps_paths(entry, obj)
         ]
@@ -136,7 +131,10 @@ class EntryConverter:
         if entry.api_version in self._versions:
             return not self._changes_merge_type(entry)
         owned = sets.union_all([other.fields for other in read_entries(obj).values()])
-        return fits_merge_types(_convertible(present), self._fields(obj), owned)
+        fields = self._fields(obj)
+        if present != entry.fields and unmanaged_values(fields, owned):
+            return False  # A webhook that was removed together with the version may have moved them.
+        return fits_merge_types(_convertible(present), fields, owned)
 
     def _convert_by_dry_runs(self, path: str, obj: JsonObject) -> Conversion:
         for _ in range(_ATTEMPTS):

@@ -7,6 +7,7 @@ object is stored therefore shows what would be left of it.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.defaulting import Defaulter
@@ -14,9 +15,9 @@ from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ANY_ITEM, METADATA, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, deep_equal
+from crdkit.apimachinery.meta.values import deep_copy, deep_equal, is_empty
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
-from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_zero
+from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_empty_or_zero, is_selector
 from crdkit.checkers.remote.client import Client
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER
@@ -48,20 +49,19 @@ class DryRun(NamedTuple):
     before: JsonObject
     after: JsonObject
 
-    @property
-    def defaulted(self) -> JsonObject:
-        """The object before the write, with the defaults that it lacks if it is stored in another version."""
-        obj: JsonObject = deep_copy(self.before)
-        Defaulter(self.schema).apply(obj)
-        return obj
+
+def with_defaults(obj: JsonObject, schema: Structural) -> JsonObject:
+    """Return a copy of an object with its defaults. A server adds only those of the version that it is stored in."""
+    defaulted: JsonObject = deep_copy(obj)
+    Defaulter(schema).apply(defaulted)
+    return defaulted
 
 
-def write_dry_run(client: Client, path: str, schema: Structural) -> DryRun:
-    """Save the object at the URL path ``path`` unchanged, in a dry run. Raises `ApiError`."""
-    before = client.call("GET", path)
-    patch = {"metadata": {"resourceVersion": before["metadata"]["resourceVersion"]}}
+def write_dry_run(client: Client, path: str, obj: JsonObject, schema: Structural) -> DryRun:
+    """Save ``obj``, which was read from the URL path ``path``, unchanged and in a dry run. Raises `ApiError`."""
+    patch = {"metadata": {"resourceVersion": obj["metadata"]["resourceVersion"]}}
     after = client.call("PATCH", f"{path}?dryRun=All&fieldManager={FIELD_MANAGER}", patch, content_type=MERGE_PATCH)
-    return DryRun(schema, before, after)
+    return DryRun(schema, obj, after)
 
 
 def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
@@ -69,17 +69,30 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
 
     ``written`` is the dry run in the version that the migration writes.
     """
-    defaults = list(compare_resources(written.before, written.defaulted, written.schema))
-    for difference in compare_resources(dry_run.defaulted, dry_run.after, dry_run.schema):
-        if difference.outcome is Outcome.EQUIVALENT or _is_conversion_data(difference, written.before):
-            continue
+    defaults = list(compare_resources(written.before, with_defaults(written.before, written.schema), written.schema))
+    for difference in _differences(dry_run):
         field = FieldPath(ANY_ITEM if isinstance(step, int) else step for step in difference.path)
         detail = str(difference)
         if len(detail) > _MAX_DETAIL_LENGTH:
             detail = f"{detail[:_MAX_DETAIL_LENGTH]}..."
-        is_warning = _is_new_default(difference, defaults) or _is_usually_harmless(difference)
-        message = f"{format_path(field)} {_EFFECTS[difference.outcome]}"
-        yield Problem(message, detail, Severity.WARNING if is_warning else Severity.ERROR)
+        is_expected = _is_new_default(difference, defaults) or _is_rewritten_annotation(difference, written)
+        severity = Severity.WARNING if is_expected or _is_usually_harmless(difference) else Severity.ERROR
+        yield Problem(f"{format_path(field)} {_EFFECTS[difference.outcome]}", detail, severity)
+
+
+def _differences(dry_run: DryRun) -> Iterator[Difference]:
+    """Yield the differences of a dry run that may matter.
+
+    A value that disappears always does. It cannot stand for a default, since the server no longer applies those of
+    the old version.
+    """
+    for difference in compare_resources(with_defaults(dry_run.before, dry_run.schema), dry_run.after, dry_run.schema):
+        if difference.outcome is not Outcome.EQUIVALENT:
+            yield difference
+        elif difference.after is ABSENT and paths.get(dry_run.before, difference.path) not in (ABSENT, None):
+            is_unset = all(is_empty_or_zero(value) for _, value in paths.scalars(difference.before))
+            outcome = Outcome.AMBIGUOUS if is_unset else Outcome.LOST
+            yield difference._replace(outcome=outcome, schema=replace(difference.schema, default=ABSENT))
 
 
 def _is_new_default(difference: Difference, defaults: list[Difference]) -> bool:
@@ -88,18 +101,20 @@ def _is_new_default(difference: Difference, defaults: list[Difference]) -> bool:
     return difference.before is ABSENT and any(deep_equal(difference.after, value) for value in named)
 
 
-def _is_conversion_data(difference: Difference, converted: JsonObject) -> bool:
-    """Return whether an annotation has changed that the webhook consumes in one direction, and writes in the other."""
-    path = difference.path
-    if path.parent != METADATA / "annotations" or difference.outcome is not Outcome.CHANGED:
+def _is_rewritten_annotation(difference: Difference, written: DryRun) -> bool:
+    """Return whether an annotation changes with every write, or is a JSON object in which a conversion keeps data."""
+    if difference.path.parent != METADATA / "annotations" or difference.outcome is not Outcome.CHANGED:
         return False
-    return paths.get(converted, path) is ABSENT
+    converted = paths.get(written.before, difference.path)
+    if converted is ABSENT:
+        return bool(difference.before.startswith("{") and difference.after.startswith("{"))
+    return bool(converted != paths.get(written.after, difference.path))
 
 
 def _is_usually_harmless(difference: Difference) -> bool:
     """Return whether an empty or zero value is omitted or added, as Go does, or a list with keys is reordered."""
-    if difference.outcome is not Outcome.AMBIGUOUS:
+    schema = difference.schema
+    is_marker = schema.type == "object" and not (schema.properties or schema.values or schema.preserve_unknown_fields)
+    if difference.outcome is not Outcome.AMBIGUOUS or is_marker or is_selector(schema):
         return False
-    if difference.before == {}:  # An object without any fields is a marker, and an empty selector matches everything.
-        return bool(difference.schema.properties) and "matchLabels" not in difference.schema.properties
-    return is_zero(difference.before) or is_zero(difference.after) or isinstance(difference.after, list)
+    return is_empty(difference.before) or is_empty(difference.after) or isinstance(difference.after, list)

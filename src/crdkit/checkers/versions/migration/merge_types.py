@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet
 from crdkit.apiserver.managedfields.typed.schema import Type
-from crdkit.checkers.versions.migration.object_fields import Field
+from crdkit.checkers.versions.migration.object_fields import Field, unmanaged_values
 
 
 def merge_types_differ(fields: FieldSet, old: Type, new: Type) -> bool:
@@ -42,9 +42,7 @@ def fits_merge_types(entry: FieldSet, fields: Sequence[Field], owned: FieldSet) 
     if not paths <= {path for field in fields for path in (field.path, *field.keys)}:
         return False
     leaves = paths - {path[:length] for path in paths for length in range(len(path))}
-    for field in fields:
-        if field.is_granular or not field.value or field.value == field.schema.default or sets.has(owned, field.path):
-            continue
+    for field in unmanaged_values(fields, owned):
         if any(field.path[:length] in leaves for length in range(len(field.path))):
             return False
     return True

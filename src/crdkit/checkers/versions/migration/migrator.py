@@ -27,7 +27,7 @@ from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter, uses_webhook
-from crdkit.checkers.versions.migration.lost_values import Problem, find_changed_values, write_dry_run
+from crdkit.checkers.versions.migration.lost_values import Problem, find_changed_values, with_defaults, write_dry_run
 from crdkit.checkers.versions.migration.managed_fields import entry_versions
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, apply_configuration
 
@@ -107,14 +107,14 @@ def predict_losses(crd: JsonObject) -> list[str]:
     too. With one, they are the old versions whose values cannot be read.
     """
     if uses_webhook(crd):
-        unserved = set(_stored_versions(crd)) - {storage_version(crd), *_served_versions(crd)}
+        unserved = set(_stored_versions(crd)) - set(_served_versions(crd))
+        if set(_stored_versions(crd)) <= {storage_version(crd), _write_version(crd)}:
+            unserved.discard(storage_version(crd))  # The dry run then converts in the same way as the write.
         return [
             f"cannot check which values the webhook would lose, because {version} is not served;"
             " serve it until the migration has finished"
             for version in sorted(unserved)
         ]
-    if crd["spec"].get("preserveUnknownFields"):
-        return []
     schemas = _version_schemas(crd)
     targets = dict.fromkeys(filter(None, (storage_version(crd), _write_version(crd))))
     return [
@@ -204,11 +204,15 @@ class Migration:
     def _check_values(self, reference: ObjectReference) -> Iterator[Problem]:
         """Save an object in dry runs: in the version to write, and in each one in which it may be stored."""
         readable = [version for version in _served_versions(self.crd) if version in _stored_versions(self.crd)]
+        dry_runs = {}
         try:
-            dry_runs = {
-                version: write_dry_run(self._client, self._path(reference, version), self._schemas[version])
-                for version in dict.fromkeys([*readable, self._version])
-            }
+            for version in dict.fromkeys([*readable, self._version]):
+                path = self._path(reference, version)
+                obj = self._client.call("GET", path)
+                schema = self._schemas[version]
+                may_be_stored = with_defaults(obj, schema) == obj
+                if may_be_stored or version == self._version:
+                    dry_runs[version] = write_dry_run(self._client, path, obj, schema)
         except ApiError as error:
             # After a conflict, another client has already saved the object in the storage version.
             if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT):
@@ -288,6 +292,9 @@ def _reference(crd: JsonObject, obj: JsonObject) -> ObjectReference:
 
 
 def _version_schemas(crd: JsonObject) -> dict[str, Structural]:
+    """Return the schema of each version. The server neither prunes nor defaults with ``preserveUnknownFields``."""
+    if crd["spec"].get("preserveUnknownFields"):
+        return {version["name"]: Structural(preserve_unknown_fields=True) for version in crd["spec"]["versions"]}
     return {version["name"]: structural.build(version_schema(version) or {}) for version in crd["spec"]["versions"]}
 
 

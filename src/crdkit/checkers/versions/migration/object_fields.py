@@ -5,7 +5,7 @@ A `Path` of managedFields names list items by their keys or values, in the form 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from crdkit.apiextensions.schema.structural import Structural
@@ -13,7 +13,8 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apiserver.managedfields.fieldpath.sets import Path
+from crdkit.apiserver.managedfields.fieldpath import sets
+from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
 from crdkit.apiserver.managedfields.typed.list_items import item_element, item_keys
 from crdkit.apiserver.managedfields.typed.schema import ListType, MapType, Scalar, Type
 from crdkit.checkers.comparison import CONVERTIBLE_METADATA
@@ -116,6 +117,12 @@ def _list_item(parent: Field, index: int, list_: ListType) -> Field:
         is_item=True,
         keys=tuple((*path, f"f:{name}") for name in keys),
     )
+
+
+def unmanaged_values(fields: Sequence[Field], owned: FieldSet) -> list[Field]:
+    """Return the fields that are not in ``owned``, and have a value that is neither empty nor their default."""
+    values = [field for field in fields if not field.is_granular and field.value]
+    return [field for field in values if field.value != field.schema.default and not sets.has(owned, field.path)]
 
 
 def declared_type(root: Type, path: Path) -> Type | None:
