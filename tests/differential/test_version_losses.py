@@ -84,6 +84,8 @@ LOSSES = {
     "values-of-items-swapped": Case(PORTS, [A, B], [A | {"port": 2}, B | {"port": 1}], "spec.x[*].port"),
     "map-value-changed": Case(MAP, {"a": "1"}, {"a": "2"}, "spec.x.*", "spec.x.a"),
     "map-key-dropped": Case(MAP, {"example.com/a": "", "b": "1"}, {"b": "1"}),
+    "unknown-key-nulled": Case(FREE, {"a": {"debug": {}}}, {"a": None}, "spec.x", "spec.x.a"),
+    "unknown-selector-added": Case(FREE, {"a": 1}, {"a": 1, "b": {"selector": {}}}, "spec.x", "spec.x.b"),
     "unknown-field-changed": Case(FREE, {"a": {"b": 1}}, {"a": {"b": 2}}, "spec.x", "spec.x.a.b"),
 }
 HARMLESS = {
@@ -188,6 +190,23 @@ def test_default_of_another_field_does_not_excuse_an_invented_value(server: Serv
         apps.schemas["v2"]["spec"]["properties"]["tls"] = BOOLEAN | {"default": True}
         apps.release("v2", v1=True, v2=True)
         apps.assert_blocked("default/a and 1 other object: spec.x would be added: no value comes back as true")
+
+
+def rename_size(obj: Json, api_version: str) -> Json:
+    names = {"size": "replicas"} if api_version.endswith("v2") else {"replicas": "size"}
+    spec = {names.get(name, name): value for name, value in obj.get("spec", {}).items()}
+    return obj | {"apiVersion": api_version, "spec": spec}
+
+
+def test_default_of_a_renamed_field_is_a_warning(server: Server, tmp_path: Path) -> None:
+    new = struct(replicas=INTEGER | {"default": 1}, shards=INTEGER)
+    schemas = {"v1": {"spec": struct(size=INTEGER, shards=INTEGER)}, "v2": {"spec": new}}
+    with installed_apps(server.url, tmp_path, schemas, rename_size) as apps:
+        apps.apply("deployer", "v1", spec={"shards": 1})
+        apps.release("v2", v1=True, v2=True)
+        result = apps.migrate()
+        assert result.exit_code == 0
+        assert "warning: default/a: spec.size would be added: no value comes back as 1" in result.stderr
 
 
 def test_report_has_the_value_before_and_after(server: Server, tmp_path: Path) -> None:

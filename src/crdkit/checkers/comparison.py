@@ -117,7 +117,8 @@ def _inner(pair: Difference, step: Step, before: Json, after: Json) -> Differenc
 def _compare_field(pair: Difference) -> Iterator[Difference]:
     """Compare a field of an object that is present, where an absent value stands for the default."""
     default = pair.schema.default
-    if default is ABSENT or pair.before is ABSENT or pair.after not in (ABSENT, default):
+    is_defaulted = pair.after in (ABSENT, default) and not isinstance(pair.after, dict)
+    if default is ABSENT or pair.before is ABSENT or not is_defaulted:
         yield from _compare(pair)
     elif any(difference.outcome is not Outcome.EQUIVALENT for difference in _compare(pair._replace(after=default))):
         yield pair._replace(outcome=Outcome.LOST)
@@ -131,9 +132,10 @@ def _compare(pair: Difference) -> Iterator[Difference]:
     if deep_equal(before, after):
         return
     values = [value for value in (before, after) if value is not ABSENT and value is not None]
-    if len(values) == 1 and is_selector(pair.schema) and _has_no_values(values[0]):
-        yield pair._replace(outcome=Outcome.AMBIGUOUS)  # An empty selector matches everything, and none nothing.
-    elif len(values) == 1 and pair.schema is _UNDECLARED and _has_no_values(values[0]):
+    if len(values) == 1 and is_selector(pair.schema) and all(map(is_empty, mapping_at(values[0]).values())):
+        # An empty selector matches everything, and an absent one matches nothing.
+        yield pair._replace(outcome=Outcome.AMBIGUOUS)
+    elif before is ABSENT and pair.schema is _UNDECLARED and _has_only_nulls(after):
         yield pair._replace(outcome=Outcome.EQUIVALENT)
     elif is_empty(before) and is_empty(after):
         is_ambiguous = before == {} and not _is_map(pair.schema)
@@ -151,9 +153,9 @@ def is_selector(schema: Structural) -> bool:
     return "matchLabels" in schema.properties
 
 
-def _has_no_values(value: Json) -> bool:
-    """Return whether a value is an object with only nulls, lists and maps that are empty, as Go writes a struct."""
-    return isinstance(value, dict) and all(is_empty(item) and item != "" for item in value.values())
+def _has_only_nulls(value: Json) -> bool:
+    """Return whether a value is an object whose fields are all null, as Go writes an unset ``metadata``."""
+    return isinstance(value, dict) and all(item is None for item in value.values())
 
 
 def _is_map(schema: Structural) -> bool:

@@ -96,7 +96,7 @@ def diff(
         if fail_on.unchecked:
             coverage = Report()
             manifests.add_to(coverage)
-            unchecked += coverage.findings
+            unchecked += [finding for finding in coverage.findings if finding not in unchecked]
         else:
             reporting.warn_about(manifests, includes_patches=False)
     ignored_fields = values["ignore_field"]

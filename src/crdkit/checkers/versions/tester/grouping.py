@@ -58,6 +58,7 @@ def _distinct(test: RoundTripTest) -> Iterator[Proof]:
 
 
 def _is_about_empty_object(test: RoundTripTest, problem: Problem) -> bool:
+    """Return whether a problem is an object with properties that is ambiguous, as only an empty one can be."""
     node = test.generator.root.find(problem.field)
     return problem.rule is Rule.AMBIGUOUS_VALUE and node is not None and bool(node.properties)
 
