@@ -58,7 +58,7 @@ def rule_result(vector: Result, kube: KubeVersion) -> Result:
     if compiled.message_expression is not None:
         result["messageExpressionMaxCost"] = compiled.message_expression.estimate(types.provider).high
     if compiled.field_path:
-        result["fieldPath"] = compiled.field_path
+        result["fieldPath"] = str(compiled.field_path)
     if "self" in vector:
         result["validate"] = _validated(vector, SchemaRules.of(node, kube, is_root=False), ROOT / "spec", kube)
     return result
@@ -75,7 +75,11 @@ def _validated(vector: Result, rules: SchemaRules | None, path: Any, kube: KubeV
 
 def _serialize(errors: Iterable[FieldError], kube: KubeVersion) -> list[Result]:
     return [
-        {"error": _TYPE_NAME.sub("selfType0", error.text(kube)), "field": error.path, "type": error.kind.reason}
+        {
+            "error": _TYPE_NAME.sub("selfType0", error.text(kube)),
+            "field": error.path_in_message,
+            "type": error.kind.reason,
+        }
         for error in errors
     ]
 

@@ -6,7 +6,8 @@ import pytest
 
 import crdkit
 from crdkit.apimachinery.meta.types import ABSENT
-from crdkit.checkers.versions.tester.problems import Rule, Verb, show
+from crdkit.checkers.comparison import show
+from crdkit.checkers.versions.tester.problems import Rule, Verb
 from tests.support.checkers.conversions import BROKEN, QUESTIONABLE, by_spec
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.differential import Cluster
