@@ -40,7 +40,7 @@ _REFERABLE: Final = ("Secret", "ConfigMap", "ServiceAccount")
 _STARTING: Final = (*_WORKLOADS, "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration")
 _FIELD_START: Final = re.compile(r"\.?(?:metadata|spec|status|data)[.\[]")
 """The type of a condition can have dots too, so only these beginnings make a ``wait`` one for a field."""
-_FIELD_AND_VALUE: Final = re.compile(r"""((?:\['[^']*+'|\["(?:[^"\\]|\\.)*+"|[^=])*+)=(.*)""", re.DOTALL)
+_FIELD_AND_VALUE: Final = re.compile(r"""((?>\['[^']*+'|\["(?>[^"\\]|\\.)*+"|[^=])*+)=(.*)""", re.DOTALL)
 
 
 class ExploreError(Exception):

@@ -86,7 +86,7 @@ def test_coerce_prunes_and_drops_nulls_in_one_pass(case: Case) -> None:
     expected = copy.deepcopy(obj)
     paths = sorted(reference.prune(schema, expected))
     reference.drop_nulls(schema, expected)
-    assert compiled(schema).coerce(obj) == paths
+    assert list(map(str, compiled(schema).coerce(obj))) == paths
     assert fingerprint(obj) == fingerprint(expected)
 
 

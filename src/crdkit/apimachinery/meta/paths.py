@@ -22,12 +22,12 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import ABSENT, Json
 
-_NAME: Final = re.compile(r"(?![0-9]++(?![\w*-]))[\w*-]++")
+_NAME: Final = re.compile(r"(?<![\w*-])(?![0-9]++(?![\w*-]))[\w*-]++")
 """A name cannot be a number, so that ``ports.0`` is not mistaken for an index."""
 _BARE_KEY: Final = re.compile(r"[\w.*][\w./*-]*+")
 _STEP: Final = re.compile(
     rf"""\.(?P<name>{_NAME.pattern})
-    |\[(?:(?P<bare>{_BARE_KEY.pattern})|'(?P<literal>[^']*+)'|(?P<json>"(?:[^"\\]|\\.)*+"))\]""",
+    |\[(?:(?P<bare>{_BARE_KEY.pattern})|'(?P<literal>[^']*+)'|(?P<json>"(?>[^"\\]|\\.)*+"))\]""",
     re.VERBOSE,
 )
 _INDEX: Final = re.compile(r"[0-9]{1,9}")

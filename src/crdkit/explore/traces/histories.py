@@ -31,7 +31,7 @@ FAULT_TYPES: Final = {
 }
 _FIELDS_IN_IDS: Final = (
     re.compile(r"edits:[^:]+:[^:]+:(.+?)(?::[\w*]+)?"),
-    re.compile(r"drift:change:[^:]+:[^\[]+:(.+)"),
+    re.compile(r"drift:change:[^:]+:[^\[]+:(.+)", re.DOTALL),
 )
 
 
