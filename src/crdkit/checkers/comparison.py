@@ -26,7 +26,7 @@ _ZERO_TIME: Final = "0001-01-01T00:00:00Z"
 
 
 class Outcome(enum.Enum):
-    """What a difference means for a value."""
+    """The classification of a difference between two values."""
 
     LOST = enum.auto()
     CHANGED = enum.auto()

@@ -52,7 +52,9 @@ def _has_field(node: Any, name: str, value: str) -> bool:
 
 def _field(node: Any, name: Step) -> _Position | None:
     """Find a field of a YAML mapping. If its key is repeated, the last one counts."""
-    for key, value in reversed(node.value) if node.id == "mapping" else ():
+    if node.id != "mapping":
+        return None
+    for key, value in reversed(node.value):
         if _key_name(key) == name:
             return _Position(int(key.start_mark.line), value)
     return None

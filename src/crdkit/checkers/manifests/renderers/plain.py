@@ -29,7 +29,7 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
 _SECOND_FIELD: Final = re.compile(rb"apiVersion|^metadata:", re.MULTILINE)
-"""What an object has besides a ``kind``, which alone is common in other files, such as ``.vscode/tasks.json``."""
+"""Matches another field of an object. Other files, such as ``.vscode/tasks.json``, often have a ``kind`` too."""
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 

@@ -180,7 +180,7 @@ class Edits:
 
 
 def _zero(element: Element) -> Json:
-    """Return 0 for a number, which Go cannot tell from an absent one, and the value of any other element."""
+    """Return 0 for a number, since Go's ``omitempty`` omits that. Other elements keep their value."""
     return 0 if type(element.value) in (int, float) and element.node.accepts(0) else element.value
 
 
