@@ -198,15 +198,15 @@ def rename_size(obj: Json, api_version: str) -> Json:
     return obj | {"apiVersion": api_version, "spec": spec}
 
 
-def test_default_of_a_renamed_field_is_a_warning(server: Server, tmp_path: Path) -> None:
+def test_default_of_a_renamed_field_needs_force(server: Server, tmp_path: Path) -> None:
     new = struct(replicas=INTEGER | {"default": 1}, shards=INTEGER)
     schemas = {"v1": {"spec": struct(size=INTEGER, shards=INTEGER)}, "v2": {"spec": new}}
     with installed_apps(server.url, tmp_path, schemas, rename_size) as apps:
         apps.apply("deployer", "v1", spec={"shards": 1})
         apps.release("v2", v1=True, v2=True)
-        result = apps.migrate()
-        assert result.exit_code == 0
-        assert "warning: default/a: spec.size would be added: no value comes back as 1" in result.stderr
+        apps.assert_blocked("default/a: spec.size would be added: no value comes back as 1")
+        assert apps.migrate("--force").exit_code == 0
+        assert apps.get()["spec"] == {"replicas": 1, "shards": 1}
 
 
 def test_report_has_the_value_before_and_after(server: Server, tmp_path: Path) -> None:

@@ -14,7 +14,7 @@ from crdkit.apiextensions.schema.defaulting import Defaulter
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ANY_ITEM, METADATA, FieldPath, format_path
-from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, deep_equal, is_empty
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
 from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_empty_or_zero, is_selector
@@ -75,8 +75,7 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
         detail = str(difference)
         if len(detail) > _MAX_DETAIL_LENGTH:
             detail = f"{detail[:_MAX_DETAIL_LENGTH]}..."
-        is_default = _is_new_default(difference, defaults, dry_run.before, written.before)
-        is_expected = is_default or _is_rewritten_annotation(difference, written)
+        is_expected = _is_new_default(difference, defaults) or _is_rewritten_annotation(difference, written)
         severity = Severity.WARNING if is_expected or _is_usually_harmless(difference) else Severity.ERROR
         yield Problem(f"{format_path(field)} {_EFFECTS[difference.outcome]}", detail, severity)
 
@@ -96,20 +95,10 @@ def _differences(dry_run: DryRun) -> Iterator[Difference]:
             yield difference._replace(outcome=outcome, schema=replace(difference.schema, default=ABSENT))
 
 
-def _is_new_default(difference: Difference, defaults: list[Difference], old: JsonObject, new: JsonObject) -> bool:
-    """Return whether an absent field gets one of the ``defaults`` that ``new``, the converted object ``old``, lacks.
-
-    The default may be that of a renamed field, unless the conversion itself has added such a value.
-    """
-    names = [default.path[-1] for default in defaults if deep_equal(default.after, difference.after)]
-    if difference.before is not ABSENT or not names:
-        return False
-    return difference.path[-1] in names or _count(difference.after, new) <= _count(difference.after, old)
-
-
-def _count(value: Json, obj: JsonObject) -> int:
-    """Return how often a value occurs in an object, outside its metadata."""
-    return sum(deep_equal(found, value) for path, found in paths.walk(obj) if path[:1] != METADATA)
+def _is_new_default(difference: Difference, defaults: list[Difference]) -> bool:
+    """Return whether an absent field gets the value that ``defaults`` add to a field of that name, wherever it is."""
+    named = [default.after for default in defaults if default.path[-1] == difference.path[-1]]
+    return difference.before is ABSENT and any(deep_equal(difference.after, value) for value in named)
 
 
 def _is_rewritten_annotation(difference: Difference, written: DryRun) -> bool:
