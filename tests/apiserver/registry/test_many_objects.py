@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-import statistics
-import time
+import sys
+import tracemalloc
 from collections.abc import Awaitable, Callable
+from typing import Any
 
 from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apiserver.controllers.manager import CRDControllers
@@ -15,9 +16,9 @@ from crdkit.apiserver.storage.types import ABSENT
 from tests.support.apiserver.registry import MERGE, Api, kiln
 
 FEW, MANY = 500, 10_000
-AT_ONCE, ROUNDS = 40, 7
-MAX_SLOWDOWN = 1.3
-"""Allows for noise. A cost that grows with the object count would be about ten times higher."""
+REQUESTS = 10
+MAX_EXTRA = MANY - FEW
+"""A request that visits or copies all objects needs at least one more line or byte for each."""
 
 
 async def populated_registry(count: int) -> Api:
@@ -36,37 +37,56 @@ async def populated_registry(count: int) -> Api:
     return api
 
 
-async def create(api: Api, round_: int, number: int) -> int:
-    return (await api.request("create", body=kiln(f"k{number * 12:06}-{round_}", spec={"heat": 1}))).code
+async def create(api: Api, number: int) -> int:
+    return (await api.request("create", body=kiln(f"k{number * 12:06}-new", spec={"heat": 1}))).code
 
 
-async def get(api: Api, round_: int, number: int) -> int:
-    del round_
+async def get(api: Api, number: int) -> int:
     return (await api.request("get", f"k{number * 12:06}")).code
 
 
-async def patch(api: Api, round_: int, number: int) -> int:
-    return (await api.request("patch", f"k{number * 12:06}", {"spec": {"heat": round_}}, type=MERGE)).code
+async def patch(api: Api, number: int) -> int:
+    return (await api.request("patch", f"k{number * 12:06}", {"spec": {"heat": 2}}, type=MERGE)).code
 
 
-async def page(api: Api, round_: int, number: int) -> int:
-    del round_, number
-    return (await api.request("list", query="limit=100")).code
+async def page(api: Api, number: int) -> int:
+    del number
+    return (await api.request("list", query="limit=5")).code
 
 
 async def test_request_cost_is_independent_of_object_count() -> None:
     few, many = await populated_registry(FEW), await populated_registry(MANY)
     for ask in (create, get, patch, page):
-        ratios = [await seconds(ask, many, round_) / await seconds(ask, few, round_) for round_ in range(ROUNDS)]
-        assert statistics.median(ratios) < MAX_SLOWDOWN, ask.__name__
+        few_lines, few_bytes = await lowest_cost(ask, few)
+        many_lines, many_bytes = await lowest_cost(ask, many)
+        assert 0 < many_lines < few_lines + MAX_EXTRA, ask.__name__
+        assert 0 < many_bytes < few_bytes + MAX_EXTRA, ask.__name__
     for api in (few, many):
         await api.registry.stop()
         await api.registry.cache.close()
 
 
-async def seconds(ask: Callable[[Api, int, int], Awaitable[int]], api: Api, round_: int) -> float:
-    """Measure CPU time, which other processes do not affect."""
-    began = time.thread_time()
-    for number in range(AT_ONCE):
-        assert await ask(api, round_, number) in (200, 201)
-    return time.thread_time() - began
+async def lowest_cost(ask: Callable[[Api, int], Awaitable[int]], api: Api) -> tuple[int, int]:
+    """Return the fewest lines that a request runs, and its lowest peak of memory in bytes.
+
+    Unlike CPU time, these are the same on a busy machine. The memory shows a copy that a built-in function makes.
+    """
+    lines = []
+    peaks = []
+
+    def count_line(*_: object) -> Any:
+        lines[-1] += 1
+        return count_line
+
+    previous_tracer = sys.gettrace()
+    for number in range(REQUESTS):
+        lines.append(0)
+        tracemalloc.start()
+        sys.settrace(count_line)
+        try:
+            assert await ask(api, number) in (200, 201)
+            peaks.append(tracemalloc.get_traced_memory()[1])
+        finally:
+            sys.settrace(previous_tracer)
+            tracemalloc.stop()
+    return min(lines), min(peaks)
