@@ -170,6 +170,11 @@ def test_rule_that_only_a_new_enum_value_can_violate(prefix, verdict):
     assert differences(old, with_rule(new, rule))[0] == f"{verdict} .: rule added: {rule}"
 
 
+def test_added_rule_with_a_map_literal():
+    rule = "self in {'a': 1}"
+    assert differences(string(), string(rule)) == [f"review .: rule added: {rule}"]
+
+
 def test_embedded_resource_needs_review():
     embedded = struct({}, **PRESERVE, **{"x-kubernetes-embedded-resource": True})
     expected = "review .: x-kubernetes-embedded-resource changed from true to false"

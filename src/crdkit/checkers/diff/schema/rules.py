@@ -63,7 +63,11 @@ def compare_rules(
     removed = [rule for rule, spec in before.items() if rule not in after and spec not in new.schema.validations]
     for edit in _edits(removed, added):
         message = _describe([before[rule] for rule in edit.removed], [after[rule] for rule in edit.added])
-        unproven = [rule for rule in edit.added if not _is_guaranteed(rule, old, new, altered, was_immutable)]
+        unproven = [
+            rule
+            for rule in edit.added
+            if not _is_guaranteed(rule, after[rule], old, new, altered, was_immutable=was_immutable)
+        ]
         probe = None
         if unproven:
             probe = _probe(old, new, path, {rule: after[rule] for rule in unproven})
@@ -134,13 +138,15 @@ def _source(spec: JsonObject) -> str:
     return " ".join(spec["rule"].split())
 
 
-def _is_guaranteed(rule: _Rule, old: Node, new: Node, altered: set[str], was_immutable: Callable[[], bool]) -> bool:
+def _is_guaranteed(
+    rule: _Rule, spec: JsonObject, old: Node, new: Node, altered: set[str], *, was_immutable: Callable[[], bool]
+) -> bool:
     """Return whether a new rule provably passes for all that the old schema accepts. See `compare_rules`."""
     if rule.optional_old_self:
         return False
     if rule.term in IMMUTABLE and not altered and was_immutable():
         return True
-    if altered & (_hints(old, [_rules(new)[rule]]).fields | _compared_fields(rule, old)):
+    if altered & (_hints(old, [spec]).fields | _compared_fields(rule, old)):
         return False
     if _equality_differs(old, new) and any(term[0] in (*EQUALITY, "@in") for term in subterms(rule.term)):
         return False
