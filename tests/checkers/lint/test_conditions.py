@@ -273,7 +273,8 @@ def test_short_name_is_compared_with_all_names_of_other_crds(name, count):
 def test_only_likely_bugs_are_reported_by_default():
     assert sorted(DEFAULT_RULES) == [
         *("column-path", "column-type", "conversion-loses-fields", "default-under-optional", "empty-range"),
-        *("enum-type", "ignored-keyword", "immutable-but-optional", "pattern-alternation", "required-but-undefined"),
+        *("enum-type", "ignored-keyword", "immutable-but-optional", "immutable-quantity"),
+        *("pattern-alternation", "required-but-undefined"),
         *("rule-reads-optional-field", "scale-path", "set-of-objects", "short-name-taken"),
     ]
 

@@ -13,7 +13,7 @@ from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.report.findings import Report
 from tests.support.checkers.crontabs import make_crd, schema, version
-from tests.support.checkers.widgets import SET
+from tests.support.checkers.widgets import QUANTITY, SET
 
 ROOT = "spec.versions[0].schema.openAPIV3Schema"
 SPEC = f"{ROOT}.properties[spec]"
@@ -203,6 +203,16 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
         make_crd(version_with("a"), version_with("b", "v2", storage=False)),
         [("spec.versions[1].schema", "writing through v2 drops these v1 fields: .spec.a")],
         make_crd(version_with("a"), version_with("a", "v2", storage=False)),
+    ),
+    "immutable-quantity": (
+        field(**QUANTITY, **cel("self == oldSelf")),
+        [
+            (
+                f"{SPEC}.properties[a].x-kubernetes-validations",
+                'an update is rejected if it only writes .spec.a back as "1" instead of 1',
+            )
+        ],
+        field(**QUANTITY),
     ),
     "set-of-objects": (
         field(type="array", items={"type": "object", "x-kubernetes-map-type": "atomic"}, **SET),

@@ -6,6 +6,7 @@ from functools import partial
 
 PRESERVE = {"x-kubernetes-preserve-unknown-fields": True}
 INT_OR_STRING = {"x-kubernetes-int-or-string": True}
+QUANTITY = INT_OR_STRING | {"pattern": r"^[0-9]+(\.[0-9]+)?([KMG]i|[mkMG])?$"}
 SET = {"x-kubernetes-list-type": "set"}
 
 
@@ -55,3 +56,11 @@ def manifest(*versions, plural="widgets", names=None, **spec):
 
 def widget(spec, name="one", **fields):
     return {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": name}, "spec": spec, **fields}
+
+
+def v1beta1_manifest(schema=None, plural="widgets"):
+    """Return a CRD in apiextensions.k8s.io/v1beta1, which preserves unknown fields and needs no schema."""
+    crd = manifest({"name": "v1", "served": True, "storage": True}, plural=plural)
+    if schema:
+        crd["spec"]["validation"] = {"openAPIV3Schema": schema}
+    return crd | {"apiVersion": "apiextensions.k8s.io/v1beta1"}

@@ -3,21 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
 from typing import Any, Final, TypeVar
 
 from crdkit.apiextensions.crd.model import CRD
 from crdkit.apiextensions.crd.warnings import format_warnings
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.lint import cel_rules, crd_rules, node_rules, value_rules, version_rules
+from crdkit.checkers.lint import cel_rules, client_rules, crd_rules, node_rules, value_rules, version_rules
 from crdkit.checkers.lint.crd_rules import CRDWithPeers
-from crdkit.checkers.lint.rules import Rule, root
+from crdkit.checkers.lint.rules import Rule, Violation, root
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.report.findings import Finding, Report, Severity, field_text
 from crdkit.checkers.validate.crds import ValidCRD, check_crds
 
+_VERSION_RULES: Final = (*version_rules.RULES, *client_rules.RULES)
 _NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
-RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *version_rules.RULES, *_NODE_RULES)
+RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *_VERSION_RULES, *_NODE_RULES)
 DEFAULT_RULES: Final = frozenset(rule.id for rule in RULES if rule.severity is not Severity.NOTE)
 _Target = TypeVar("_Target")
 
@@ -49,33 +51,35 @@ def add_rule_findings(report: Report, valid_crds: Iterable[ValidCRD], enabled: f
         previous.append(crd)
 
 
-def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], FieldPath, str]]) -> Iterator[Finding]:
-    """Turn a CRD's ``(rule, path, message)`` lint violations into findings with line numbers.
+def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], Violation]]) -> Iterator[Finding]:
+    """Turn a CRD's lint violations into findings with line numbers.
 
     Repeats are dropped, since several versions or fields often have the same generated schema.
     """
     reported: set[tuple[str, str]] = set()
-    for rule, path, message in violations:
+    for rule, (path, message, details) in violations:
         if (rule.id, message) in reported:
             continue
         reported.add((rule.id, message))
         line = valid.document.line(path)
-        yield Finding(valid.subject, line, rule.severity, field_text(path), message, rule.id, rule.why, rule.fix)
+        finding = Finding(valid.subject, line, rule.severity, field_text(path), message, rule.id, rule.why, rule.fix)
+        yield replace(finding, details=details or {})
 
 
-def _violations(crd: CRD, previous: list[CRD], enabled: frozenset[str]) -> Iterator[tuple[Rule[Any], FieldPath, str]]:
+def _violations(crd: CRD, previous: list[CRD], enabled: frozenset[str]) -> Iterator[tuple[Rule[Any], Violation]]:
     yield from _apply(crd_rules.RULES, crd, ROOT, enabled)
     yield from _apply(crd_rules.PEER_RULES, CRDWithPeers(crd, previous), ROOT, enabled)
     for index, version in enumerate(crd.versions):
         path = (SPEC / "versions").index(index)
-        yield from _apply(version_rules.RULES, version, path, enabled)
+        yield from _apply(_VERSION_RULES, version, path, enabled)
         for node in root(version).walk():
             yield from _apply(_NODE_RULES, node, path, enabled)
 
 
 def _apply(
     rules: Iterable[Rule[_Target]], target: _Target, path: FieldPath, enabled: frozenset[str]
-) -> Iterator[tuple[Rule[Any], FieldPath, str]]:
+) -> Iterator[tuple[Rule[Any], Violation]]:
     for rule in rules:
         if rule.id in enabled:
-            yield from ((rule, path.join(violation.path), violation.message) for violation in rule.check(target))
+            for violation in rule.check(target):
+                yield rule, violation._replace(path=path.join(violation.path))

@@ -30,6 +30,8 @@ class Violation(NamedTuple):
 
     path: FieldPath
     message: str
+    details: JsonObject | None = None
+    """The proof of the problem, such as an example."""
 
 
 @record
