@@ -11,11 +11,13 @@ from crdkit.checkers.diff.objects import check_objects
 from crdkit.checkers.diff.revisions import Revision
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.options import ReadOptions
-from tests.support.checkers.widgets import integer, manifest, string, struct, version, widget
+from tests.support.checkers.widgets import array, integer, manifest, string, struct, version, widget
 
 A = struct({"a": integer()})
 SMALL = struct({"a": integer(maximum=5)})
 RATCHETS = "becomes invalid; ratcheting allows updates that leave these values alone"
+DEFAULT = struct({"a": integer(default=1)})
+DEFAULTED = "is changed by new defaults"
 REJECTED = "becomes invalid; updates are rejected"
 MANAGED = {"metadata": {"name": "one", "managedFields": [{"apiVersion": f"example.com/v{n}"} for n in (1, 2, 3)]}}
 
@@ -42,6 +44,10 @@ def crd(spec):
     return manifest(version(spec))
 
 
+def stored_as(spec):
+    return manifest(version(A, storage=False), version(spec, "v2", storage=True))
+
+
 def with_status(status):
     return manifest(version(root=struct({"spec": A, "status": status}), subresources={"status": {}}))
 
@@ -62,7 +68,14 @@ def webhook(url, review_version="v1"):
         (crd(struct({"a": integer(default=6)})), crd(SMALL), widget({}), [RATCHETS, "spec.a"]),
         (crd(A), manifest(), widget({"a": 1}), ["loses fields", "spec.a"]),
         (crd(struct({"a": integer(nullable=True)})), crd(A), widget({"a": None}), ["loses fields", "spec.a"]),
-        (crd(A), crd(struct({"a": integer(default=1)})), widget({}), []),
+        (crd(A), crd(struct({"a": integer(default=1)})), widget({}), [DEFAULTED, "spec.a"]),
+        (crd(A), crd(DEFAULT), widget({"a": 0}), []),
+        (crd(DEFAULT), crd(struct({"a": integer(default=2)})), widget({}), []),
+        (crd(DEFAULT), crd(A), widget({}), []),
+        (crd(struct({"x": A})), crd(struct({"x": DEFAULT})), widget({}), []),
+        (crd(array(A)), crd(array(DEFAULT)), widget([{"a": 1}, {}]), [DEFAULTED, "spec[1].a"]),
+        (stored_as(A), stored_as(DEFAULT), widget({}), [DEFAULTED, "spec.a"]),
+        (stored_as(DEFAULT), stored_as(DEFAULT), widget({}), []),
         (crd(A), manifest(plural="gadgets"), widget({}), [REJECTED, "its CRD is removed"]),
         (crd(A), manifest(version(A, "v2", storage=True)), widget({}), [REJECTED, "apiVersion"]),
         (with_status(integer()), with_status(integer("self > oldSelf")), widget({}, status=1), [REJECTED, "status"]),

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from crdkit.apimachinery.meta.paths import format_path
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apiserver.conversion.losses import find_pruned_fields
-from crdkit.checkers.comparison import removed_fields
+from crdkit.checkers.comparison import compare, removed_fields, show
 from crdkit.checkers.diff.revisions import Revision, compared_names
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.dry_run.result import ValidationResult
@@ -20,7 +20,7 @@ from crdkit.checkers.versions.migration.managed_fields import entry_versions
 
 @dataclass(frozen=True)
 class AffectedObject:
-    """An existing custom resource that a CRD change makes invalid or causes to lose fields.
+    """An existing custom resource that a CRD change makes invalid, or causes to lose or gain fields.
 
     ``errors`` are its new validation errors, and ``pruned`` are the fields it would lose. ``updatable`` means that
     ratcheting (KEP-4008) still allows updates that leave the invalid values unchanged.
@@ -36,16 +36,23 @@ class AffectedObject:
     """The removed versions that its managedFields name, which make server-side apply fail."""
     unconverted_versions: list[str] = field(default_factory=list)
     """The other versions that its managedFields name, if their fields differ and the conversion webhook is removed."""
+    defaulted: JsonObject = field(default_factory=dict)
+    """The values that new defaults give it, by the path of their field."""
 
     def describe(self) -> Iterator[str]:
         """Yield the effect on the object, and then each of its causes."""
         if self.errors:
             allowed = "ratcheting allows updates that leave these values alone"
             yield f"becomes invalid; {allowed if self.updatable else 'updates are rejected'}"
+        elif self.pruned:
+            yield "loses fields"
+        elif self.stale_versions or self.unconverted_versions:
+            yield "can no longer be changed with server-side apply"
         else:
-            yield "loses fields" if self.pruned else "can no longer be changed with server-side apply"
+            yield "is changed by new defaults"
         yield from self.errors
         yield from (f"{path}: pruned" for path in self.pruned)
+        yield from (f"{path}: set to {show(value)}" for path, value in self.defaulted.items())
         remedy = "run crdkit versions migrate-storage first"
         for version in self.stale_versions:
             yield f"metadata.managedFields: names the removed version {version}; {remedy}"
@@ -57,7 +64,7 @@ class AffectedObject:
 class ObjectReport:
     """The result of checking existing custom resources against changed CRDs.
 
-    ``affected`` lists those that become invalid or lose fields. ``skipped`` counts objects of other kinds or
+    ``affected`` lists those that become invalid or change. ``skipped`` counts objects of other kinds or
     versions. ``files`` has what was loaded from each source that is not a cluster.
     """
 
@@ -68,7 +75,7 @@ class ObjectReport:
 
 
 def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -> ObjectReport:
-    """Find the custom resources, in files or clusters, that the new CRDs would invalidate or prune.
+    """Find the custom resources, in files or clusters, that the new CRDs would invalidate or change.
 
     Raises `NoInput` if a source is unreadable or the files contain no such resources to check.
     """
@@ -79,7 +86,7 @@ def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -
         if source.startswith(sources.CLUSTER):
             documents: Iterable[Document] = _fetch(source, crds, new)
         else:
-            report.files.append(loading.load([source], new.options))
+            report.files.append(loading.load([source], old.options))
             documents = parsed(report.files[-1].distinct())
         for document in documents:
             crd = served.get((str(document.value.get("apiVersion")), str(document.value.get("kind"))))
@@ -127,8 +134,26 @@ def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | No
         name for name in entry_versions(document.value) if old.stored.version(name) and not new.stored.version(name)
     )
     unconverted = _unconverted_versions(document.value, old, new)
-    affected = AffectedObject(source, old.kind, name, errors, pruned, updatable, stale, unconverted)
-    return affected if errors or pruned or stale or unconverted else None
+    defaulted = _new_defaults(stored, old, new)
+    affected = AffectedObject(source, old.kind, name, errors, pruned, updatable, stale, unconverted, defaulted)
+    return affected if errors or pruned or stale or unconverted or defaulted else None
+
+
+def _new_defaults(obj: JsonObject, old: CRD, new: CRD) -> JsonObject:
+    """Return the values, by path, that only the defaults of the new CRD give to an existing object."""
+    if obj["apiVersion"].rpartition("/")[2] not in new.versions:
+        return {}
+    before = _with_defaults(obj, old)
+    differences = compare(before, _with_defaults(before, new))
+    return {format_path(added.path): added.after for added in differences if added.after is not ABSENT}
+
+
+def _with_defaults(obj: JsonObject, crd: CRD) -> JsonObject:
+    """Return an object with the defaults of its version, and those that reading it from the storage version adds."""
+    defaulted = crd.default(obj)
+    if not crd.uses_webhook:
+        crd.stored.storage_version.compiled.apply_defaults(defaulted)
+    return crd.prune(defaulted)
 
 
 def _unconverted_versions(obj: JsonObject, old: CRD, new: CRD) -> list[str]:
