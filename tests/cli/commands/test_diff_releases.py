@@ -39,16 +39,16 @@ def shared_type():
 @pytest.mark.parametrize(
     ("output", "mark", "count"),
     [
-        ("text", "\n  breaking ", 2),
-        ("text", "# Accepted before", 2),
-        ("markdown", "- **breaking**", 2),
-        ("github", "::error ", 2),
-        ("sarif", '"ruleId"', 2),
-        ("json", '"outcome"', 2),
-        ("junit", "<failure ", 4),
+        ("text", "\n  breaking ", 1),
+        ("text", "# Accepted before", 1),
+        ("markdown", "- **breaking**", 1),
+        ("github", "::error ", 1),
+        ("sarif", '"ruleId"', 1),
+        ("json", '"outcome"', 1),
+        ("junit", "<failure ", 2),
     ],
 )
-def test_change_to_a_shared_type_is_one_entry_with_its_places(output, mark, count):
+def test_same_change_in_several_fields_is_one_entry_with_its_places(output, mark, count):
     report = run(f"diff old new -o {output}").stdout
     assert report.count(mark) == count
     assert all(text in report for text in ("spec.x.oauth.url", "spec.y.oauth.url", "widgets", "gadgets"))
@@ -104,13 +104,6 @@ def test_ignored_field_does_not_hide_a_failure_of_the_whole_object():
     result = run("diff old new --ignore-field spec.a")
     assert result.exit_code == 1
     assert result.stdout.endswith("1 breaking, 0 review, 0 compatible (2 ignored)\n")
-
-
-def test_rule_on_a_type_is_one_entry_whatever_its_fields_are_called():
-    for name, rules in (("old", []), ("new", ["has(self.a)"])):
-        shared, other = struct({"a": integer()}, *rules), struct({"a": integer(), "b": integer()}, *rules)
-        write({name: manifest(version(struct({"x": shared, "y": shared, "z": other})))})
-    assert [paths for paths, _ in places("")] == [["spec.x", "spec.y"], ["spec.z"]]
 
 
 @pytest.mark.parametrize(

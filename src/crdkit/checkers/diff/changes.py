@@ -71,8 +71,6 @@ class Change:
     proof: Proof | None = None
     undecided: bool = False
     """Whether the change needs review only because it was neither proven breaking nor shown to be safe."""
-    declaration: str = ""
-    """Identifies the field or type that changed, wherever it is used. It is empty if only ``path`` does."""
     kubernetes_type: str = ""
     """The embedded Kubernetes type that the change only follows, such as ``core.v1.Container``, if any."""
     aspect: Aspect = Aspect.CONSTRAINT

@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.diff.changes import Aspect
-from crdkit.checkers.diff.schema.declarations import group
+from crdkit.checkers.diff.report.entries import group
 from tests.support.checkers.version_changes import SCALE, SELECTOR, STATUS, changes, described, webhook
 from tests.support.checkers.widgets import (
     PRESERVE,

@@ -143,7 +143,7 @@ def test_root_has_no_path():
 
 
 def test_places_are_listed_without_what_the_heading_says():
-    first, second = (replace(REVIEW, path=parse(f"spec.{name}.tls.a"), declaration="a") for name in "xy")
+    first, second = (replace(REVIEW, path=parse(f"spec.{name}.tls.a")) for name in "xy")
     assert render(Output.TEXT, first, second).splitlines()[:-1] == [
         "widgets v1",
         "  review      *.tls.a (2 places): changed",

@@ -97,7 +97,6 @@ def _change(mismatch: Mismatch, message: str, proof: Proof | None = None) -> Cha
         Verdict.BREAKING if proof else Verdict.REVIEW,
         message,
         proof,
-        declaration=message,  # One entry lists all fields with the same mismatch.
         aspect=Aspect.REMOVAL if is_lacking else mismatch.aspect,
         fails_apply=mismatch.aspect is Aspect.TYPE,
     )

@@ -10,7 +10,6 @@ from crdkit.apimachinery.meta.paths import ROOT, STATUS, FieldPath
 from crdkit.checkers.diff.changes import Aspect, Change, Difference, Probe, Proof, Verdict, compatible_if, version_path
 from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.proofs.writes import prove
-from crdkit.checkers.diff.schema.declarations import declaration
 from crdkit.checkers.diff.schema.embedded_types import followed_type
 from crdkit.checkers.diff.schema.schemas import compare_schemas, is_set_of_objects
 from crdkit.checkers.dry_run.crd import CRD
@@ -85,6 +84,8 @@ class VersionComparison:
         new = self._new
         proof = self._prove(difference)
         verdict = Verdict.BREAKING if proof or self._loses_stored_field(difference) else difference.verdict
+        if difference.aspect is Aspect.ADDITION and old.version.compiled.preserve_unknown_fields:
+            verdict = Verdict.REVIEW  # The objects of a legacy CRD may already have any value in the field.
         return Change(
             new.crd.name,
             new.version.name,
@@ -93,7 +94,6 @@ class VersionComparison:
             difference.message,
             proof,
             undecided=verdict is Verdict.REVIEW and not difference.affects_storage,
-            declaration=declaration(difference, old.root, new.root),
             kubernetes_type=followed_type(difference, old.root, new.root),
             aspect=difference.aspect,
             fails_apply=self._becomes_set_of_objects(difference),

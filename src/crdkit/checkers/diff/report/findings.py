@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.diff.objects import AffectedObject
-from crdkit.checkers.diff.schema.declarations import Entry
+from crdkit.checkers.diff.report.entries import Entry
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.lines import schema_path
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text

@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.diff.changes import Change, Proof, Verdict
 from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
 from crdkit.checkers.diff.report import findings
-from crdkit.checkers.diff.schema.declarations import Entry, Place, group
+from crdkit.checkers.diff.report.entries import Entry, Place, group
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import FailOn, Finding, Report, field_text

@@ -1,34 +1,15 @@
-"""Recognizes one change at several places, as it appears when a generator expands a shared type at each of its uses."""
+"""Combines the same change at several places into one entry of a report."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.diff.changes import Aspect, Change, Difference
-from crdkit.checkers.diff.schema.schemas import type_name
-from crdkit.checkers.samples.nodes import Node
-
-_FIELD_ASPECTS: Final = (Aspect.ADDITION, Aspect.REMOVAL, Aspect.REQUIRED, Aspect.DEFAULT)
-"""The aspects that belong to a field of an object, and not to the field's type."""
-
-
-def declaration(difference: Difference, old: Node, new: Node) -> str:
-    """Return a text that is the same for all uses of the type or field that a difference is about.
-
-    ``old`` and ``new`` are the root schemas. An object type is known by the names of its properties, and a field by
-    its own name and type, since a struct can be inlined in different objects.
-    """
-    path = difference.path
-    node = new.find(path) or old.find(path)
-    if node and node.properties and difference.aspect not in _FIELD_ASPECTS:
-        return repr(sorted(node.properties))
-    last_field = max((index for index, step in enumerate(path) if isinstance(step, str)), default=0)
-    return f"{format_path(path[last_field:])} {type_name(node.schema) if node else 'undeclared'}"
+from crdkit.checkers.diff.changes import Change
 
 
 class Place(NamedTuple):
@@ -83,15 +64,9 @@ class Entry:
 
 
 def group(changes: Iterable[Change]) -> list[Entry]:
-    """Combine the changes that have the same verdict and message, and the same declaration or the same path."""
-    declarations: dict[tuple[object, ...], str] = {}
-    groups: dict[tuple[str, ...], list[Change]] = defaultdict(list)
+    """Combine the changes that have the same verdict and message."""
+    groups: dict[tuple[object, ...], list[Change]] = defaultdict(list)
     for change in changes:
-        effect = change.label, change.message, change.kubernetes_type
-        place = *effect, change.crd, change.path
-        # The versions of a CRD often declare a type with slightly different fields, so the first one decides.
-        if place not in declarations:
-            declarations[place] = change.declaration or format_path(change.path)
-        key = *effect, declarations[place]
-        groups[key].append(change)
+        is_in_schema = change.version is not None
+        groups[is_in_schema, change.label, change.message, change.kubernetes_type].append(change)
     return list(map(Entry, groups.values()))
