@@ -1,18 +1,16 @@
 """Shows on a running server that each problem which ``crdkit diff`` reports for a release really occurs."""
 
-import subprocess
+import json
 from contextlib import closing
 
 import pytest
 
 from crdkit.apimachinery.meta.paths import format_path
 from tests.support.checkers.repository import write
-from tests.support.checkers.widgets import SET, array, integer, keyed, manifest, string, struct, version
+from tests.support.checkers.widgets import QUANTITY, SET, array, integer, keyed, string, struct, version
 from tests.support.cli.diff import run
 from tests.support.conversion_webhook import conversion_webhook
-from tests.support.differential import CRDS, Cluster
-from tests.support.programs import needs_helm
-from tests.support.waiting import wait_until
+from tests.support.differential import Cluster
 
 A = struct({"a": integer()})
 AB = struct({"a": integer(), "b": integer()})
@@ -20,7 +18,6 @@ SCALE = {"specReplicasPath": ".spec.a", "statusReplicasPath": ".status.a"}
 STATUS = {"status": {}}
 ITEM = struct({"a": integer()}, required=["a"], **{"x-kubernetes-map-type": "atomic"})
 SET_ERROR = "associative list without keys has an element that's a map type"
-CHART = {"apiVersion": "v2", "name": "chart", "version": "1.0.0"}
 
 
 @pytest.fixture
@@ -291,57 +288,27 @@ def test_rollback_of_an_added_version_breaks_apply_for_the_objects_that_used_it(
     assert "invalid group/version: example.com/v2" in cluster.apply("v1", {"a": 2}).body["message"]
 
 
-@pytest.fixture
-def upgrade(server, cluster, tmp_path, monkeypatch):
-    """Return a function that installs or upgrades one Helm release from a chart in the working directory."""
+def test_new_default_changes_an_existing_object(cluster, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    kubeconfig = {
-        "current-context": "a",
-        "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
-        "clusters": [{"name": "a", "cluster": {"server": server.url, "insecure-skip-tls-verify": True}}],
-        "users": [{"name": "a", "user": {"token": "admintoken"}}],
-    }
-    write({"config": kubeconfig, "old/Chart.yaml": CHART, "new/Chart.yaml": CHART})
-
-    def run_helm(chart, *options):
-        command = ["helm", "upgrade", "--install", "--kubeconfig=config", cluster.plural, chart, *options]
-        return subprocess.run(command, check=False, capture_output=True, text=True).stderr
-
-    return run_helm
-
-
-@needs_helm
-def test_helm_upgrade_leaves_the_crds_of_a_chart_alone(cluster, upgrade):
-    first = cluster.crd(version(A))
-    write({"old/crds/a.yaml": first})
-    write({"new/crds/a.yaml": cluster.crd(version(AB)), "new/crds/b.yaml": manifest(plural="lateaddeds")})
-    assert run("diff old new").stdout.count("helm upgrade skips") == 2
-    assert "Error" not in upgrade("old") + upgrade("new")
-    cluster.wait_for(first)
-    cluster.create("v1", {"a": 1, "b": 2})
-    assert cluster.get("v1")["spec"] == {"a": 1}
-    assert cluster.send("GET", f"{CRDS}/lateaddeds.example.com").status == 404
-
-
-@needs_helm
-@pytest.mark.parametrize(("annotations", "status"), [({}, 404), ({"helm.sh/resource-policy": "keep"}, 200)])
-def test_helm_upgrade_deletes_a_crd_that_leaves_the_templates(cluster, upgrade, annotations, status):
-    crd = cluster.crd(version(A))
-    crd["metadata"]["annotations"] = annotations
-    write({"old/templates/a.yaml": crd, "new/crds/a.yaml": crd})
-    assert ("helm upgrade deletes it" in run("diff old new").stdout) == (status == 404)
-    assert "Error" not in upgrade("old")
-    cluster.wait_for(crd)
+    cluster.install(version(AB))
     cluster.create("v1", {"a": 1})
-    assert "Error" not in upgrade("new")
-    wait_until(lambda: cluster.send("GET", cluster.path("v1")).status == status)
+    write({"old.json": cluster.installed, "object.json": cluster.get("v1")})
+    cluster.install(version(struct({"a": integer(default=5), "b": integer(default=2)})))
+    write({"new.json": cluster.installed})
+    report = json.loads(run("diff old.json new.json --objects object.json -o json").stdout)
+    assert [affected["defaulted"] for affected in report["objects"]["affected"]] == [{"spec.b": 2}]
+    assert cluster.get("v1")["spec"] == {"a": 1, "b": 2}
 
 
-@needs_helm
-def test_helm_upgrade_fails_for_a_crd_that_becomes_a_template(cluster, upgrade):
-    crd = cluster.crd(version(A))
-    write({"old/crds/a.yaml": crd, "new/templates/a.yaml": crd})
-    assert "invalid ownership metadata" in run("diff old new").stdout
-    assert "Error" not in upgrade("old")
-    assert "invalid ownership metadata" in upgrade("new")
-    assert "Error" not in upgrade("new", "--take-ownership")
+def test_immutable_section_rejects_a_quantity_that_is_written_back(cluster, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    cluster.install(version(struct({"cpu": QUANTITY}, "self == oldSelf")))
+    write({"crd.json": cluster.installed})
+    (finding,) = json.loads(run("lint crd.json --only-rule immutable-quantity -o json").stdout)["findings"]
+    cluster.create("v1", finding["example"]["spec"])
+    cluster.label("v1")
+    written_back = cluster.get("v1") | {"spec": {"cpu": "1"}}
+    response = cluster.send("PUT", cluster.path("v1"), written_back)
+    assert (response.status, "failed rule: self == oldSelf" in response.body["message"]) == (422, True)
+    cluster.install(version(struct({"cpu": QUANTITY}, "quantity(string(self.cpu)) == quantity(string(oldSelf.cpu))")))
+    assert cluster.send("PUT", cluster.path("v1"), written_back).status == 200

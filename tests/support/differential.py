@@ -14,6 +14,15 @@ CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _NUMBERS = count()
 
 
+def kubeconfig(server):
+    return {
+        "current-context": "a",
+        "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+        "clusters": [{"name": "a", "cluster": {"server": server.url, "insecure-skip-tls-verify": True}}],
+        "users": [{"name": "a", "user": {"token": "admintoken"}}],
+    }
+
+
 class Cluster:
     """Installs the releases of one CRD on a server, and works with its object ``example``."""
 

@@ -6,18 +6,24 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
+from typing import Final
 
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.diff.changes import Change, Verdict
-from crdkit.checkers.diff.release.charts import moves_in_chart, skipped_by_upgrade
+from crdkit.checkers.diff.release.charts import ChartUpgrade, chart_directory, is_created_by_install
 from crdkit.checkers.diff.release.crds import diff_crds
+from crdkit.checkers.diff.release.legacy import load_installed, load_stored, pruning_changes
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests import files, git, loading, sources
+from crdkit.checkers.manifests.coverage import RenderedChart
 from crdkit.checkers.manifests.documents import Document, NoInput, parsed
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.renderers.helm.rendering import NOT_AS_UPGRADE
+
+_MAYBE_REMOVED: Final = "CRD removed, or in a part that is not rendered"
 
 
 class Revision:
@@ -34,6 +40,7 @@ class Revision:
         self.copies: dict[str, list[Document]] = {}
         """All manifests of each CRD, such as one in ``config/crd`` and one in a chart. `documents` has the first."""
         self.options = options
+        self._is_old = is_old
         locations = git.with_paths(source, [other], is_base=is_old)
         self._is_base = is_old and git.is_revision_path(locations[0])
         self.manifests = loading.load(locations, replace(options, is_base=self._is_base))
@@ -43,7 +50,9 @@ class Revision:
                 for document in parsed([item]):
                     if is_crd(document.value):
                         self._add(document)
-        if not (self.documents or self.is_cluster or (self.manifests.warnings and self._is_base)):
+        # A chart without CRDs can be compared, since an upgrade to it deletes the old ones.
+        has_charts = self.manifests.charts and not self.manifests.unrendered
+        if not (self.documents or self.is_cluster or has_charts or (self.manifests.warnings and self._is_base)):
             with self._tolerating(source):
                 raise NoInput(f"no CRDs found in {source}")
 
@@ -63,12 +72,22 @@ class Revision:
                 self.load(name)
         return name in self._loaded
 
+    def copies_in(self, chart: RenderedChart | None, name: str) -> list[Document]:
+        """Return the manifests of a CRD in a rendered chart, or for None those outside all of them."""
+        copies = self.copies.get(name, [])
+        if chart is None:
+            return [copy for copy in copies if not copy.template]
+        return [copy for copy in copies if copy.template and copy.origin.overlay == chart.overlay]
+
     def _add(self, document: Document) -> None:
         match document.value:
             case {"metadata": {"name": str(name)}}:
                 first = self.documents.setdefault(name, document)
                 self.copies.setdefault(name, []).append(document)
-                if not deep_equal(_without_webhook_address(first.value), _without_webhook_address(document.value)):
+                is_same_template = (first.origin, first.template) == (document.origin, document.template)
+                if is_same_template and first.is_kept and not document.is_kept:
+                    self.documents[name] = document  # An upgrade renders it differently from an installation.
+                elif not deep_equal(_without_webhook_address(first.value), _without_webhook_address(document.value)):
                     places = [item.origin.label or item.file for item in (first, document)]
                     raise NoInput(f"{' and '.join(places)} define {name} differently")
             case _:
@@ -80,8 +99,11 @@ class Revision:
             document = self.documents[name]
             # An exported CRD has server-set metadata, which a create may not have.
             metadata = {"name": name, "annotations": document.value["metadata"].get("annotations")}
+            load = load_installed if self._is_old else CRD.from_manifest
+            if self.is_cluster:
+                load = load_stored
             try:
-                self._loaded[name] = CRD.from_manifest(document.value | {"metadata": metadata}, self.options.kube)
+                self._loaded[name] = load(document.value | {"metadata": metadata}, self.options.kube)
             except InvalidCRD as error:
                 raise NoInput(f"{document.file}:{document.line()}: {error}") from error
         return self._loaded[name]
@@ -96,6 +118,14 @@ def _without_webhook_address(crd: JsonObject) -> Json:
     return spec
 
 
+def read_revisions(old_source: str, new_source: str, options: ReadOptions) -> tuple[Revision, Revision]:
+    """Read both revisions. The charts of the new one are rendered as an upgrade in a cluster with the old CRDs."""
+    old = Revision(old_source, new_source, options, is_old=True)
+    installed = [copy for copies in old.copies.values() for copy in copies if is_created_by_install(copy)]
+    installed.sort(key=lambda copy: bool(copy.template))  # The last copy counts, and only a chart's has a release.
+    return old, Revision(new_source, old_source, replace(options, is_update=True, installed_crds=tuple(installed)))
+
+
 def compared_names(old: Revision, new: Revision) -> list[str]:
     """Return the sorted names of the CRDs that exist in ``old``, in ``new`` or in both.
 
@@ -108,29 +138,74 @@ def compared_names(old: Revision, new: Revision) -> list[str]:
 def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: bool = False) -> list[Change]:
     """Return the changes to one CRD, which may have been added or removed. Raises `NoInput` if it is invalid."""
     if name not in new.documents:
-        known = {entry.cause for entry in old.manifests.unrendered}
-        directory = old.documents[name].origin.overlay.path
-        entries = [entry for entry in new.manifests.unrendered if entry.cause not in known]
-        unrendered = (Path(files.relative_path(entry.file)) for entry in entries)
-        if directory and any(file.parent == Path(directory) for file in unrendered):
-            return [Change(name, None, ROOT, Verdict.REVIEW, "CRD removed, or in a part that is not rendered")]
-        return [Change(name, None, ROOT, Verdict.BREAKING, "CRD removed")]
+        return _chart_changes(old, new, name, is_changed=False) or [_removal(old, new, name)]
+    changes = _spec_changes(old, new, name, checks_objects=checks_objects)
+    return changes + _chart_changes(old, new, name, is_changed=bool(changes))
+
+
+def _removal(old: Revision, new: Revision, name: str) -> Change:
+    directory = old.documents[name].origin.overlay.path
+    unrendered = (Path(files.relative_path(file)) for file in _newly_unrendered(old, new))
+    if directory and any(file.parent == Path(directory) for file in unrendered):
+        return Change(name, None, ROOT, Verdict.REVIEW, _MAYBE_REMOVED)
+    return Change(name, None, ROOT, Verdict.BREAKING, "CRD removed")
+
+
+def _newly_unrendered(old: Revision, new: Revision) -> set[str]:
+    """Return the files of the charts and kustomizations that lack objects for a reason that the old ones did not."""
+    known = {entry.cause for entry in old.manifests.unrendered}
+    entries = [entry for entry in new.manifests.unrendered if entry.cause not in known]
+    return {entry.file for entry in entries if entry.cause.detail != NOT_AS_UPGRADE}
+
+
+def _spec_changes(old: Revision, new: Revision, name: str, *, checks_objects: bool) -> list[Change]:
     crd = new.load(name)
-    copies = new.copies[name]
-    moves = moves_in_chart(name, old.copies.get(name, ()), copies)
-    manifest = old.documents[name].value if name in old.documents else {}
-    if deep_equal(manifest.get("spec"), new.documents[name].value["spec"]):
-        return moves
+    old_manifest = old.documents[name].value if name in old.documents else {}
+    new_manifest = new.documents[name].value
+    if all(deep_equal(old_manifest.get(key), new_manifest[key]) for key in ("apiVersion", "spec")):
+        return []
     if not old.has_valid(name):
-        changes = [Change(name, None, ROOT, Verdict.COMPATIBLE, "CRD added")]
-        if old.documents or old.is_cluster:  # A first release has no existing installations.
-            changes += skipped_by_upgrade(name, copies, is_added=True)
-        return moves + changes
-    stored_versions = manifest.get("status", {}).get("storedVersions") if old.is_cluster else None
+        return [Change(name, None, ROOT, Verdict.COMPATIBLE, "CRD added")]
+    stored_versions = old_manifest.get("status", {}).get("storedVersions") if old.is_cluster else None
     try:
         changes = diff_crds(old.load(name), crd, stored_versions=stored_versions or (), checks_objects=checks_objects)
+        return [*pruning_changes(old.load(name), crd, new_manifest), *changes]
     except StatusError as error:  # Defaults can make an example too large for the server.
         raise NoInput(f"{name}: not checked: {error}") from error
-    if changes:
-        changes += skipped_by_upgrade(name, copies, is_added=False)
-    return moves + changes
+
+
+def _chart_changes(old: Revision, new: Revision, name: str, *, is_changed: bool) -> list[Change]:
+    """Return what upgrading each chart does to a CRD, other than applying it."""
+    if not (old.documents or old.is_cluster or old.manifests.charts):  # A first release has no installations.
+        return []
+    changes: list[Change] = []
+    for chart in (*new.manifests.charts, None):
+        copies = list(filter(chart_directory, new.copies_in(chart, name)))
+        previous = _previous_chart(old, new, chart) if chart else None
+        if chart and previous:
+            old_copies = old.copies_in(previous, name)
+            if old_copies and not copies and chart.file in _newly_unrendered(old, new):
+                changes.append(Change(name, None, ROOT, Verdict.REVIEW, _MAYBE_REMOVED))
+            else:
+                changes += ChartUpgrade(name, old_copies, copies).changes(is_changed=is_changed)
+        elif copies and not (chart and old.manifests.charts):  # An added chart has no installations either.
+            changes += ChartUpgrade(name, old.copies.get(name, []), copies).changes(is_changed=is_changed)
+    return list(dict.fromkeys(changes))
+
+
+def _previous_chart(old: Revision, new: Revision, chart: RenderedChart) -> RenderedChart | None:
+    """Return the old chart with the name or the path of a new one, or the only chart if each revision has one."""
+    candidates = old.manifests.charts
+    if any(len({other.file for other in revision.manifests.charts}) > 1 for revision in (old, new)):
+        candidates = [other for other in candidates if other.name == chart.name or other.overlay == chart.overlay]
+
+    def similarity(other: RenderedChart) -> tuple[int, ...]:
+        shared_names = set(Path(chart.overlay.path).parts) & set(Path(other.overlay.path).parts)
+        return (
+            other.name == chart.name,
+            other.overlay.path == chart.overlay.path,
+            len(shared_names),
+            other.overlay.variant == chart.overlay.variant,
+        )
+
+    return max(candidates, key=similarity, default=None)

@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import display_name
+from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _ONLY_FOR_OBJECTS: Final = (Reason.NOT_DEPLOYED, Reason.NEEDS_VALUES, Reason.OTHER_FINDING)
@@ -29,6 +30,14 @@ class Unrendered(NamedTuple):
         return cls(document.file, display_name(document.value), cause, document.source.first_line)
 
 
+class RenderedChart(NamedTuple):
+    """A chart that was rendered by itself, with its Chart.yaml as ``file``, and the ``overlay`` of its objects."""
+
+    file: str
+    name: str
+    overlay: Overlay
+
+
 class Coverage:
     """The files that were used or skipped in one run, and the objects whose builds lack something."""
 
@@ -39,6 +48,7 @@ class Coverage:
         self.uncertain: dict[Path, Unchecked] = {}
         """The directories whose files may not be deployed as they are, such as test data or the input of a plugin."""
         self.unrendered: list[Unrendered] = []
+        self.charts: list[RenderedChart] = []
         self._skipped: dict[Path, Unchecked] = {}
 
     def skip(self, paths: Iterable[Path], cause: Unchecked) -> None:

@@ -13,7 +13,7 @@ from pathlib import Path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.manifests import crossplane, files, git, sources, variables
-from crdkit.checkers.manifests.coverage import Unrendered
+from crdkit.checkers.manifests.coverage import RenderedChart, Unrendered
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import ObjectKey, object_key
 from crdkit.checkers.manifests.options import ReadOptions
@@ -37,6 +37,7 @@ class Manifests:
     used: list[str] = field(default_factory=list)
     skipped: dict[str, Unchecked] = field(default_factory=dict)
     unrendered: list[Unrendered] = field(default_factory=list)
+    charts: list[RenderedChart] = field(default_factory=list)
     notes: list[tuple[str, str]] = field(default_factory=list)
     """Messages about a git revision as a whole, each with its location."""
     revisions: list[str] = field(default_factory=list)
@@ -137,7 +138,9 @@ def _render(tree: Tree) -> Manifests:
     unrendered = tree.coverage.unrendered + other_tools.unrendered(inputs, were_followed=tree.options.render)
     skipped |= scheduler.excluded
     unrendered = list(dict.fromkeys(unrendered))
-    return Manifests(inputs, used, skipped, unrendered, depends_on_version=scheduler.depends_on_version)
+    return Manifests(
+        inputs, used, skipped, unrendered, tree.coverage.charts, depends_on_version=scheduler.depends_on_version
+    )
 
 
 def _combined(parts: Iterable[Manifests]) -> Manifests:
@@ -147,6 +150,7 @@ def _combined(parts: Iterable[Manifests]) -> Manifests:
         result.used += part.used
         result.skipped |= part.skipped
         result.unrendered += part.unrendered
+        result.charts += part.charts
         result.notes += part.notes
         result.depends_on_version |= part.depends_on_version
     result.inputs = list(crossplane.with_derived_crds(result.inputs))
@@ -207,6 +211,7 @@ class _RevisionNames:
             used=list(map(self.rename, copy.used)),
             skipped={self.rename(file): cause for file, cause in copy.skipped.items()},
             unrendered=unrendered,
+            charts=[chart._replace(file=self.rename(chart.file)) for chart in copy.charts],
         )
 
     def _rename_cause(self, cause: Unchecked) -> Unchecked:

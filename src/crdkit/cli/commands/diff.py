@@ -11,7 +11,7 @@ from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.diff.objects import check_objects
 from crdkit.checkers.diff.report import findings
 from crdkit.checkers.diff.report.output import DiffReport
-from crdkit.checkers.diff.revisions import Revision, compared_names, diff_revisions
+from crdkit.checkers.diff.revisions import Revision, compared_names, diff_revisions, read_revisions
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.formats import Output
@@ -68,8 +68,8 @@ def diff(
     For a breaking schema change, the report shows an object that OLD accepts and NEW rejects or prunes. If crdkit
     finds no such object but cannot prove that the change is safe, it reports it as undecided, which counts as review.
 
-    An added version is compared with the others. A change to a type that several fields share is listed once, with
-    its places.
+    An added version is compared with the others. The same change in several fields is listed once, with its places.
+    For a chart, the report says if helm upgrade deletes a CRD, skips it or fails.
 
     OLD and NEW are each a file, a directory, a URL, cluster:[CONTEXT] or a git REVISION:PATH. Kustomizations and Helm
     charts are rendered.
@@ -84,7 +84,7 @@ def diff(
     and otherwise 0.
     """
     reading = replace(reading, fail_on_unchecked=fail_on.unchecked)
-    revisions = Revision(old, new, reading, is_old=True), Revision(new, old, reading)
+    revisions = read_revisions(old, new, reading)
     changes = _compare(*revisions, checks_objects=old in objects)
     read = [revision.manifests for revision in revisions]
     affected = None

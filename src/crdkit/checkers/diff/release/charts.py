@@ -1,82 +1,173 @@
-"""Reports what ``helm upgrade`` does to the CRDs of a chart, if it does not simply apply them.
+"""Predicts what ``helm upgrade`` does to a CRD, if it does not simply apply it.
 
-Helm creates the CRDs in a chart's ``crds`` directory when it installs the chart, and never touches them again. Unlike
-templates, they are not part of the release.
+A release consists of the rendered templates that are not hooks. An upgrade has these steps:
+
+1. It fails if a CRD joins the release, and already exists without Helm's ownership metadata.
+2. It runs the ``pre-upgrade`` hooks. Helm 4 applies a hook. Helm 3 creates it, and so fails if the CRD exists.
+3. It applies the release, and deletes the CRDs that have left it, unless they have the keep policy in the cluster.
+4. It runs the ``post-upgrade`` hooks.
+
+It ignores all other hooks and the ``crds`` directory. The delete policy of a hook never applies to a CRD.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from pathlib import PurePosixPath
 from typing import Final
 
 from crdkit.apimachinery.meta.paths import ROOT
-from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.manifests import files, git, sources
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.renderers.helm.charts import CHART
+from crdkit.checkers.manifests.renderers.helm.installed_crds import HOOK, MANAGED_BY, RELEASE_NAME, RELEASE_NAMESPACE
 
 _RESOURCE_POLICY: Final = "helm.sh/resource-policy"
+_DIRECTORIES: Final = ("crds", "templates")
 
 
-def moves_in_chart(name: str, old: Sequence[Document], new: Sequence[Document]) -> list[Change]:
-    """Return a change if a CRD moves between a chart's templates and its ``crds`` directory.
+@dataclass(frozen=True)
+class ChartUpgrade:
+    """The manifests of the CRD ``name`` in the ``old`` and the ``new`` version of one chart. Either may have none.
 
-    ``old`` and ``new`` are the CRD's manifests in the two releases.
+    If the old chart is unknown, ``old`` has the CRD from a plain file or a cluster.
     """
-    old_templates = list(filter(_is_template, old))
-    is_template = any(map(_is_template, new))
-    if not is_template and not all(map(_is_kept, old_templates)) and any(map(_is_install_only, new)):
-        message = (
-            "the CRD moved from the chart's templates to crds/, so helm upgrade deletes it with all its objects; "
-            f"first release the template with the annotation {_RESOURCE_POLICY}: keep"
-        )
-        return [Change(name, None, ROOT, Verdict.BREAKING, message)]
-    if is_template and not old_templates and any(map(_is_install_only, old)):
-        message = (
-            "the CRD moved from the chart's crds/ to its templates, so helm upgrade fails with "
-            '"invalid ownership metadata"; have users upgrade with --take-ownership'
-        )
-        return [Change(name, None, ROOT, Verdict.REVIEW, message)]
-    return []
+
+    name: str
+    old: Sequence[Document]
+    new: Sequence[Document]
+
+    def changes(self, *, is_changed: bool) -> Iterator[Change]:
+        """Yield a change if the upgrade deletes the CRD or fails, or if it skips a CRD that is new or changed."""
+        if self._deletes():
+            yield self._deletion()
+        elif message := self._failure() or self._omission(is_changed=is_changed):
+            yield Change(self.name, None, ROOT, Verdict.REVIEW, message)
+
+    @property
+    def _existing(self) -> list[Document]:
+        return list(filter(is_created_by_install, self.old))
+
+    def _hooks(self, *events: str) -> list[Document]:
+        """Return the new manifests that the upgrade renders as hooks for one of some events."""
+        return [document for document in self.new if not document.is_kept and _hook_events(document) & set(events)]
+
+    def _deletes(self) -> bool:
+        released = [document for document in self.old if _is_in_release(document) or _unknown_release(document)]
+        if not released or any(map(_is_in_release, self.new)):
+            return False
+        in_cluster = self._hooks("pre-upgrade") or released
+        return any(_annotations(document).get(_RESOURCE_POLICY) != "keep" for document in in_cluster)
+
+    def _deletion(self) -> Change:
+        remedy = f"first release the template with the annotation {_RESOURCE_POLICY}: keep"
+        if not self.new:
+            cause = "the chart no longer renders the CRD"
+        elif chart_directory(self.new[0]) == "crds":
+            cause = "the CRD moved from the chart's templates to crds/"
+        elif _hook_events(self.new[0]):
+            cause = "the CRD became a hook"
+            remedy = f"remove the annotation {HOOK}"
+        else:
+            cause = "the chart renders the CRD only for a new installation"
+            remedy = "render it for upgrades too"
+        message = f"{cause}, so helm upgrade deletes it with all its objects; {remedy}"
+        if any(map(_is_in_release, self.old)):
+            return Change(self.name, None, ROOT, Verdict.BREAKING, message)
+        release = next(filter(None, map(_unknown_release, self.old)))
+        return Change(self.name, None, ROOT, Verdict.REVIEW, f"if the release {release} uses this chart, {message}")
+
+    def _failure(self) -> str:
+        """Return why the upgrade fails, or an empty string."""
+        existing = self._existing
+        if existing and self._hooks("pre-upgrade", "post-upgrade"):
+            return (
+                'the CRD is an upgrade hook, so helm upgrade fails with "already exists" in Helm 3; '
+                "have users install and upgrade with Helm 4"
+            )
+        if existing and any(map(_is_in_release, self.new)) and all(map(_lacks_ownership, existing)):
+            place = "hooks" if _hook_events(existing[0]) else "crds/"
+            return (
+                f"the CRD moved from the chart's {place} to its templates, so helm upgrade fails with "
+                '"invalid ownership metadata"; have users upgrade with --take-ownership'
+            )
+        return ""
+
+    def _omission(self, *, is_changed: bool) -> str:
+        """Return why existing installations do not get the new CRD, or an empty string."""
+        if any(map(_is_in_release, self.new)) or self._hooks("pre-upgrade", "post-upgrade"):
+            return ""
+        if self._existing and is_changed:
+            effect = "keep the old CRD, which prunes any new fields"
+        elif not self._existing and any(map(is_created_by_install, self.new)):
+            effect = "do not get this CRD"
+        else:
+            return ""
+        if not self.new:
+            skipped = "a CRD that has left the chart"
+        elif chart_directory(self.new[0]) == "crds":
+            skipped = "the chart's crds/ directory"
+        elif self.new[0].is_kept:
+            skipped = "a template that renders only for a new installation"
+        else:
+            skipped = "hooks other than pre-upgrade and post-upgrade"
+        return f"helm upgrade skips {skipped}, so existing installations {effect}; have users apply the CRDs first"
 
 
-def skipped_by_upgrade(name: str, copies: Sequence[Document], *, is_added: bool) -> list[Change]:
-    """Return a change to review if an added or changed CRD does not reach the existing installations of a chart.
-
-    ``copies`` are the CRD's manifests in the new release.
-    """
-    if not any(map(_is_install_only, copies)):
-        return []
-    effect = "do not get this CRD" if is_added else "keep the old CRD, which prunes any new fields"
-    message = (
-        f"helm upgrade skips the chart's crds/ directory, so existing installations {effect}; "
-        "have users apply the CRDs first"
-    )
-    return [Change(name, None, ROOT, Verdict.REVIEW, message)]
+def is_created_by_install(document: Document) -> bool:
+    """Return whether installing a CRD's chart or file creates the CRD, which is not so for a hook such as a test."""
+    events = _hook_events(document)
+    return not events or bool(events & {"pre-install", "post-install"})
 
 
-def _is_template(document: Document) -> bool:
-    return bool(document.template) and not document.is_in_crds_directory
-
-
-def _is_kept(document: Document) -> bool:
-    """Return whether Helm keeps an object when it is no longer part of the release."""
-    return string_at(document.value, "metadata", "annotations", _RESOURCE_POLICY) == "keep"
-
-
-def _is_install_only(document: Document) -> bool:
-    """Return whether a CRD is in a chart's ``crds`` directory."""
+def chart_directory(document: Document) -> str:
+    """Return ``crds`` or ``templates`` for a CRD in that directory of a chart, or else an empty string."""
     if document.template:
-        return document.is_in_crds_directory
+        return "crds" if document.is_in_crds_directory else "templates"
     # The user may have named the directory or the file instead of the chart.
     if sources.is_remote(document.file):
-        return False
+        return ""
     if git.is_revision_path(document.file):
         revision, _, path = document.file.partition(":")
-        parents = [parent for parent in PurePosixPath(path).parents if parent.name == "crds"]
         prefix = "./" if path.startswith("./") else ""
-        return any(git.exists(f"{revision}:{prefix}{parent.with_name(CHART)}") for parent in parents)
-    directories = [parent for parent in files.absolute(document.file).parents if parent.name == "crds"]
-    return any(files.is_file(directory.with_name(CHART)) for directory in directories)
+        for parent in PurePosixPath(path).parents:
+            if parent.name in _DIRECTORIES and git.exists(f"{revision}:{prefix}{parent.with_name(CHART)}"):
+                return parent.name
+        return ""
+    for directory in files.absolute(document.file).parents:
+        if directory.name in _DIRECTORIES and files.is_file(directory.with_name(CHART)):
+            return directory.name
+    return ""
+
+
+def _annotations(document: Document) -> JsonObject:
+    return mapping_at(document.value, "metadata", "annotations")
+
+
+def _hook_events(document: Document) -> set[str]:
+    """Return the events for which a CRD is a hook. Only a template can be one."""
+    annotations = _annotations(document)
+    if HOOK not in annotations or chart_directory(document) != "templates":
+        return set()
+    return {event.strip().lower() for event in string_at(annotations, HOOK).split(",")}
+
+
+def _is_in_release(document: Document) -> bool:
+    return not document.is_kept and HOOK not in _annotations(document) and chart_directory(document) == "templates"
+
+
+def _unknown_release(document: Document) -> str:
+    """Return the name of the release that owns a CRD from a cluster, or an empty string."""
+    return "" if chart_directory(document) else string_at(_annotations(document), RELEASE_NAME)
+
+
+def _lacks_ownership(document: Document) -> bool:
+    """Return whether a chart installs a CRD without the metadata that lets a release adopt it."""
+    if _is_in_release(document) or not chart_directory(document):
+        return False
+    is_labeled = string_at(document.value, "metadata", "labels", MANAGED_BY) == "Helm"
+    return not (is_labeled and {RELEASE_NAME, RELEASE_NAMESPACE} <= _annotations(document).keys())

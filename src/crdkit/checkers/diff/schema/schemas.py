@@ -25,7 +25,12 @@ _CEL_FORMATS: Final = frozenset({"byte", "date", "date-time", "duration"})
 
 def compare_schemas(old: Node, new: Node) -> list[Difference]:
     """Return the differences between the old and the new schema of a CRD version, ignoring descriptions."""
-    return list(_Comparison(old, new, ROOT, ()).differences())
+    return list(_Comparison(_with_type(old), _with_type(new), ROOT, ()).differences())
+
+
+def _with_type(root: Node) -> Node:
+    """Return a root schema with a type. A resource is an object, even if its schema does not say so."""
+    return root.replace(type="object") if root.schema.embedded_resource and not root.schema.type else root
 
 
 def is_set_of_objects(schema: Structural) -> bool:

@@ -16,7 +16,14 @@ from crdkit.checkers.manifests.identity import defined_kind, group_kind, object_
 from crdkit.checkers.manifests.origin import Assumption, Tool
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.renderers.base import CertainFailure, Output
-from crdkit.checkers.manifests.renderers.helm import alternatives, capabilities, failures, schemas, template
+from crdkit.checkers.manifests.renderers.helm import (
+    alternatives,
+    capabilities,
+    failures,
+    installed_crds,
+    schemas,
+    template,
+)
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.dependencies import MissingDependencies
@@ -26,6 +33,7 @@ from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.manifests.variables import StandIns
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
+NOT_AS_UPGRADE: Final = "rendered as an install, not an upgrade"
 _UPGRADE: Final = re.compile(rb"\.Release\.(?:IsUpgrade|IsInstall|Revision)\b")
 _REVISION: Final = re.compile(rb"(?<![\w$.)])[\w$.]*+(?<=\.Release\.Revision)")
 
@@ -287,13 +295,18 @@ class Rendering:
     def _with_upgrade(self, command: Command, installed: list[Document]) -> list[Document]:
         """Return the objects of an upgrade, and as creates those that only an install has."""
         objects = installed
-        if _UPGRADE.search(self._chart.templates):
+        has_crds = any(defined_kind(document.value).kind for document in installed)
+        crds = self._tree.options.installed_crds if has_crds or self._chart.has_crds else ()
+        reads_crds = bool(crds) and installed_crds.may_read_crds(self._chart.templates)
+        if reads_crds:
+            command = installed_crds.with_crds(command, crds)
+        if reads_crds or _UPGRADE.search(self._chart.templates):
             # Helm has no flag for the revision, which is often in the name of a Job.
             upgrade = command.with_flags("--is-upgrade").with_templates(lambda text: _REVISION.sub(b"999", text))
             result = upgrade.try_run(self._tree)
             if isinstance(result, ProgramError):
-                detail = "rendered as an install, not an upgrade"
-                self._unchecked.append(Unchecked(Reason.NOT_APPLICABLE, detail, str(result)))
+                reason = Reason.NEEDS_CLUSTER if crds else Reason.NOT_APPLICABLE  # The upgrade may delete a CRD.
+                self._unchecked.append(Unchecked(reason, NOT_AS_UPGRADE, str(result)))
                 return installed
             known = {object_key(document.value): document.assumptions for document in installed}
             upgraded = [

@@ -15,7 +15,9 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files, sources
+from crdkit.checkers.manifests.coverage import RenderedChart
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.origin import Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import plain
@@ -216,7 +218,7 @@ class Helm(Renderer):
             templates=chart.files,
             origin=origin,
             run=Rendering(tree, release).run,
-            trace=partial(self._trace, chart, release.values),
+            trace=partial(self._trace, chart, origin.overlay, release.values),
             locate=locate,
             has_crds=chart.has_crds,
             depends_on_version=True,
@@ -233,9 +235,12 @@ class Helm(Renderer):
         options = ("ServerSideApply=true",) if template.version_numbers(self.tree) >= (4, 0) else ()
         return origin._replace(tool=Tool.HELM, sync_options=options)
 
-    def _trace(self, chart: Chart, values: Sequence[Document], rendered: Sequence[Document]) -> Iterator[Input]:
+    def _trace(
+        self, chart: Chart, overlay: Overlay, values: Sequence[Document], rendered: Sequence[Document]
+    ) -> Iterator[Input]:
         """Attribute each rendered object to its template, or to the chart if that is not in the checkout."""
         tree = self.tree
+        tree.coverage.charts.append(RenderedChart(tree.name(chart.file), string_at(chart.metadata, "name"), overlay))
         defaults = _defaults(tree, chart)
         own_files = set(chart.files)
         for document in rendered:

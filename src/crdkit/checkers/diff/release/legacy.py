@@ -1,0 +1,97 @@
+"""Loads and upgrades the CRDs that a cluster can hold although it would no longer create them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.apiextensions.crd import decoding, v1beta1
+from crdkit.apiextensions.crd.preparing import prepare_create
+from crdkit.apimachinery.meta.paths import SPEC
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, mapping_at, value_at
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource, decode_crd
+from crdkit.checkers.diff.changes import Change, Proof, Verdict
+from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, validate_crd
+from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.dry_run.write import DryRunWrite
+from crdkit.checkers.samples.sampler import SampleError, sample
+
+_PRESERVE: Final = "preserveUnknownFields"
+
+
+def load_stored(manifest: JsonObject, kube: KubeVersion) -> CRD:
+    """Load a CRD that a cluster holds, without validating it."""
+    stored = decoding.normalize(_as_stored(manifest, kube), kube=kube)
+    return CRD.from_result(ValidationResult(200, stored, []), kube)
+
+
+def load_installed(manifest: JsonObject, kube: KubeVersion) -> CRD:
+    """Load a CRD that is already installed. Raises `InvalidCRD` if a server would reject even an unchanged update.
+
+    An update is exempt from the requirements that are newer than the CRD, such as a structural schema.
+    """
+    if manifest["apiVersion"] == v1beta1.API_VERSION:
+        try:
+            manifest = v1beta1.to_v1(manifest)
+        except (AttributeError, KeyError, TypeError) as error:
+            raise InvalidCRD(ValidationResult(400, None, [], message="the v1beta1 CRD has a malformed spec")) from error
+    result = validate_crd(manifest, kube)
+    if result.code == 422:
+        result = _update_unchanged(manifest, kube)
+        if result.accepted:
+            return load_stored(manifest, kube)
+    if not result.accepted:
+        raise InvalidCRD(result)
+    return CRD.from_result(result, kube)
+
+
+def _as_stored(manifest: JsonObject, kube: KubeVersion) -> JsonObject:
+    stored = decode_crd(deep_copy(manifest), kube)
+    prepare_create(stored)
+    return stored
+
+
+def _update_unchanged(manifest: JsonObject, kube: KubeVersion) -> ValidationResult:
+    """Return the response of a server that holds a CRD to an update that does not change it."""
+    return DryRunWrite(CRDResource(kube).main, deep_copy(manifest)).update(_as_stored(manifest, kube))
+
+
+def pruning_changes(old: CRD, new: CRD, manifest: JsonObject) -> Iterator[Change]:
+    """Yield a change if only the old CRD has ``spec.preserveUnknownFields: true``.
+
+    ``manifest`` is the new CRD as it is written, since applying it keeps the old value unless it sets the field.
+    """
+    if not old.stored.spec.get(_PRESERVE) or new.stored.spec.get(_PRESERVE):
+        return
+    path = SPEC / _PRESERVE
+    if value_at(manifest, "spec", _PRESERVE) is False:
+        proof = _prove_pruning(old, new)
+        verdict = Verdict.BREAKING if proof else Verdict.REVIEW
+        yield Change(new.name, None, path, verdict, "now false, so objects lose their unknown fields", proof)
+        return
+    applied = new.stored.raw | {"spec": new.stored.spec | {_PRESERVE: True}}
+    if errors := _update_unchanged(applied, new.kube_version).errors:
+        message = (
+            f"stays true when the new CRD is applied, so a cluster rejects it ({'; '.join(map(str, errors))}); "
+            "set it to false, which prunes unknown fields"
+        )
+        yield Change(new.name, None, path, Verdict.BREAKING, message)
+    else:
+        message = "stays true when the new CRD is applied; if it is replaced instead, objects lose their unknown fields"
+        yield Change(new.name, None, path, Verdict.REVIEW, message)
+
+
+def _prove_pruning(old: CRD, new: CRD) -> Proof | None:
+    """Return an object with an unknown field in its spec or at its root, which only the new CRD prunes."""
+    try:
+        valid = sample(new)
+    except SampleError:
+        return None
+    unknown = {"unknownField": "example"}
+    for example in (valid | {"spec": mapping_at(valid, "spec") | unknown}, valid | unknown):
+        pruned = new.admit(example).unknown_fields
+        if pruned and old.admit(example).accepted:
+            return Proof(example, f"pruned: {', '.join(pruned)}")
+    return None
