@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
@@ -26,19 +26,27 @@ class Baseline:
     """The accepted findings of any command that produces `Finding` objects.
 
     Files, lines, overlays and list indexes are not compared, so moving an object does not bring its findings back. An
-    entry accepts one finding, or any number if its ``object`` is ``*``.
+    entry accepts one finding, or any number if its ``object`` is ``*``. An entry with ``covers`` accepts the findings
+    with those keys instead.
     """
 
     def __init__(self, data: bytes) -> None:
         """Load the output of `encode` or of ``-o json``. Raises `ValueError` if it is neither."""
         try:
-            self._entries = Counter(map(_identity, map(_without_places, json.loads(data)["findings"])))
+            entries = json.loads(data)["findings"]
+            self._entries = Counter(_identity(_without_places(entry)) for entry in entries if "covers" not in entry)
+            self._causes = [frozenset(entry["covers"]) for entry in entries if "covers" in entry]
         except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
             raise ValueError("expected a file from --write-baseline or -o json") from error
         self._used: Counter[tuple[str, ...]] = Counter()
+        self._covered = frozenset[str]().union(*self._causes)
+        self._found: set[str] = set()
 
     def accepts(self, finding: Finding) -> bool:
         """Return whether an entry that has not been used up matches a finding, and use that entry."""
+        if finding.covers and self._covered.issuperset(finding.covers):
+            self._found.update(finding.covers)
+            return True
         exact = _identity(_entry(finding))
         key = exact if self._used[exact] < self._entries[exact] else (_ANY_OBJECT, *exact[1:])
         if key not in self._entries:
@@ -49,17 +57,27 @@ class Baseline:
     @property
     def accepted(self) -> int:
         """The number of findings accepted so far."""
-        return self._used.total()
+        return self._used.total() + sum(not keys.isdisjoint(self._found) for keys in self._causes)
 
     @property
     def unused(self) -> int:
         """The number of entries that have matched no finding."""
-        return (self._entries - self._used).total()
+        return (self._entries - self._used).total() + sum(keys.isdisjoint(self._found) for keys in self._causes)
 
 
 def encode(findings: Iterable[Finding]) -> bytes:
     """Return a baseline that accepts ``findings``, sorted so that it changes little from one run to the next."""
-    return json.dumps({"findings": sorted(map(_entry, findings), key=_identity)}, indent=2).encode() + b"\n"
+    entries = []
+    causes: dict[int, list[Finding]] = defaultdict(list)
+    for finding in findings:
+        if finding.covers:
+            causes[finding.cause].append(finding)
+        else:
+            entries.append(_entry(finding))
+    for members in causes.values():
+        keys = {key for member in members for key in member.covers}
+        entries.append(_entry(members[0]) | {"covers": sorted(keys)})
+    return json.dumps({"findings": sorted(entries, key=_identity)}, indent=2).encode() + b"\n"
 
 
 def _entry(finding: Finding) -> JsonObject:

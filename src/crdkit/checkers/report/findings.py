@@ -74,6 +74,10 @@ class Finding:
     """Whether the finding can fail a run. One about the state before a change cannot."""
     details: JsonObject = dataclasses.field(default_factory=dict, compare=False)
     """Further facts by name, such as an example. Baselines do not compare them."""
+    covers: tuple[str, ...] = ()
+    """A key for each problem that the finding stands for. If there are any, a baseline lists these."""
+    cause: int = -1
+    """A number that findings with ``covers`` share if they belong in one entry of a baseline."""
 
     @property
     def file(self) -> str:
@@ -141,6 +145,8 @@ class Report:
     """The summary's noun for the things that were checked."""
     statistics: dict[str, int] = field(default_factory=dict)
     """Further numbers for ``-o json``."""
+    is_ranked: bool = False
+    """Whether the findings are in the order of their importance, which `ordered` then keeps."""
 
     def skip(self, subject: Subject, cause: Unchecked) -> None:
         """Record that an object was not checked."""
@@ -184,6 +190,8 @@ class Report:
 
     def ordered(self) -> list[Finding]:
         """Return the findings sorted by file and then by line. Files come in the order in which they were checked."""
+        if self.is_ranked:
+            return self.findings
         files = {subject.file: None for subject in self.checked} | {finding.file: None for finding in self.findings}
         order = {file: position for position, file in enumerate(files)}
         return sorted(self.findings, key=lambda finding: (order[finding.file], finding.line))

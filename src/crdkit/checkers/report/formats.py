@@ -20,7 +20,7 @@ _MAX_TALLY_LENGTH: Final = 110
 _MAX_ALIKE: Final = 3
 _MAX_MARKDOWN_BYTES: Final = 60_000
 """A comment on GitHub can have 65,536 characters. The rest is left for the text that a job adds."""
-WHOLE_IN_JSON: Final = ("file", "object", "field", "message", "example", "oldObject")
+WHOLE_IN_JSON: Final = ("file", "object", "field", "message", "covers", "example", "oldObject")
 """The keys whose values ``-o json`` never shortens: those that a baseline compares, and objects to apply."""
 
 
@@ -212,6 +212,7 @@ def finding_json(finding: Finding) -> JsonObject:
         "message": finding.message,
         **{key: text for key, text in (("rule", finding.rule), ("why", finding.why), ("fix", finding.fix)) if text},
         **finding.details,
+        **({"covers": list(finding.covers)} if finding.covers else {}),
     }
 
 
