@@ -18,19 +18,30 @@ ConversionFunction = Callable[[JsonObject, str], JsonObject]
 """Takes an object, which it may modify, and the desired apiVersion, and returns the converted object."""
 
 
+class FunctionFailed(ConversionFailed):
+    """A user's conversion function has raised an exception. ``location`` is its file and line, if they are known."""
+
+    def __init__(self, message: str, location: tuple[str, int] | None = None) -> None:
+        if location:
+            file, line = location
+            message += f" ({file}:{line})"
+        super().__init__(message)
+        self.location = location
+
+
 def describe_exception(error: BaseException) -> str:
     """Format an exception from a user's conversion code as one line, such as ``KeyError: 'spec'``."""
     return f"{type(error).__name__}: {' '.join(str(error).split())}".removesuffix(": ")
 
 
-def _location(error: BaseException) -> str:
-    """Return `` (FILE:LINE)`` for the place where the user's conversion function failed, or "" if it is unknown.
+def _location(error: BaseException) -> tuple[str, int] | None:
+    """Return the file and the line at which the user's conversion function raised an error, or None if unknown.
 
     That is the deepest traceback frame in the function's own file, so frames in libraries are skipped.
     """
     frames = traceback.extract_tb(error.__traceback__)[1:]
     own = [frame for frame in frames if frame.filename == frames[0].filename != json.__file__]
-    return f" ({own[-1].filename}:{own[-1].lineno})" if own else ""
+    return (own[-1].filename, own[-1].lineno or 1) if own else None
 
 
 class FunctionConverter:
@@ -51,7 +62,7 @@ class FunctionConverter:
             returned = self._function(json.decode(json.encode(obj)), api_version)
             converted = json.decode(json.encode(returned))
         except (Exception, SystemExit) as error:
-            raise ConversionFailed(f"{subject} failed: {describe_exception(error)}{_location(error)}") from error
+            raise FunctionFailed(f"{subject} failed: {describe_exception(error)}", _location(error)) from error
         if type(converted) is not dict:
             raise ConversionFailed(
                 f"{subject} returned {'None' if converted is None else type(returned).__name__}, not an object"
