@@ -14,7 +14,7 @@ from tests.support.differential import Cluster
 
 CASES = BROKEN | QUESTIONABLE
 FAILURES = ("conversion-fails", "unparsable-value", "apply-fails", "metadata-required", "result-pruned")
-REJECTIONS = ("result-rejected", "stricter-schema")
+REJECTIONS = ("result-rejected", "stricter-schema", "invalid-result")
 
 
 class RequestFailed(Exception):
@@ -81,10 +81,10 @@ def values_at(value, steps):
     return values_at(value[name], rest) if name in value else [ABSENT]
 
 
-def check_difference(finding, result):
+def check_difference(finding, result, crd):
     steps = finding.field.replace("[*]", ".[*]").split(".")
     sent = next((step.obj for step in finding.steps if step.verb is Verb.UPDATE and step.obj), finding.example)
-    before = values_at(sent, steps)
+    before = values_at(crd.default(sent), steps)
     after = values_at(result, steps)
     assert before != after
     if finding.field not in ("metadata.annotations", "spec.config"):  # The result names a single key.
@@ -93,10 +93,16 @@ def check_difference(finding, result):
         )
 
 
-def check(finding, client):
+def check(finding, client, crd):
+    if finding.rule == "order-varies":
+        create, *others = finding.steps
+        client.take(create)
+        results = (client.take(step) for _ in range(200) for step in others)
+        assert any(result["spec"] != finding.example["spec"] for result in results)
+        return
     if finding.rule not in (*FAILURES, *REJECTIONS):
         *_, result = map(client.take, finding.steps)
-        check_difference(finding, result)
+        check_difference(finding, result, crd)
         return
     with pytest.raises(RequestFailed) as failed:
         list(map(client.take, finding.steps))
@@ -117,7 +123,8 @@ def test_a_client_runs_into_every_finding(server, name):
         conversion = webhook if case.function else {"strategy": "None"}
         versions = case.manifest()["spec"]["versions"]
         cluster.install(*versions, conversion=conversion)
-        findings = crdkit.check_conversion(crdkit.load(cluster.installed, server.kube), case.function).findings
+        crd = crdkit.load(cluster.installed, server.kube)
+        findings = crdkit.check_conversion(crd, case.function).findings
         assert case.rule in {finding.rule for finding in findings}
         storage = "v1"
         for number, finding in enumerate(finding for finding in findings if finding.rule != "not-tested"):
@@ -127,7 +134,7 @@ def test_a_client_runs_into_every_finding(server, name):
                 cluster.install(
                     *(entry | {"storage": entry["name"] == storage} for entry in versions), conversion=conversion
                 )
-            check(finding, Client(cluster, finding.example, f"example{number}"))
+            check(finding, Client(cluster, finding.example, f"example{number}"), crd)
         # The server would otherwise keep calling the webhook, which is about to stop.
         cluster.install(*versions, conversion={"strategy": "None"})
 

@@ -76,7 +76,6 @@ LOSSES = {
     "duration-truncated": Case(STRING, "90s", "1m0s"),
     "unit-changed": Case(STRING, "1Gi", "1G"),
     "time-zone-dropped": Case(STRING, "2025-01-01T01:00:00+01:00", "2025-01-01T01:00:00Z"),
-    "value-invented": Case(STRING, GONE, "invented"),
     "item-dropped": Case(STRINGS, ["a", "b"], ["a"]),
     "item-repeated": Case(STRINGS, ["a", "b"], ["a", "a"], "spec.x[*]"),
     "atomic-list-sorted": Case(STRINGS, ["b", "a"], ["a", "b"]),
@@ -84,10 +83,14 @@ LOSSES = {
     "values-of-items-swapped": Case(PORTS, [A, B], [A | {"port": 2}, B | {"port": 1}], "spec.x[*].port"),
     "map-value-changed": Case(MAP, {"a": "1"}, {"a": "2"}, "spec.x.*", "spec.x.a"),
     "map-key-dropped": Case(MAP, {"example.com/a": "", "b": "1"}, {"b": "1"}),
-    "unknown-key-nulled": Case(FREE, {"a": {"debug": {}}}, {"a": None}, "spec.x", "spec.x.a"),
-    "unknown-selector-added": Case(FREE, {"a": 1}, {"a": 1, "b": {"selector": {}}}, "spec.x", "spec.x.b"),
-    "unknown-field-changed": Case(FREE, {"a": {"b": 1}}, {"a": {"b": 2}}, "spec.x", "spec.x.a.b"),
+    "unknown-key-nulled": Case(FREE, {"a": {"debug": {}}}, {"a": None}, "spec.x.a"),
+    "unknown-field-changed": Case(FREE, {"a": {"b": 1}}, {"a": {"b": 2}}, "spec.x.a.b"),
 }
+ADDITIONS = {
+    "value-invented": Case(STRING, GONE, "invented"),
+    "unknown-selector-added": Case(FREE, {"a": 1}, {"a": 1, "b": {"selector": {}}}, "spec.x.b"),
+}
+"""They may be defaults, so the conversion test only warns. The migration leaves the decision to the user."""
 HARMLESS = {
     "duration": Case(STRING, "60s", "1m0s"),
     "quantity": Case(STRING, "1024Mi", "1Gi"),
@@ -155,6 +158,15 @@ def test_loss_is_reported_by_both_and_written_only_when_forced(server: Server, t
         assert result.exit_code == 1
         assert f"{apps.name}: default/a and 1 other object: {case.path or case.field} would be" in result.stderr
         assert values(apps) == [case.before] * 2
+        assert apps.migrate("--force").exit_code == 0
+        assert values(apps) == [case.after] * 2
+
+
+@cases(ADDITIONS)
+def test_added_value_is_reported_by_both_and_not_written(server: Server, tmp_path: Path, case: Case) -> None:
+    with stored_in_v1(server.url, tmp_path, case) as apps:
+        assert conversion_findings(apps, case) == {("warning", case.field)}
+        apps.assert_blocked(f"default/a and 1 other object: {case.field} would be added")
         assert apps.migrate("--force").exit_code == 0
         assert values(apps) == [case.after] * 2
 

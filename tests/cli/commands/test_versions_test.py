@@ -11,11 +11,14 @@ from pathlib import Path
 import pytest
 
 from tests.support.checkers.conversions import BROKEN, LOGIN, QUESTIONABLE, SIZE, WEBHOOK, ZONED, by_spec, crd_with
-from tests.support.checkers.widgets import integer, struct, widget
+from tests.support.checkers.widgets import PRESERVE, integer, struct, widget
 from tests.support.cli.diff import run, write
 from tests.support.conversion_webhook import conversion_webhook
 
 parse_duration = QUESTIONABLE["parses a duration"].function
+clamp = BROKEN["clamps a number"].function
+forget = by_spec(dict.clear)
+pass_on = QUESTIONABLE["passes metadata on"].function
 LOSSY = struct({"size": integer(), "tls": LOGIN})
 
 
@@ -87,6 +90,66 @@ def test_a_baseline_accepts_each_field_by_itself_with_any_seed():
     write("lossy.json", crd_with(struct({"tls": struct(LOGIN["properties"] | ZONED["properties"])}), struct({})))
     result = run("versions test lossy.json --baseline known.json")
     assert (result.exit_code, "spec.tls.zone" in result.stdout, "spec.tls.host" in result.stdout) == (1, True, False)
+
+
+def test_one_cause_in_two_crds_is_one_finding_and_one_entry():
+    write("other.json", crd_with(LOSSY, SIZE, plural="gadgets"))
+    (finding,) = json.loads(run("versions test lossy.json other.json -o json").stdout)["findings"]
+    assert finding["also"] == [
+        "spec.tls.user",
+        "gadgets.example.com spec.tls.host",
+        "gadgets.example.com spec.tls.user",
+    ]
+    assert "1 suppressed" in run("versions test lossy.json other.json --write-baseline known.json").stderr
+    (entry,) = json.loads(Path("known.json").read_text())["findings"]
+    assert entry["covers"] == finding["covers"]
+    assert entry["covers"][0] == "gadgets.example.com v1/v2 spec.tls.host: no value comes back"
+    assert run("versions test other.json --baseline known.json").exit_code == 0
+    assert (
+        "0 suppressed by known.json, 1 no longer found" in run("versions test good.json --baseline known.json").stderr
+    )
+
+
+def test_the_json_report_is_a_baseline_that_holds_after_an_unrelated_edit():
+    Path("known.json").write_text(run("versions test lossy.json -o json").stdout)
+    write("lossy.json", crd_with(struct({"age": integer(), "tls": LOGIN}), struct({"age": integer()})))
+    assert run("versions test lossy.json --baseline known.json --fail-on warning --seed 3").exit_code == 0
+
+
+def test_a_baseline_for_some_values_does_not_accept_the_loss_of_all():
+    run(f"versions test good.json --using {__name__}:clamp --write-baseline known.json")
+    assert run(f"versions test good.json --using {__name__}:clamp --baseline known.json --seed 1").exit_code == 0
+    assert run(f"versions test good.json --using {__name__}:forget --baseline known.json").exit_code == 1
+
+
+def test_the_report_starts_with_the_losses():
+    write("other.json", QUESTIONABLE["has a stricter schema"].manifest(plural="gadgets"))
+    findings = json.loads(run("versions test other.json lossy.json -o json").stdout)["findings"]
+    assert [finding["rule"] for finding in findings] == ["value-lost", "stricter-schema"]
+
+
+def test_the_summary_asks_for_a_sample_of_an_opaque_field():
+    write("crd.json", crd_with(*[struct({"config": PRESERVE})] * 2))
+    write("sample.json", widget({"config": {"a": 1}}))
+    summary = run("versions test crd.json sample.json").stderr
+    assert "5 of 6 fields exercised" in summary
+    assert "only made-up content in widgets.example.com: v2 spec.config; add a sample" in summary
+    assert "not exercised in" not in summary
+
+
+def test_a_failure_points_at_the_function_and_a_loss_at_the_field():
+    Path("failing.py").write_text(
+        "\ndef convert(obj, version):\n    obj['spec'].pop('size', 0)\n    return obj | {'apiVersion': version}"
+    )
+    write("crd.json", crd_with(ZONED, ZONED))
+    findings = json.loads(run_process("crd.json --using failing:convert -o json").stdout)["findings"]
+    places = {finding["rule"]: (finding["file"], finding["line"]) for finding in findings}
+    assert (places["conversion-fails"], places["value-lost"][0]) == (("failing.py", 3), "crd.json")
+
+
+def test_a_bad_result_points_at_the_start_of_the_function():
+    output = run(f"versions test good.json --using {__name__}:pass_on").stdout
+    assert output.startswith(f"{pass_on.__code__.co_filename}:{pass_on.__code__.co_firstlineno}: warning")
 
 
 def test_a_baseline_does_not_accept_that_nothing_was_tested():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import random
 import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
@@ -67,6 +68,12 @@ def seconds(text: str) -> int:
     return sum(int(number) * {"h": 3600, "m": 60, "s": 1}[unit] for number, unit in re.findall(r"([0-9]+)(.)", text))
 
 
+def in_go_map_order(items: list) -> list:
+    """Return items as a loop over a small map in Go does, which starts at a random one of eight slots."""
+    start = random.randrange(8)
+    return items[start:] + items[:start]
+
+
 class Case(NamedTuple):
     """A conversion between the spec schemas ``specs``, and the rule and field of a finding that it must get."""
 
@@ -81,6 +88,16 @@ class Case(NamedTuple):
 
     def check(self, **options: Any) -> crdkit.ConversionReport:
         return crdkit.check_conversion(crdkit.load(self.manifest()), self.function, **options)
+
+
+def found(report: crdkit.ConversionReport, severity: str | None = None) -> set[tuple[str, str]]:
+    """Return the rule and the field of each finding, or of those with a ``severity``."""
+    return {(finding.rule, finding.field) for finding in report.findings if severity in (None, finding.severity)}
+
+
+def first(report: crdkit.ConversionReport, rule: str) -> crdkit.ConversionFinding:
+    """Return the first finding of a rule."""
+    return next(finding for finding in report.findings if finding.rule == rule)
 
 
 def _omit_false(spec: dict) -> None:
@@ -225,7 +242,15 @@ BROKEN = {
     "copies the wrong string": Case((LOGIN, LOGIN), by_spec(_copy_host_to_user), "value-changed", "spec.user"),
     "forgets a field": Case((ZONED, SIZE), by_spec(lambda spec: spec.pop("zone", 0)), "value-lost", "spec.zone"),
     "has no webhook": Case((SIZE, ZONED), None, "value-lost", "spec.zone"),
-    "adds a value": Case((SIZE, SIZE), by_spec(lambda spec: spec.setdefault("size", 3)), "value-added", "spec.size"),
+    "returns a value in the wrong field": Case(
+        (LOGIN, LOGIN), by_spec(down=move("host", "user")), "value-lost", "spec.host"
+    ),
+    "clamps a number": Case(
+        (SIZE, SIZE), by_spec(move("size", "size", lambda size: min(size, 100))), "value-changed", "spec.size"
+    ),
+    "shuffles a list": Case(
+        (_HOSTS, _HOSTS), by_spec(move("hosts", "hosts", in_go_map_order)), "order-varies", "spec.hosts"
+    ),
     "leaves the old field": Case(
         (SIZE, REPLICAS),
         by_spec(lambda spec: spec.update(replicas=spec["size"]) if "size" in spec else 0, move("replicas", "size")),
@@ -310,7 +335,42 @@ _CONTAINER_PORT = struct(
     required=["containerPort"],
 )
 
+_TIMEOUTS = struct({"timeouts": struct({"total": integer(minimum=1), "step": integer(minimum=1)}), "zone": string()})
+TWO_TIMEOUTS = (struct({"timeout": integer(minimum=1)} | _TIMEOUTS["properties"]), _TIMEOUTS)
+move_timeout = move("timeout", "timeouts", lambda total: {"total": total})
+_RETRY = {"limit": 3, "jitter": False, "policy": "Always"}
+
 QUESTIONABLE = {
+    "adds a value": Case((SIZE, SIZE), by_spec(lambda spec: spec.setdefault("size", 3)), "value-added", "spec.size"),
+    "moves a value": Case(TWO_TIMEOUTS, by_spec(move_timeout), "value-moved", "spec.timeout"),
+    "drops a deprecated field": Case(
+        (struct({"size": integer(), "zone": string(description="The zone.\n\nDeprecated: It has no effect.")}), SIZE),
+        None,
+        "deprecated-field-lost",
+        "spec.zone",
+    ),
+    "omits a required empty string": Case(
+        (_NAMED, _NAMED), by_spec(lambda spec: spec.get("name") or spec.pop("name", 0)), "invalid-result", "spec.name"
+    ),
+    "omits a section with only defaults": Case(
+        (
+            struct(
+                {
+                    "retry": struct(
+                        {
+                            "limit": integer(default=3),
+                            "jitter": boolean(default=False),
+                            "policy": string(default="Always"),
+                        }
+                    )
+                }
+            ),
+        )
+        * 2,
+        by_spec(lambda spec: spec.get("retry") != _RETRY or spec.pop("retry")),
+        "ambiguous-value",
+        "spec.retry.limit",
+    ),
     "parses a duration": Case(
         (TIMEOUT, _INTERVAL),
         by_spec(move("timeout", "timeout", seconds), move("timeout", "timeout", "{}s".format)),

@@ -126,6 +126,11 @@ def from_links(links: LinkedPath) -> FieldPath:
     return FieldPath(reversed(steps))
 
 
+def any_items(path: FieldPath) -> FieldPath:
+    """Return a path with `ANY_ITEM` in place of each index."""
+    return FieldPath(ANY_ITEM if isinstance(step, int) else step for step in path)
+
+
 # Text.
 
 

@@ -22,6 +22,8 @@ _VALUES_PER_FIELD: Final = 3
 _MAX_CANDIDATES: Final = 200
 _UNUSUAL_TEXT: Final = ' Two words, a=b; c:d/e/f.g_h-i "é" '
 _LONG_TEXT: Final = "long" * 70
+_LARGE: Final = 1000
+"""The ordinary numbers grow with the size of the schema. This one finds a low limit in a small schema too."""
 _BEYOND_32_BITS: Final = 2**32
 _MANY_DIGITS: Final = 0.123456789012
 _IN_TIME_ZONE: Final = "2025-06-01T01:30:00+05:30"
@@ -80,8 +82,8 @@ SYNTAXES: Final = (
 class Values(NamedTuple):
     """The valid values to try in one field.
 
-    ``ordinary`` values are like those that users write, and ``boundary`` values are zero, empty or named by the
-    schema or the user. A conversion must keep both. ``unusual`` values are often allowed by oversight.
+    ``ordinary`` values are like those that users write, and ``boundary`` values are zero, empty, large or named by
+    the schema or the user. A conversion must keep both. ``unusual`` values are often allowed by oversight.
     """
 
     ordinary: list[Json]
@@ -115,7 +117,7 @@ class ValueSource:
         if node.finite_values or schema.enum:
             return Values(_accepted(node, node.finite_values or schema.enum), _accepted(node, boundary), [])
         if node.is_free_form:
-            others = [[self._content(node)], f"text{self._next()}", [self._next()]]
+            others = [[self._content(node)], f"text{self._next()}", [self._next()], {"key": f"text{self._next()}"}]
             return Values(
                 _accepted(node, [self._content(node)]), _accepted(node, [{}, *boundary]), _accepted(node, others)
             )
@@ -131,6 +133,8 @@ class ValueSource:
             ordinary += strings.ordinary
             boundary += strings.boundary
             unusual += strings.unusual
+        if schema.type == "integer":
+            boundary.append(_LARGE + self._next())
         if schema.format == "int64":
             boundary.append(_BEYOND_32_BITS + self._next())
         elif schema.type == "integer":

@@ -120,6 +120,11 @@ class Node:
         """Whether the field can hold any keys with any values."""
         return self.values is not None and self.schema.values is None
 
+    @property
+    def is_opaque(self) -> bool:
+        """Whether the field is free-form and declares no subfields, so that its content is unknown."""
+        return self.is_free_form and not self.subfields
+
     @cached_property
     def required(self) -> list[str]:
         """The fields that a client must send: those that are required and have no default."""

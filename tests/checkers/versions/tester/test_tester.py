@@ -17,17 +17,11 @@ from tests.support.checkers.conversions import (
     Case,
     by_spec,
     crd_with,
+    first,
+    found,
     seconds,
 )
 from tests.support.checkers.widgets import PRESERVE, array, integer, manifest, string, struct, version, widget
-
-
-def found(report, severity=None):
-    return {(finding.rule, finding.field) for finding in report.findings if severity in (None, finding.severity)}
-
-
-def first(report, rule):
-    return next(finding for finding in report.findings if finding.rule == rule)
 
 
 @pytest.mark.parametrize("seed", [0, 1])
@@ -48,7 +42,8 @@ def test_a_questionable_conversion_has_only_warnings(name):
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_conversion_has_no_finding(name):
     report = CORRECT[name].check()
-    assert (report.findings, report.not_exercised) == ([], [])
+    assert report.findings == []
+    assert all(field.endswith(" spec.config") for field in report.not_exercised)
 
 
 def test_an_undeclared_field_that_the_other_version_prunes_is_no_error():
@@ -180,7 +175,7 @@ def test_the_loss_of_free_form_content_is_an_error_only_for_the_users_own():
     schema = struct({"config": PRESERVE | {"type": "object"}})
     case = Case((schema, schema), by_spec(lambda spec: spec.get("config", {}).clear()))
     assert found(case.check()) == {("unusual-value", "spec.config")}
-    assert found(case.check(objects=[widget({"config": {"a": 1}})]), "error") == {("value-lost", "spec.config")}
+    assert found(case.check(objects=[widget({"config": {"a": 1}})]), "error") == {("value-lost", "spec.config.a")}
 
 
 def test_a_required_field_may_be_parsed_out_of_a_string():

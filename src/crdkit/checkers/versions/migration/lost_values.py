@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 from crdkit.apiextensions.schema.defaulting import Defaulter
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import ANY_ITEM, METADATA, FieldPath, format_path
+from crdkit.apimachinery.meta.paths import METADATA, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, deep_equal, is_empty
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
@@ -71,7 +71,7 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
     """
     defaults = list(compare_resources(written.before, with_defaults(written.before, written.schema), written.schema))
     for difference in _differences(dry_run):
-        field = FieldPath(ANY_ITEM if isinstance(step, int) else step for step in difference.path)
+        field = paths.any_items(difference.path)
         detail = str(difference)
         if len(detail) > _MAX_DETAIL_LENGTH:
             detail = f"{detail[:_MAX_DETAIL_LENGTH]}..."

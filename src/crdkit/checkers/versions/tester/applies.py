@@ -69,19 +69,21 @@ class Applies:
             return None
         plain = round_trip.decode(example)
         labeled = paths.replace(plain, METADATA / "labels", {"app": "example"})
-        converted, error = await self._change_version(plain, labeled)
         _, other_error = await self._change_version(plain, plain)
-        if not error or other_error:  # A failure that does not need the label has a finding of its own.
+        converted, error = await self._change_version(plain, labeled)
+        failure = round_trip.converter.last_failure
+        if not (error and failure) or other_error:  # A failure that does not need the label has a finding of its own.
             return None
+        sent, _ = failure
         source = round_trip.source.version.name
         other = round_trip.other.version.name
         message = "the conversion fails for an object without metadata, which server-side apply can send"
         steps = (
-            Step(Verb.CREATE, source),
+            Step(Verb.CREATE, source, example, "with a name"),
             Step(Verb.APPLY, source, labeled, "and a label"),
             Step(Verb.APPLY, other, converted, "and that label"),
         )
-        return Proof(Problem(Rule.METADATA_REQUIRED, METADATA, message, error), example, steps)
+        return Proof(Problem(Rule.METADATA_REQUIRED, METADATA, message, error), sent, steps)
 
     def _small_object(self) -> JsonObject | None:
         """Return a small valid object with a field that its creator can own, or None if there is none."""
@@ -108,8 +110,13 @@ class Applies:
             )
             await self._other.apply(stored, converted, "applier", force=True, now=_TIME)
         except StatusError as error:
-            return converted, str(error)
+            return converted, self._describe(error)
         return converted, ""
+
+    def _describe(self, error: StatusError) -> str:
+        """Return the conversion's own error if it has failed, which the server wraps in several others."""
+        failure = self._round_trip.converter.last_failure
+        return failure[1] if failure else str(error)
 
     def _can_be_missing(self, parent: FieldPath, name: str) -> bool:
         """Return whether a subfield is in every stored object, but not in every object that is converted."""
@@ -151,14 +158,14 @@ class Applies:
         try:
             live = await apply(live, first)
         except StatusError as error:
-            return [str(error)] * len(second_objects)
+            return [self._describe(error)] * len(second_objects)
         errors = []
         for second in second_objects:
             try:
                 await apply(live, second)
                 errors.append("")
             except StatusError as error:
-                errors.append(str(error))
+                errors.append(self._describe(error))
         return errors
 
     def _manager(self, field: FieldPath) -> FieldManager:

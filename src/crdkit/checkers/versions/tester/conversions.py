@@ -9,7 +9,7 @@ from typing import Final
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.converter import Converter, webhook_error
-from crdkit.apiserver.conversion.function import FunctionConverter
+from crdkit.apiserver.conversion.function import FunctionConverter, FunctionFailed
 from crdkit.apiserver.conversion.webhook import WebhookConverter
 from crdkit.apiserver.webhooks.caller import ConnectFailed
 from crdkit.checkers.limits import OutOfTime
@@ -38,6 +38,10 @@ class TimedConverter:
         self._deadline = deadline
         self.has_hung = False
         """Whether the time limit has interrupted a call of the user's function."""
+        self.last_failure: tuple[JsonObject, str] | None = None
+        """The object and the error of the latest call, if that has failed."""
+        self.locations: Final[dict[str, tuple[str, int]]] = {}
+        """The file and the line at which the user's function raised an exception, by the message of the failure."""
 
     def check_time(self) -> None:
         """Raise `OutOfTime` if the deadline has passed."""
@@ -49,8 +53,16 @@ class TimedConverter:
         self.check_time()
         if obj.get("metadata"):  # Server-side apply may have removed it.
             obj = obj | {"metadata": _SYSTEM_METADATA | obj["metadata"]}
-        if not isinstance(self._converter, WebhookConverter):  # A function may run without an event loop.
-            return await self._call_function(obj, api_version)
+        self.last_failure = None
+        try:
+            if isinstance(self._converter, WebhookConverter):
+                return await self._call_webhook(obj, api_version)
+            return await self._call_function(obj, api_version)  # A function may run without an event loop.
+        except ConversionFailed as error:
+            self.last_failure = (obj, str(error))
+            raise
+
+    async def _call_webhook(self, obj: JsonObject, api_version: str) -> JsonObject:
         remaining = self._deadline - time.monotonic()
         try:
             async with asyncio.timeout(remaining):
@@ -69,4 +81,8 @@ class TimedConverter:
             return await self._converter.convert(obj, api_version)
         except OutOfTime:
             self.has_hung = isinstance(self._converter, FunctionConverter)
+            raise
+        except FunctionFailed as error:
+            if error.location:
+                self.locations[str(error)] = error.location
             raise

@@ -55,7 +55,7 @@ class Edits:
             return []
         elements = list(root_element(self._generator.root, view).walk())
         edits = []
-        for change in (self._other_value, _zero, self._with_another_item):
+        for change in (self._generator.other_value, _zero, self._with_another_item):
             edits += [Edit(result.problem.field, change) for result in await self._try(view, elements, change)]
         # Removing a section also removes the fields in it, so each level needs an attempt of its own.
         for depth in sorted({len(element.path) for element in elements}):
@@ -95,11 +95,6 @@ class Edits:
         if (view["metadata"].get("annotations") or {}) == (obj["metadata"].get("annotations") or {}):
             return None
         return view
-
-    def _other_value(self, element: Element) -> Json:
-        if element.node.subfields:
-            return element.value
-        return next((value for value in self._generator.usable(element.node) if value != element.value), element.value)
 
     def _with_another_item(self, element: Element) -> Json:
         if element.node.items is None or not isinstance(element.value, list):

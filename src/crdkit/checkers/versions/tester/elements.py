@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, Step
-from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.samples.nodes import Node
 
 
@@ -29,6 +29,8 @@ class Element(NamedTuple):
         if node is None:
             return None
         value = paths.get(self.value, ROOT / key)
+        if step is ANY_KEY and self.node.is_free_form:
+            step = key
         return Element(self.path / key, self.field / step, node, value, key not in self.node.required)
 
     def children(self) -> list[Element]:
@@ -45,9 +47,22 @@ class Element(NamedTuple):
         for length, step in enumerate(path):
             child = element.child(step)
             if child is None:
-                return Element(self.path.join(path), element.field.join(path[length:]), element.node, ABSENT)
+                field = element.field.join(paths.any_items(path[length:]))
+                return Element(self.path.join(path), field, element.node, paths.get(self.value, path))
             element = child
         return element
+
+    def only(self, path: FieldPath) -> Json:
+        """Return the value of this element, reduced to its required fields and the field at ``path``."""
+        children = self.children()
+        if self.path == path or not children:
+            return self.value
+        kept = [child for child in children if path.is_within(child.path) or not child.is_optional]
+        if isinstance(self.value, list):
+            return [child.only(path) for child in kept or children[: self.node.schema.min_items or 0]]
+        fields = {child.path[-1] for child in children}
+        others = {key: value for key, value in self.value.items() if key not in fields}
+        return others | {child.path[-1]: child.only(path) for child in kept}
 
     def walk(self) -> Iterator[Element]:
         """Yield every element inside this one, each before the elements inside it."""

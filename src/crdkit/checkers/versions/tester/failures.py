@@ -1,8 +1,7 @@
 """Finds out why an object cannot be converted, so that the test can name the field and go on without the cause.
 
-The cause is found by experiment: it is what has to be changed in a smallest failing object for the failure to go away.
-Error messages are compared with each other, to notice that one failure has given way to the next. Their words decide
-nothing.
+A cause is stated only if an object converts without it, and fails with it. Error messages are compared with each other,
+to notice that one failure has given way to the next. Their words decide nothing.
 """
 
 from __future__ import annotations
@@ -11,15 +10,15 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import ROOT
-from crdkit.apimachinery.meta.types import ABSENT, JsonObject
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import show
 from crdkit.checkers.samples.distinct_values import SYNTAXES, Syntax, Values
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule
-from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip
-from crdkit.checkers.versions.tester.shrinking import shrink
+from crdkit.checkers.versions.tester.round_trips import REPETITIONS, Failure, RoundTrip
+from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values
 
 _MAX_ELEMENTS: Final = 60
 """An object that is larger after shrinking fails for no single reason."""
@@ -54,46 +53,67 @@ class Diagnosis:
     async def explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> list[Proof]:
         """Return a proof for each field that makes the conversion of ``obj`` fail as it did."""
         if await self._failure(obj) is None:
-            message = f"the conversion {failure.direction} fails only sometimes for the same object"
-            return [self._proof(Problem(Rule.CONVERSION_FAILS, ROOT, message, failure.message), obj)]
+            return [self._intermittent(obj, failure)]
         is_stable = await self._has_stable_message(obj, failure)
+        smallest = await self._shrink(obj, failure, is_stable=is_stable)
+        for _ in range(REPETITIONS):
+            repeated = await self._failure(smallest)
+            if repeated is None:
+                return [self._intermittent(smallest, failure)]
+            failure = repeated
+        # An error that lists all bad items, or has an index, has kept the other items from being removed.
+        for single in filter(self._round_trip.accepts, _with_single_items(smallest, self._elements(smallest))):
+            if other := await self._failure(single):
+                return await self.explain(single, other, is_generated=is_generated)
+        if len(self._elements(smallest)) > _MAX_ELEMENTS:
+            return [self.unexplained(smallest, failure)]
+        if is_generated and (problem := await self._undeclared(smallest, failure)):
+            return [self._proof(problem, smallest)]
+        repaired, repairs = await self._repair(smallest, failure, is_stable=is_stable)
+        proofs = [await self._confirm(repaired, repair, is_generated=is_generated) for repair in repairs]
+        return list(filter(None, proofs)) or [await self._exclude(smallest, failure, is_generated=is_generated)]
+
+    def _intermittent(self, obj: JsonObject, failure: Failure) -> Proof:
+        message = f"the conversion {failure.direction} fails only sometimes for the same object"
+        return self._proof(Problem(Rule.CONVERSION_FAILS, ROOT, message, failure.message), obj)
+
+    def _elements(self, obj: JsonObject) -> list[Element]:
+        return list(root_element(self._generator.root, obj).walk())
+
+    async def _shrink(self, obj: JsonObject, failure: Failure, *, is_stable: bool) -> JsonObject:
+        """Return a smallest object that fails in the same direction, and with the same message if that is stable."""
+        missing = self._missing_fields(obj)
 
         async def fails_alike(candidate: JsonObject) -> bool:
+            if self._missing_fields(candidate) - missing:  # That failure is known, and may have the same message.
+                return False
             other = await self._round_trip.run(candidate) if self._round_trip.accepts(candidate) else None
             if other is None or other.failure is None:
                 return False
             return other.failure == failure or (not is_stable and other.failure.direction == failure.direction)
 
         # An error often quotes the value, which is then the first to be tried alone.
-        strings = [
-            element for element in root_element(self._generator.root, obj).walk() if isinstance(element.value, str)
-        ]
+        strings = [element for element in self._elements(obj) if isinstance(element.value, str)]
         quoted = [element for element in strings if element.value in failure.message]
         hint = max(quoted, key=lambda element: len(element.value)).path if quoted else ROOT
-        smallest = await shrink(self._generator, obj, fails_alike, hint)
-        failure = await self._failure(smallest) or failure
-        elements = list(root_element(self._generator.root, smallest).walk())
-        if len(elements) > _MAX_ELEMENTS:
-            return [self.unexplained(smallest, failure)]
-        if is_generated and (problem := await self._undeclared(smallest, failure)):
-            return [self._proof(problem, smallest)]
-        repairs = await self._find_repairs(smallest, elements, failure if is_stable else None)
-        problems = []
-        for repair in repairs:
-            # If only the default works, the same error for all other values is more likely a crash.
-            is_crash = repair.is_named and not await self._depends_on_value(smallest, repair.element, failure)
-            problems.append(self._learn(repair, failure, may_be_unparsable=is_generated and not is_crash))
-        if not problems:
-            problems = await self._exclude(smallest, elements, failure, is_generated=is_generated)
-        if not problems:
-            return [self.unexplained(smallest, failure)]
-        return [self._proof(problem, smallest) for problem in problems]
+        return await shrink(self._generator, obj, fails_alike, hint)
+
+    def _missing_fields(self, obj: JsonObject) -> set[FieldPath]:
+        """Return the fields that an object lacks, and whose absence has caused a failure before."""
+        absent = _absent_fields([root_element(self._generator.root, obj), *self._elements(obj)])
+        return {element.field for element in absent if self._generator.avoids(element.node, ABSENT)}
 
     def _proof(self, problem: Problem, obj: JsonObject) -> Proof:
         return Proof(problem, obj, self._round_trip.steps(problem.rule))
 
     async def _failure(self, obj: JsonObject) -> Failure | None:
         return (await self._round_trip.run(obj)).failure
+
+    async def _fails(self, obj: JsonObject) -> bool:
+        return self._round_trip.accepts(obj) and await self._failure(obj) is not None
+
+    async def _converts(self, obj: JsonObject) -> bool:
+        return self._round_trip.accepts(obj) and await self._failure(obj) is None
 
     async def _has_stable_message(self, obj: JsonObject, failure: Failure) -> bool:
         """Return whether an error stays the same if something else changes. One that quotes the object does not."""
@@ -109,6 +129,24 @@ class Diagnosis:
                 return _unparsable(element, failure, "convert undeclared fields, or stop preserving them")
         return None
 
+    async def _repair(self, obj: JsonObject, failure: Failure, *, is_stable: bool) -> tuple[JsonObject, list[_Repair]]:
+        """Change an object until it converts. Return the result and the changes, or no changes if it still fails."""
+        repairs: list[_Repair] = []
+        while len(repairs) < _MAX_ELEMENTS:
+            changed = [repair.element.path for repair in repairs if repair.element.value is not ABSENT]
+            elements = [element for element in self._elements(obj) if element.path not in changed]
+            found = await self._find_repairs(obj, elements, failure if is_stable else None)
+            if not found:
+                break
+            for repair in found:
+                obj = repair.apply(obj)
+            repairs += found
+            remaining = await self._failure(obj)
+            if remaining is None:
+                return obj, repairs
+            failure = remaining
+        return obj, []
+
     async def _find_repairs(self, obj: JsonObject, elements: list[Element], failure: Failure | None) -> list[_Repair]:
         """Return the changes that make a failure go away. With ``failure``, another one may take its place."""
         promising = []
@@ -119,18 +157,10 @@ class Diagnosis:
             other = await self._failure(repaired)
             if other is None:
                 return [repair]
-            if failure and other != failure:
-                promising.append((repair, other))
-        if repairs := await self._repair_together(obj, elements):
-            return repairs
-        for repair, other in promising:
-            if repair.element.value is ABSENT:
-                return [repair]
             # If a second value gives the same error, that error is about something else.
-            is_untested = not self._generator.has_tested(repair.element.node, repair.element.value)
-            if is_untested and await self._failure(repair.apply(obj, -1)) == other:
-                return [repair]
-        return []
+            if failure and other != failure and await self._failure(repair.apply(obj, -1)) == other:
+                promising.append(repair)
+        return await self._repair_together(obj, elements) or promising[:1]
 
     def _repairs(self, obj: JsonObject, elements: list[Element]) -> Iterator[_Repair]:
         """Yield the changes to try, the most likely first: made-up values, then absent fields, then other values."""
@@ -145,17 +175,20 @@ class Diagnosis:
             yield from self._in_syntax(untested or made_up, syntax)
         for element in made_up:
             yield from self._named_values(element)
-        for parent in (root_element(generator.root, obj), *elements):
-            for name in parent.node.subfields:
-                child = parent.child(name) if isinstance(name, str) and isinstance(parent.value, dict) else None
-                if child and child.value is ABSENT:
-                    yield _Repair(child, Values([generator.minimal(child.node)], [], []))
+        absent = list(_absent_fields([root_element(generator.root, obj), *elements]))
+        for element in absent:
+            yield _Repair(element, Values([generator.minimal(element.node)], [], []))
         for element in scalars:
             if element not in made_up:
                 yield from self._other_values(element)
                 yield from self._named_values(element)
         for element in elements:
-            if element.node.subfields and not element.node.properties and len(element.value or ()) != 1:
+            if singles := _single_items(element):
+                yield _Repair(element, Values(singles, [], []))
+            elif element.node.subfields and not element.node.properties and not element.value:
+                yield _Repair(element, Values([generator.shallow(element.node)], [], []))
+        for element in absent:
+            if element.node.properties:  # A crash in Go has the same message for a section and for a field in it.
                 yield _Repair(element, Values([generator.shallow(element.node)], [], []))
 
     def _other_values(self, element: Element) -> Iterator[_Repair]:
@@ -164,7 +197,7 @@ class Diagnosis:
         if element.value not in values.ordinary or not self._generator.is_made_up(element):
             yield from (_Repair(element, Values([value], [], [])) for value in others)
         elif others:
-            yield _Repair(element, Values(others[:1], [], []))
+            yield _Repair(element, Values(others, [], []))
         if element.node.is_free_form:
             yield from (_Repair(element, Values([value], [], [])) for value in values.unusual if value != element.value)
 
@@ -192,52 +225,70 @@ class Diagnosis:
             repaired = obj
             for repair in repairs:
                 repaired = repair.apply(repaired)
-            if await self._failure(repaired) is None:
-                return [
-                    repair
-                    for repair in repairs
-                    if await self._failure(paths.replace(repaired, repair.element.path, repair.element.value))
-                ]
+            if await self._converts(repaired):
+                return repairs
         return []
 
-    def _learn(self, repair: _Repair, failure: Failure, *, may_be_unparsable: bool) -> Problem:
-        """Make the generator do without the value that a repair replaces, and describe the problem with that value."""
+    async def _confirm(self, repaired: JsonObject, repair: _Repair, *, is_generated: bool) -> Proof | None:
+        """Undo one repair in an object that converts. Return the proof if it then fails again."""
+        element = repair.element
+        example = paths.replace(repaired, element.path, element.value)
+        failure = await self._failure(example)
+        if failure is None or not self._round_trip.accepts(example):
+            return None
+        # If only the default works, the same error for all other values is more likely a crash.
+        is_crash = repair.is_named and not await self._depends_on_value(example, element, failure)
+        is_made_up = is_generated and self._generator.is_made_up(element)
+        if is_made_up and not is_crash:
+            example = await self._shrink(example, failure, is_stable=True)
+            example = await shrink_values(self._generator, example, self._fails)
+            advice = "convert them, or constrain the field"
+            if repair.syntax:
+                advice = f"it expects {repair.syntax.name}, so add {repair.syntax.constraint}"
+            problem = _unparsable(element, await self._failure(example) or failure, advice)
+        else:
+            condition = "has a value like the example's" if is_made_up else _condition(element)
+            problem = _caused_by(element, failure, condition, is_enough=await self._is_enough(example, element))
+        self._avoid(repair)
+        return self._proof(problem, example)
+
+    async def _is_enough(self, obj: JsonObject, element: Element) -> bool:
+        """Return whether an element of a failing object needs no optional field beside it to cause the failure."""
+        return not await self._converts(root_element(self._generator.root, obj).only(element.path))
+
+    def _avoid(self, repair: _Repair) -> None:
+        """Make the generator do without the value that a repair replaces."""
         element = repair.element
         generator = self._generator
-        is_arbitrary = generator.is_made_up(element)
-        if is_arbitrary:
+        if generator.is_made_up(element):
             values = generator.values(element.node)
             if repair.values.ordinary[0] not in values.ordinary:
                 generator.use(element.node, repair.values)
             elif element.value in values.unusual:  # The others would only give the same warning.
                 generator.use(element.node, values._replace(unusual=[]))
         generator.avoid(element.node, element.value)
-        if not (is_arbitrary and may_be_unparsable):
-            message = f"the conversion {failure.direction} fails if this field {_condition(element)}"
-            return Problem(Rule.CONVERSION_FAILS, element.field, message, failure.message)
-        advice = "convert them, or constrain the field"
-        if repair.syntax:
-            advice = f"it expects {repair.syntax.name}, so add {repair.syntax.constraint}"
-        return _unparsable(element, failure, advice)
 
-    async def _exclude(
-        self, obj: JsonObject, elements: list[Element], failure: Failure, *, is_generated: bool
-    ) -> list[Problem]:
-        """Describe a failure that only removing a field avoids, and make the generator leave that field out."""
+    async def _exclude(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> Proof:
+        """Return the proof of a failure that no other value avoids, and make the generator leave out its field."""
+        generator = self._generator
+        elements = self._elements(obj)
         optional = [element for element in elements if element.is_optional and isinstance(element.field[-1], str)]
-        optional.sort(
-            key=lambda element: (not self._generator.has_tested(element.node, element.value), len(element.path))
-        )
-        innermost = optional[-1] if optional else None
-        if innermost:
-            self._generator.exclude(innermost.node)
+        optional.sort(key=lambda element: (not generator.has_tested(element.node, element.value), len(element.path)))
+        proof = self.unexplained(obj, failure)
+        if optional:
+            innermost = optional[-1]
+            generator.isolated.add(innermost.node)
+            if await self._converts(paths.replace(obj, innermost.path, ABSENT)):
+                is_enough = await self._is_enough(obj, innermost)
+                if is_enough:
+                    generator.exclude(innermost.node)
+                    elements = [innermost, *innermost.walk()]
+                problem = _caused_by(innermost, failure, "is set as in the example", is_enough=is_enough)
+                proof = self._proof(problem, obj)
         for element in elements:
             if is_generated and await self._is_unparsable(obj, element, failure):
-                return [_unparsable(element, failure, "no value that it accepts was found, so constrain it")]
-        if innermost is None:
-            return []
-        message = f"the conversion {failure.direction} fails if this field is set"
-        return [Problem(Rule.CONVERSION_FAILS, innermost.field, message, failure.message)]
+                return self._proof(_unparsable(element, failure, "no value that it accepts was found"), obj)
+        return proof
 
     async def _is_unparsable(self, obj: JsonObject, element: Element, failure: Failure) -> bool:
         """Return whether a failure is due to a made-up string or structure, although no other value helps.
@@ -260,8 +311,37 @@ class Diagnosis:
 
 
 def _unparsable(element: Element, failure: Failure, advice: str) -> Problem:
-    message = f"the schema allows values that the conversion {failure.direction} cannot parse; {advice}"
+    message = f"the conversion fails for some values that the schema allows; {advice}"
     return Problem(Rule.UNPARSABLE_VALUE, element.field, message, failure.message)
+
+
+def _caused_by(element: Element, failure: Failure, condition: str, *, is_enough: bool) -> Problem:
+    cause = f"if this field {condition}" if is_enough else "for a combination of this field and others"
+    message = f"the conversion {failure.direction} fails {cause}"
+    return Problem(Rule.CONVERSION_FAILS, element.field, message, failure.message)
+
+
+def _absent_fields(parents: list[Element]) -> Iterator[Element]:
+    for parent in parents:
+        for name in parent.node.subfields:
+            child = parent.child(name) if isinstance(name, str) and isinstance(parent.value, dict) else None
+            if child and child.value is ABSENT:
+                yield child
+
+
+def _single_items(element: Element) -> list[Json]:
+    """Return a list or a map with one item for each item of an element, if that has several."""
+    if element.node.properties or len(element.children()) <= 1:
+        return []
+    if isinstance(element.value, list):
+        return [[item] for item in element.value]
+    return [{key: item} for key, item in element.value.items()]
+
+
+def _with_single_items(obj: JsonObject, elements: list[Element]) -> Iterator[JsonObject]:
+    for element in elements:
+        for value in _single_items(element):
+            yield paths.replace(obj, element.path, value)
 
 
 def _condition(element: Element) -> str:

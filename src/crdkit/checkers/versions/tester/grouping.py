@@ -1,17 +1,20 @@
-"""Groups the problems of a conversion that are probably fixed together, so that each cause is reported once."""
+"""Groups the problems of conversions that are probably fixed together, so that each cause is reported once."""
 
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import STATUS, FieldPath
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest
 
 _ONE_FIX: Final = (Rule.APPLY_FAILS, Rule.ZERO_VALUE_LOST, Rule.EDIT_REVERTED)
 """The errors whose fields all need the same remedy."""
+_GONE: Final = (Rule.VALUE_LOST, Rule.DEPRECATED_FIELD_LOST, Rule.VALUE_MOVED)
+_LESSER: Final = (Rule.AMBIGUOUS_VALUE, Rule.UNUSUAL_VALUE, Rule.VALUE_ADDED)
+"""The warnings that add nothing to the loss of their field."""
 
 
 class Proven(NamedTuple):
@@ -22,13 +25,11 @@ class Proven(NamedTuple):
 
 
 def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Proven]]:
-    """Return the proofs of a CRD's tests in groups, each of which starts with the earliest `Rule`."""
+    """Return the proofs of the tests of any CRDs in groups. The groups and their members are in the order of `Rule`."""
     groups: list[tuple[set[Hashable], list[Proven]]] = []
     for test in tests:
         for proof in _distinct(test):
-            marks: set[Hashable] = {(test.round_trip.name, mark) for mark in _marks(test, proof)}
-            # A bug in one direction shows on the round trips from both versions.
-            marks.add((proof.problem.rule, proof.problem.field))
+            marks = set(_marks(test, proof))
             members = []
             for other_marks, others in groups:
                 if other_marks & marks:
@@ -36,52 +37,68 @@ def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Proven]]:
                     marks |= other_marks
             groups = [group for group in groups if not group[0] & marks]
             groups.append((marks, [*members, Proven(test, proof)]))
-    order = list(Rule).index
-    return [sorted(members, key=lambda member: order(member.proof.problem.rule)) for _, members in groups]
+    return sorted((sorted(members, key=_rank) for _, members in groups), key=lambda members: _rank(members[0]))
+
+
+def _rank(member: Proven) -> tuple[int, bool]:
+    """Return a key to sort by. The status comes last, since a controller can often write it again."""
+    problem = member.proof.problem
+    return list(Rule).index(problem.rule), problem.field.is_within(STATUS)
 
 
 def _distinct(test: RoundTripTest) -> Iterator[Proof]:
     """Yield the proofs of a test, apart from those that only repeat the loss of a field."""
-    lost = _lost_fields(test)
+    losses = [proof.problem for proof in test.proofs.values() if proof.problem.rule in (*_GONE, Rule.VALUE_CHANGED)]
     for proof in test.proofs.values():
         problem = proof.problem
-        has_lost_field = any(other.is_within(problem.field) for other in lost)
-        if has_lost_field and (problem.rule is Rule.RESULT_PRUNED or _is_about_empty_object(test, problem)):
-            continue
-        if problem.rule in (Rule.AMBIGUOUS_VALUE, Rule.ZERO_VALUE_LOST) and problem.field in lost:
+        if any(_repeats(test, problem, loss) for loss in losses):
             continue
         if test.never_filled(problem):
             # No original object would have helped, so it is the conversion that fails to set the field.
-            yield proof._replace(problem=test.round_trip.rejection(problem.field, problem.result))
+            yield proof._replace(problem=test.round_trip.rejection(Rule.RESULT_REJECTED, problem.field, problem.result))
         else:
             yield proof
 
 
-def _is_about_empty_object(test: RoundTripTest, problem: Problem) -> bool:
-    """Return whether a problem is an object with properties that is ambiguous, as only an empty one can be."""
-    node = test.generator.root.find(problem.field)
-    return problem.rule is Rule.AMBIGUOUS_VALUE and node is not None and bool(node.properties)
-
-
-def _lost_fields(test: RoundTripTest) -> list[FieldPath]:
-    return [proof.problem.field for proof in test.proofs.values() if proof.problem.rule is Rule.VALUE_LOST]
+def _repeats(test: RoundTripTest, problem: Problem, loss: Problem) -> bool:
+    """Return whether a problem says no more than a ``loss`` does."""
+    if loss.rule is Rule.VALUE_CHANGED:
+        return problem.rule in _LESSER and problem.field == loss.field
+    if problem.rule is Rule.RESULT_PRUNED:
+        return loss.rule is not Rule.VALUE_MOVED and loss.field.is_within(problem.field)
+    if problem.rule is Rule.AMBIGUOUS_VALUE:
+        node = test.generator.root.find(problem.field)
+        if node and node.properties:  # Such an object is ambiguous only if it is empty.
+            return loss.field.is_within(problem.field)
+    if problem.rule in _LESSER:
+        return problem.field.is_within(loss.field)
+    return problem.rule is Rule.ZERO_VALUE_LOST and loss.rule is Rule.VALUE_LOST and problem.field == loss.field
 
 
 def _marks(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
     """Yield the marks of a problem's cause. Problems that have one in common are reported together."""
     problem = proof.problem
-    if problem.rule.severity is Severity.WARNING or problem.rule in _ONE_FIX:
+    rule = problem.rule
+    if rule is Rule.UNPARSABLE_VALUE:
         yield problem.message
-    elif problem.rule not in DIFFERENCES:
-        yield problem.message, _declaration(test, problem, problem.field)
-    else:
-        yield _declaration(test, problem, problem.field)
-        if problem.rule is Rule.VALUE_LOST:
-            yield _declaration(test, problem, _lost_section(test, problem.field))
-        # A value that moves is lost in one field and added in another, and neither shows without the other.
+        return
+    # A bug in one direction shows on the round trips from both versions, and one in shared code in several CRDs.
+    yield rule, problem.named_field
+    if rule in _ONE_FIX:
+        yield test, problem.message
+    elif rule in DIFFERENCES:
+        yield test.round_trip.name, _declaration(test, problem, problem.field)
+        yield test.round_trip.name, _declaration(test, problem, _lost_section(test, problem.field))
+        # Of two fields that are mixed up, neither is wrong without the other.
         for key in proof.others:
             if key in test.proofs and problem.key in test.proofs[key].others:
-                yield frozenset((key, problem.key))
+                yield test, frozenset((key, problem.key))
+    elif rule is Rule.VALUE_MOVED:
+        yield from ((rule, field) for other, field, _ in proof.others if other in _GONE)
+    elif rule is Rule.VALUE_ADDED or rule.severity is Severity.ERROR:
+        yield problem.message, _declaration(test, problem, problem.field)
+    else:
+        yield rule
 
 
 def _declaration(test: RoundTripTest, problem: Problem, field: FieldPath) -> Hashable:
@@ -94,11 +111,7 @@ def _declaration(test: RoundTripTest, problem: Problem, field: FieldPath) -> Has
 
 
 def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
-    """Return the outermost field around ``field`` of which every exercised subfield is lost."""
-    lost = set(_lost_fields(test))
-    while len(field) > 1:
-        inside = (other for other in test.generator.exercised if other.is_within(field[:-1]))
-        if not all(any(other[:length] in lost for length in range(len(other) + 1)) for other in inside):
-            break
-        field = field[:-1]
+    """Return the outermost field around ``field`` in which no value has survived."""
+    while len(field) > 1 and field.parent not in test.survived:
+        field = field.parent
     return field

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
+import os
 import time
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
+from pathlib import Path
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
@@ -20,15 +23,15 @@ from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
 from crdkit.checkers.manifests.identity import display_name, group_kind
 from crdkit.checkers.manifests.lines import schema_path
 from crdkit.checkers.manifests.loading import Manifests
-from crdkit.checkers.report.findings import Finding, Report, Subject
+from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.versions.convert import converter_for, load_crd
 from crdkit.checkers.versions.tester import results
-from crdkit.checkers.versions.tester.problems import RULES, Rule
+from crdkit.checkers.versions.tester.problems import FAILURES, RULES, Rule
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
-from crdkit.checkers.versions.tester.tester import ConversionTest, enforce_limits
+from crdkit.checkers.versions.tester.tester import ConversionTest, enforce_limits, report_together
 from crdkit.checkers.versions.webhooks import GuardedCaller
 
 _TIME_LIMIT: Final = Unchecked(Reason.INCONCLUSIVE, "the time limit ended the test")
@@ -58,7 +61,8 @@ class Results:
     """The results of testing the CRDs in some manifests."""
 
     def __init__(self) -> None:
-        self._report = Report(noun="CRD")
+        self._report = Report(noun="CRD", is_ranked=True)
+        self._function_location: tuple[str, int] | None = None
         self._tested: list[tuple[_Target, ConversionReport]] = []
 
     async def test(self, inputs: Iterable[Input], settings: Settings, progress: Progress) -> None:
@@ -86,7 +90,10 @@ class Results:
             await caller.close()
         if targets and all(target.test.unreachable for target in targets):
             raise NoInput(targets[0].test.unreachable)
-        self._tested = [(target, target.test.report(deadline)) for target in targets]
+        reports = report_together([target.test for target in targets], deadline)
+        self._tested = list(zip(targets, reports, strict=True))
+        if settings.function and (code := getattr(inspect.unwrap(settings.function), "__code__", None)):
+            self._function_location = (code.co_filename, code.co_firstlineno)
         for target in targets:
             if not target.test.crd.uses_webhook and settings.function is None:
                 self._report.add_hint(f"{target.subject.name} has no webhook, so only its apiVersion is converted")
@@ -135,24 +142,50 @@ class Results:
                 unfinished.add_partial(target.subject, _TIME_LIMIT)
             for finding in tested.findings:
                 if RULES[finding.rule] in (Rule.NOT_TESTED, Rule.TIME_LIMIT):
-                    unfinished.findings.append(_finding(target, finding))
+                    unfinished.findings.append(self._finding(target, finding))
                 elif not (finding.path and _is_ignored(finding.path, ignored_fields)):
                     relevant.append((target, finding))
+        relevant.sort(key=lambda entry: entry[1].cause)
         manifests.add_to(report)
-        is_accepted = iter(accepted([*(_finding(target, finding) for target, finding in relevant), *report.findings]))
+        is_accepted = iter(
+            accepted([*(self._finding(target, finding) for target, finding in relevant), *report.findings])
+        )
         remaining = [entry for entry in relevant if not next(is_accepted)]
         report.findings = unfinished.findings + [finding for finding in report.findings if not next(is_accepted)]
         if manifests.fail_on_unchecked:
             report.findings += unfinished.unchecked_errors()
         for subject in unfinished.partial:
             report.add_partial(subject, _TIME_LIMIT)
-        for target, _ in self._tested:
-            own = (finding for owner, finding in remaining if owner is target)
-            report.findings += [_finding(target, finding) for finding in results.one_per_cause(own)]
+        first_targets = {finding.cause: target for target, finding in reversed(remaining)}
+        causes = results.one_per_cause(finding for _, finding in remaining)
+        findings = [self._finding(first_targets[finding.cause], finding) for finding in causes]
+        report.findings = sorted(findings + report.findings, key=lambda finding: list(Severity).index(finding.severity))
         reports = [tested for _, tested in self._tested]
         report.statistics = results.statistics(reports)
         report.hints.insert(0, results.summary(reports))
         return report
+
+    def _finding(self, target: _Target, finding: ConversionFinding) -> Finding:
+        """Return a finding at the line of its field in the CRD, or in the user's function if that has failed."""
+        rule = RULES[finding.rule]
+        file = ""
+        line = target.document.line(schema_path(finding.version, finding.path))
+        if rule in FAILURES and (location := finding.location or self._function_location):
+            file, line = location
+        return Finding(
+            target.subject,
+            line,
+            finding.severity,
+            finding.field,
+            finding.message,
+            finding.rule,
+            rule.why,
+            rule.fix,
+            place=file.removeprefix(f"{Path.cwd()}{os.sep}"),
+            details=finding.details,
+            covers=finding.covers,
+            cause=finding.cause,
+        )
 
 
 def _is_ignored(field: FieldPath, patterns: Sequence[FieldPath]) -> bool:
@@ -164,23 +197,11 @@ def _add_gaps(report: Report, target: _Target, ignored_fields: Sequence[FieldPat
     missing = [label for label, field in target.test.not_exercised.items() if not _is_ignored(field, ignored_fields)]
     if missing:
         report.partial[target.subject] = [Unchecked(Reason.NOT_EXERCISED, field) for field in missing]
-        report.add_hint(f"not exercised in {target.subject.name}: {abbreviate(missing, _LISTED_FIELDS)}")
+    name = target.subject.name
+    if declared := [label for label in missing if label not in target.test.opaque]:
+        report.add_hint(f"not exercised in {name}: {abbreviate(declared, _LISTED_FIELDS)}")
+    if opaque := [label for label in missing if label in target.test.opaque]:
+        report.add_hint(f"only made-up content in {name}: {abbreviate(opaque)}; add a sample that sets these fields")
     for version in target.test.crd.stored.versions:
         if not version.served:
             report.add_hint(f"{target.subject.name} does not serve {version.name}, so no objects were written in it")
-
-
-def _finding(target: _Target, finding: ConversionFinding) -> Finding:
-    rule = RULES[finding.rule]
-    line = target.document.line(schema_path(finding.version, finding.path))
-    return Finding(
-        target.subject,
-        line,
-        finding.severity,
-        finding.field,
-        finding.message,
-        finding.rule,
-        rule.why,
-        rule.fix,
-        details=finding.details,
-    )

@@ -127,7 +127,7 @@ class _RandomChoices(Choices):
         child = node.properties[name]
         if self._owner.avoids(child, ABSENT):
             return True
-        if self._owner.exclusions[child] or child.is_oversized or not self._happens(self._style.density):
+        if child in self._owner.isolated or child.is_oversized or not self._happens(self._style.density):
             return False
         return self._style.depth > 0 if child.subfields else bool(self._owner.usable(child))
 
@@ -183,7 +183,7 @@ class ObjectGenerator:
         self.sampler: Final = sampler
         self.root: Final = sampler.root
         self.paths: Final = {self.root: ROOT} | {node: field for field, node in self.root.descendants()}
-        self._oversized: Final = set(_within_oversized(self.root))
+        self._excluded: Final = set(_within_oversized(self.root))
         self._random = Random(seed)  # noqa: S311 (not for security)
         self.source: Final = ValueSource(self._random)
         self.exercised: Final[set[FieldPath]] = set()
@@ -191,7 +191,8 @@ class ObjectGenerator:
         self._values: dict[Node, Values] = {}
         self._tested: set[tuple[Node, str]] = set()
         self._avoided: set[tuple[Node, str]] = set()
-        self.exclusions: Final[Counter[Node]] = Counter()
+        self.isolated: Final[set[Node]] = set()
+        """The optional fields that random objects no longer have."""
         self.uses: Final[Counter[Node]] = Counter()
         """The position of the last ordinary value that each field got."""
         self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
@@ -209,7 +210,10 @@ class ObjectGenerator:
         top = root_element(self.root, obj)
         for element in (top, *top.walk()):
             self._tested.add((element.node, value_class(element.node, element.value)))
-            if not element.node.subfields and (element.value or element.value == self.minimal(element.node)):
+            if element.node.is_opaque:
+                if self.is_from_sample(element):
+                    self.exercised.add(element.field)
+            elif not element.node.subfields and (element.value or element.value == self.minimal(element.node)):
                 self.exercised.add(element.field)
             elif isinstance(element.value, dict):
                 absent = element.node.properties.keys() - element.value.keys()
@@ -231,8 +235,10 @@ class ObjectGenerator:
         return (node, value_class(node, value)) in self._avoided
 
     def exclude(self, node: Node) -> None:
-        """Stop setting an optional field beside others. After a second call, it is not tried alone either."""
-        self.exclusions[node] += 1
+        """Stop setting an optional field, even in an object that has nothing else."""
+        self.isolated.add(node)
+        self._excluded.add(node)
+        self._excluded.update(inner for _, inner in node.descendants())
 
     def use(self, node: Node, values: Values) -> None:
         """Replace the values of a field."""
@@ -256,16 +262,26 @@ class ObjectGenerator:
 
     def ordinary_value(self, element: Element) -> Json:
         """Return an ordinary value in place of a generated boundary or unusual one, and any other as it is."""
-        if element.node.subfields or element.value in self._sample_values[element.node]:
+        if element.node.subfields or self.is_from_sample(element):
             return element.value
         values = self.values(element.node)
         if element.value in values.ordinary or element.value not in (*values.boundary, *values.unusual):
             return element.value
         return self.minimal(element.node)
 
+    def other_value(self, element: Element) -> Json:
+        """Return another usable value for a field without subfields, or the same value if there is none."""
+        if element.node.subfields or element.node not in self.paths:
+            return element.value
+        return next((value for value in self.usable(element.node) if value != element.value), element.value)
+
+    def is_from_sample(self, element: Element) -> bool:
+        """Return whether one of the user's objects has an element's value in the same field."""
+        return element.value in self._sample_values[element.node]
+
     def is_made_up(self, element: Element) -> bool:
         """Return whether an element's value is arbitrary, so that a conversion may have a reason not to expect it."""
-        if element.value is ABSENT or element.node.subfields or element.value in self._sample_values[element.node]:
+        if element.value is ABSENT or element.node.subfields or self.is_from_sample(element):
             return False
         return is_arbitrary(element.node, element.value)
 
@@ -326,7 +342,7 @@ class ObjectGenerator:
 
         The cases are its values or sizes, and the absence of each of its optional subfields.
         """
-        if node in self._oversized:
+        if self.is_excluded(node):
             return
         for value in self._cases(node):
             # The user's values have been tested only in their own objects, and may select a branch of the conversion.
@@ -339,16 +355,20 @@ class ObjectGenerator:
             if not self.has_tested(child, ABSENT) and not self.avoids(child, ABSENT):
                 yield partial(self._without, node, name)
 
+    def untested_unusual(self, node: Node) -> Iterator[Callable[[], JsonObject | None]]:
+        """Yield a function that generates a small object for each unusual value that a field has not had."""
+        if node is self.root or node.subfields or self.is_excluded(node):
+            return
+        for value in self.not_avoided(node, self.values(node).unusual):
+            if not self.has_tested(node, value) and value in self.values(node).unusual:
+                yield partial(self.around, node, value)
+
     def _without(self, node: Node, name: str) -> JsonObject | None:
         return self.around(node, {key: value for key, value in self.shallow(node).items() if key != name})
 
     def is_excluded(self, node: Node) -> bool:
-        """Return whether `exclude` or its size has ruled out a field, or one that contains it, for good."""
-        if node in self._oversized:
-            return True
-        field = self.paths[node]
-        excluded = (self.paths[other] for other, count in self.exclusions.items() if count > 1)
-        return any(field.is_within(parent) for parent in excluded)
+        """Return whether `exclude` or its size has ruled out a field, or one that contains it."""
+        return node in self._excluded
 
     def _cases(self, node: Node) -> Iterator[Json]:
         if node is not self.root and not node.subfields:

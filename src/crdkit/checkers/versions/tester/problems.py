@@ -5,13 +5,13 @@ from __future__ import annotations
 import enum
 from typing import Final, NamedTuple, TypeAlias
 
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Wildcard
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.findings import Severity
 
 
 class Rule(enum.Enum):
-    """A sort of problem, with its severity, its effect on a cluster and the usual remedy."""
+    """A sort of problem, with its severity, its effect on a cluster and the usual remedy. Reports have this order."""
 
     def __init__(self, severity: Severity, why: str, fix: str) -> None:
         self.severity = severity
@@ -23,16 +23,6 @@ class Rule(enum.Enum):
         """The name under which reports and baselines know the rule, such as ``value-lost``."""
         return self.name.lower().replace("_", "-")
 
-    CONVERSION_FAILS = (
-        Severity.ERROR,
-        "One stored object that cannot be converted fails every list in the other version.",
-        "Convert every object that the schema accepts, or change the schema to reject this one.",
-    )
-    APPLY_FAILS = (
-        Severity.ERROR,
-        "Server-side apply converts the part of an object that one field manager owns, before defaults and validation.",
-        "Treat every field as optional in the conversion, also one that is required or has a default.",
-    )
     VALUE_LOST = (
         Severity.ERROR,
         "The server reports no error, and the value is gone for good.",
@@ -48,15 +38,25 @@ class Rule(enum.Enum):
         "The server reports no error, and the original value is gone for good.",
         "Make each direction undo the other. If the other version cannot hold the value, keep it in an annotation.",
     )
-    VALUE_ADDED = (
-        Severity.ERROR,
-        "The object gets a value that no client has set.",
-        "Leave a field out if the original does not have it.",
-    )
     EDIT_REVERTED = (
         Severity.ERROR,
         "The conversion restores an old value from an annotation, over the one that a client has just written.",
         "Restore only what the client's version cannot hold, and remove the annotation when you read it.",
+    )
+    CONVERSION_FAILS = (
+        Severity.ERROR,
+        "One stored object that cannot be converted fails every list in the other version.",
+        "Convert every object that the schema accepts, or change the schema to reject this one.",
+    )
+    APPLY_FAILS = (
+        Severity.ERROR,
+        "Server-side apply converts the part of an object that one field manager owns, before defaults and validation.",
+        "Treat every field as optional in the conversion, also one that is required or has a default.",
+    )
+    ORDER_VARIES = (
+        Severity.ERROR,
+        "The original order is gone, and clients see changes that nobody has made.",
+        "Keep the order, which a loop over a Go map does not. If it has no meaning, use the list type map or set.",
     )
     RESULT_PRUNED = (
         Severity.ERROR,
@@ -67,6 +67,21 @@ class Rule(enum.Enum):
         Severity.ERROR,
         "Clients get an object that breaks their version's schema, and that cannot be restored from a backup.",
         "Return an object that is valid in the requested version.",
+    )
+    VALUE_MOVED = (
+        Severity.WARNING,
+        "Clients read the value in another field than they wrote. An object that sets both fields keeps only one.",
+        "If both fields are one setting, reject objects that set both. Otherwise, convert each by itself.",
+    )
+    DEPRECATED_FIELD_LOST = (
+        Severity.WARNING,
+        "That is harmless if the field no longer has an effect.",
+        "If it still has one, convert the field, or keep it in an annotation.",
+    )
+    VALUE_ADDED = (
+        Severity.WARNING,
+        "The object gets a value that no client has set. That is harmless if it is the operator's default.",
+        "If it is not, leave the field out when the original does not have it.",
     )
     METADATA_REQUIRED = (
         Severity.WARNING,
@@ -87,6 +102,11 @@ class Rule(enum.Enum):
         Severity.WARNING,
         "Clients get an object that breaks their version's schema, and that cannot be restored from a backup.",
         "Give both versions the same constraints, or convert the value to one that is valid.",
+    )
+    INVALID_RESULT = (
+        Severity.WARNING,
+        "Clients get an object that breaks their version's schema, and that cannot be restored from a backup.",
+        "If users can have such an object, convert it to one that is valid.",
     )
     DEFAULT_ADDED = (
         Severity.WARNING,
@@ -110,10 +130,12 @@ class Rule(enum.Enum):
     )
 
 
-DIFFERENCES: Final = (Rule.VALUE_LOST, Rule.VALUE_CHANGED, Rule.VALUE_ADDED)
+DIFFERENCES: Final = (Rule.VALUE_LOST, Rule.VALUE_CHANGED)
 """The rules for values that do not survive a round trip."""
-ABOUT_THE_RESULT: Final = (Rule.RESULT_PRUNED, Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA)
+ABOUT_THE_RESULT: Final = (Rule.RESULT_PRUNED, Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA, Rule.INVALID_RESULT)
 """The rules whose field is in the converted object, and not in the original."""
+FAILURES: Final = (Rule.CONVERSION_FAILS, Rule.APPLY_FAILS, Rule.METADATA_REQUIRED, Rule.UNPARSABLE_VALUE)
+"""The rules for a conversion that returns no usable object."""
 RULES: Final = {rule.id: rule for rule in Rule}
 
 
@@ -166,6 +188,14 @@ class Problem(NamedTuple):
     def key(self) -> Key:
         """The attributes of the problem that do not depend on the object."""
         return self.rule, self.field, self.message
+
+    @property
+    def named_field(self) -> FieldPath:
+        """The ``field``, or its list or map if it is an item. Which of the two differs can depend on the object."""
+        field = self.field
+        while field and isinstance(field[-1], Wildcard):
+            field = field.parent
+        return field
 
 
 class Proof(NamedTuple):

@@ -40,6 +40,12 @@ class ConversionFinding:
     """The other fields with the same cause, where one finding stands for all. Not part of the public API."""
     path: FieldPath = ROOT
     """The ``field`` as data. Not part of the public API."""
+    crd: str = ""
+    """The name of the CRD. Not part of the public API."""
+    covers: tuple[str, ...] = ()
+    """The keys by which a baseline knows the ``field`` and those in ``also``. Not part of the public API."""
+    location: tuple[str, int] | None = None
+    """The file and the line at which a conversion function has raised an exception. Not part of the public API."""
 
     @property
     def details(self) -> JsonObject:
@@ -82,6 +88,7 @@ class ConversionReport:
         lines.append(summary([self]))
         if self.not_exercised:
             lines.append(escaping.terminal(f"not exercised: {', '.join(self.not_exercised)}"))
+            lines.append("to test these fields, pass objects that set them")
         return "\n".join(lines)
 
 
@@ -94,13 +101,17 @@ def one_per_cause(findings: Iterable[ConversionFinding]) -> list[ConversionFindi
 
 
 def _with_others(first: ConversionFinding, others: list[ConversionFinding]) -> ConversionFinding:
-    labels = {(first.version, first.field): ""}
+    labels = {(first.crd, first.field): ""}
+    covers = set(first.covers)
     for other in others:
         label = other.field if other.version == first.version else f"{other.version} {other.field}".rstrip()
+        if other.crd != first.crd:
+            label = f"{other.crd} {label}".rstrip()
         if other.rule != first.rule:
             label += f" [{other.rule}]"
-        labels.setdefault((other.version, other.field), label)
-    return replace(first, also=tuple(filter(None, labels.values())))
+        labels.setdefault((other.crd, other.field), label)
+        covers.update(other.covers)
+    return replace(first, also=tuple(filter(None, labels.values())), covers=tuple(sorted(covers)))
 
 
 def statistics(reports: Iterable[ConversionReport]) -> dict[str, int]:

@@ -6,20 +6,24 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.comparison import Outcome
+from crdkit.checkers.comparison import Outcome, is_empty_or_zero
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.samples.distinct_values import SYNTAXES
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.tester.applies import Applies
+from crdkit.checkers.versions.tester.controls import Moves, find_varying_orders, with_other_made_up_values
 from crdkit.checkers.versions.tester.edits import Edits
+from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.failures import Diagnosis
+from crdkit.checkers.versions.tester.losses import Losses
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
-from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip, RoundTripResult
-from crdkit.checkers.versions.tester.shrinking import shrink
+from crdkit.checkers.versions.tester.round_trips import REPETITIONS, Failure, RoundTrip, RoundTripResult
+from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values
 
 _STYLES: Final = (
     *[FULL] * 4,
@@ -29,7 +33,10 @@ _STYLES: Final = (
 _UNUSUAL_STYLES: Final = (
     *[Style(density=1.0, unusual=0.5, several=0.0)] * 8,
     *[Style(density=1.0, several=0.0, repeated=0.5)] * 4,
+    Style(density=1.0, several=0.0, repeated=1.0),
 )
+_REPEATED_STYLES: Final = (Style(density=1.0, several=1.0),) * 4
+"""Go returns the two keys of a map in the other order only once in eight times."""
 _EDITED_STYLES: Final = (
     Style(density=1.0, several=0.0),
     Style(density=1.0, several=1.0),
@@ -60,12 +67,18 @@ class RoundTripTest:
         """The number of objects that came back."""
         self.equivalent: Final[set[FieldPath]] = set()
         """The fields in which a value came back in another form with the same meaning."""
+        self.survived: Final[set[FieldPath]] = set()
+        """The fields in or below which a value has come back that is neither zero nor the default."""
         self._filled: set[FieldPath] = set()
         """The fields that have had a value in a `RoundTrip.first_result`."""
         self._has_unusual_values = False
+        self._unusual_keys: set[Key] = set()
+        """The keys of the errors that have turned out to need an unusual value."""
         self._samples = samples
         self._progress = progress
         self._diagnosis = Diagnosis(round_trip, self.generator)
+        self._losses = Losses(round_trip, self.generator)
+        self._moves = Moves(round_trip, self.generator)
 
     async def run_random(self) -> None:
         """Test the user's objects, the smallest object, and random ones."""
@@ -83,9 +96,16 @@ class RoundTripTest:
             for generate in generator.untested(node):
                 await self._test_until_converted(generate)
         await self._fill_rejected_fields()
+        for obj in filter(self.round_trip.accepts, (*self._samples, *map(generator.random, _REPEATED_STYLES))):
+            conversions = await self.round_trip.run(obj)
+            if not conversions.failure:
+                await self._test_order(obj, conversions)
         self._has_unusual_values = True
         for style in self._track(_UNUSUAL_STYLES):
             await self._test_until_converted(partial(generator.random, style))
+        for node in generator.paths:
+            for generate in generator.untested_unusual(node):
+                await self._test_until_converted(generate)
 
     async def run_applies(self) -> None:
         """Test the incomplete objects of server-side apply."""
@@ -117,7 +137,8 @@ class RoundTripTest:
 
     def never_filled(self, problem: Problem) -> bool:
         """Return whether a problem is that a result lacks a value which the conversion has set in no result at all."""
-        return problem.rule is Rule.STRICTER_SCHEMA and bool(problem.field) and problem.field not in self._filled
+        is_rejection = problem.rule in (Rule.STRICTER_SCHEMA, Rule.INVALID_RESULT)
+        return is_rejection and bool(problem.field) and problem.field not in self._filled
 
     async def _fill_rejected_fields(self) -> None:
         """Try to get a value into the fields that are `never_filled`, which may be parsed out of another string."""
@@ -129,9 +150,20 @@ class RoundTripTest:
                     self._note_filled(conversions)
 
     def _note_filled(self, conversions: RoundTripResult) -> None:
-        self._filled.update(
-            element.field for element in self.round_trip.first_result(conversions).walk() if element.value
-        )
+        elements = self.round_trip.first_result(conversions).walk()
+        # A conversion may empty the made-up content of an opaque field.
+        self._filled.update(element.field for element in elements if element.value or element.node.is_opaque)
+
+    def _note_survivors(self, obj: JsonObject, losses: list[Problem]) -> None:
+        lost = {loss.path for loss in losses}
+        for element in root_element(self.generator.root, obj).walk():
+            if element.field in self.survived or element.node.subfields:
+                continue
+            if is_empty_or_zero(element.value) or element.value == element.node.schema.default:
+                continue
+            lengths = range(len(element.path) + 1)
+            if lost.isdisjoint(element.path[:length] for length in lengths):
+                self.survived.update(element.field[:length] for length in lengths)
 
     def _track(self, items: Iterable[_Item]) -> Iterator[_Item]:
         for item in items:
@@ -163,17 +195,44 @@ class RoundTripTest:
         self.generator.record(obj)
         differences = self.round_trip.differences(obj, conversions)
         self.equivalent.update(other.field for other in differences if other.outcome is Outcome.EQUIVALENT)
-        problems = await self.round_trip.losses(
-            obj, conversions, is_generated=is_generated
-        ) + self.round_trip.invalid_results(obj, conversions)
         self._note_filled(conversions)
-        new = {problem.key: problem for problem in problems if problem.key not in self.proofs}
+        losses = await self._losses.find(obj, conversions)
+        if not self._has_unusual_values:  # They are the same in all fields, so a mix-up would not show.
+            self._note_survivors(obj, losses)
+        problems = losses + self.round_trip.invalid_results(obj, conversions)
+        if self._new(problems, obj):
+            await self._test_order(obj, conversions)
+        new = self._new(problems, obj)
         # The problems must be reported even if the test ends before their objects have shrunk.
-        for key, problem in new.items():
-            self.proofs[key] = self._proof(problem, obj, problems)
-        for key, problem in new.items():
-            self.proofs[key] = await self._smallest(problem, obj, problems, is_generated=is_generated)
+        for problem in new:
+            self.proofs[problem.key] = Proof(problem, obj, self.round_trip.steps(problem.rule))
+        for problem in new:
+            proof = await self._prove(problem, obj, is_generated=is_generated)
+            del self.proofs[problem.key]
+            self.proofs.setdefault(proof.problem.key, proof)
         return True
+
+    def _new(self, problems: list[Problem], obj: JsonObject) -> list[Problem]:
+        """Return one problem of an object for each key that has no proof yet."""
+        unknown = (other for other in problems if other.key not in self.proofs and other.key not in self._unusual_keys)
+        return list({other.key: other for other in unknown if not self._may_be_reordered(other, obj)}.values())
+
+    def _may_be_reordered(self, problem: Problem, obj: JsonObject) -> bool:
+        """Return whether a difference is among several items of a list whose order is known to vary."""
+        if problem.rule in ABOUT_THE_RESULT:
+            return False
+        for rule, field, _ in self.proofs:
+            if rule is Rule.ORDER_VARIES and problem.field.is_within(field):
+                items = paths.get(obj, problem.path[: len(field)])
+                if isinstance(items, list) and len(items) > 1:
+                    return True
+        return False
+
+    async def _test_order(self, obj: JsonObject, conversions: RoundTripResult) -> None:
+        """Repeat a round trip, and note the lists whose order varies."""
+        for problem in await find_varying_orders(self.round_trip, obj, conversions):
+            if problem.key not in self.proofs:
+                self.proofs[problem.key] = await self._smallest(problem, obj)
 
     async def _explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> None:
         # The failure must be reported even if the test ends before its cause is found.
@@ -187,38 +246,75 @@ class RoundTripTest:
             if proof.problem.rule is not Rule.UNPARSABLE_VALUE or proof.problem.field not in unparsable:
                 self.proofs.setdefault(proof.problem.key, proof)
 
-    async def _smallest(
-        self, problem: Problem, obj: JsonObject, problems: list[Problem], *, is_generated: bool
-    ) -> Proof:
-        """Return the proof with a smallest object for one of the ``problems`` of ``obj``."""
+    async def _problems_like(self, problem: Problem, obj: JsonObject) -> dict[Key, Problem] | None:
+        """Repeat the check that has found a problem with another object. Return None if that cannot be converted."""
+        if not self.round_trip.accepts(obj):
+            return None
+        conversions = await self.round_trip.run(obj)
+        if conversions.failure:
+            return None
+        if problem.rule in ABOUT_THE_RESULT:
+            found = self.round_trip.invalid_results(obj, conversions)
+        elif problem.rule is Rule.ORDER_VARIES:
+            found = await find_varying_orders(self.round_trip, obj, conversions)
+        else:
+            found = await self._losses.find(obj, conversions)
+        return {other.key: other for other in found}
+
+    async def _shows(self, problem: Problem, obj: JsonObject) -> bool:
+        return problem.key in (await self._problems_like(problem, obj) or {})
+
+    async def _smallest(self, problem: Problem, obj: JsonObject, *, may_move: bool = True) -> Proof:
+        """Return the proof of a problem of ``obj``, with an example from which nothing more can be removed."""
+        proof = Proof(problem, obj, self.round_trip.steps(problem.rule))
 
         async def shows(candidate: JsonObject) -> bool:
-            nonlocal problems
-            if not self.round_trip.accepts(candidate):
+            nonlocal proof
+            found = await self._problems_like(problem, candidate) or {}
+            if problem.key not in found or (not may_move and await self._moves.explain(found[problem.key], candidate)):
                 return False
-            conversions = await self.round_trip.run(candidate)
-            if conversions.failure:
-                return False
-            if problem.rule in ABOUT_THE_RESULT:
-                found = self.round_trip.invalid_results(candidate, conversions)
-            else:
-                found = await self.round_trip.losses(candidate, conversions, is_generated=is_generated)
-            if all(other.key != problem.key for other in found):
-                return False
-            problems = found
+            proof = Proof(found[problem.key], candidate, proof.steps, frozenset(found))
             return True
 
-        smallest = await shrink(self.generator, obj, shows, problem.path)
-        return self._proof(next(other for other in problems if other.key == problem.key), smallest, problems)
+        await shrink(self.generator, obj, shows, problem.path)
+        if proof.example is obj:  # Its other problems are still unknown.
+            await shows(obj)
+        return proof
 
-    def _proof(self, problem: Problem, obj: JsonObject, problems: list[Problem]) -> Proof:
-        """Return the proof of one of the ``problems`` of an object. With an unusual value, it is only a warning."""
-        steps = self.round_trip.steps(problem.rule)
-        if (
-            problem.rule.severity is Severity.ERROR
-            and self._has_unusual_values
-            and self.generator.has_unusual_value(obj)
-        ):
+    async def _prove(self, problem: Problem, obj: JsonObject, *, is_generated: bool) -> Proof:
+        """Return the proof of a problem of ``obj``, under the rule that the controls leave it with."""
+        proof = await self._smallest(problem, obj)
+        if move := await self._moves.explain(proof.problem, proof.example):
+            # The smallest value can move although a larger one does not, as when only the first item is converted.
+            alone = root_element(self.generator.root, obj).only(problem.path)
+            found = await self._problems_like(problem, alone) or {}
+            if problem.key not in found or await self._moves.explain(found[problem.key], alone):
+                return proof._replace(problem=move)
+            proof = await self._smallest(found[problem.key], alone, may_move=False)
+        problem = proof.problem
+        if problem.rule in DIFFERENCES:
+            for _ in range(REPETITIONS):
+                if not await self._shows(problem, proof.example):
+                    return proof._replace(problem=problem._replace(result=f"{problem.result}, but not in every call"))
+        is_unusual = is_generated and await self._needs_unusual_value(problem, proof.example)
+        example = await shrink_values(self.generator, proof.example, partial(self._shows, problem))
+        if example != proof.example:
+            found = await self._problems_like(problem, example) or {}
+            problem = found.get(problem.key, problem)
+        if is_unusual:
             message = f"{problem.message}, but only with unusual values"
             problem = problem._replace(rule=Rule.UNUSUAL_VALUE, message=message)
-        return Proof(problem, obj, steps, frozenset(other.key for other in problems))
+        return proof._replace(problem=problem, example=example)
+
+    async def _needs_unusual_value(self, problem: Problem, example: JsonObject) -> bool:
+        """Return whether a problem is an error that its smallest ``example`` has only because of an unusual value."""
+        if problem.rule.severity is not Severity.ERROR:
+            return False
+        if self._has_unusual_values and self.generator.has_unusual_value(example):
+            self._unusual_keys.add(problem.key)
+            return True
+        for control in with_other_made_up_values(self.generator, example):
+            found = await self._problems_like(problem, control)
+            if found is not None and problem.key not in found:
+                return True
+        return False

@@ -8,27 +8,23 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd.model import CRDVersion
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.conversion.converter import convert_and_prune
-from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_empty_or_zero
+from crdkit.checkers.comparison import Difference, compare_resources
 from crdkit.checkers.dry_run.result import ValidationError
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
-from crdkit.checkers.samples.built_in_types import has_built_in_default
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.problems import Problem, Rule, Step, Verb
 
-_DIFFERENCES: Final = {
-    Outcome.LOST: (Rule.VALUE_LOST, "lost in {}"),
-    Outcome.CHANGED: (Rule.VALUE_CHANGED, "changed in {}"),
-    Outcome.ADDED: (Rule.VALUE_ADDED, "added in {}"),
-    Outcome.AMBIGUOUS: (Rule.AMBIGUOUS_VALUE, "comes back from {} in a form that may or may not mean the same"),
-}
+REPETITIONS: Final = 12
+"""How often a request is repeated to see whether its result varies."""
 _TYPES: Final[dict[str, type | tuple[type, ...]]] = {
     "string": str,
     "integer": int,
@@ -54,6 +50,8 @@ class RoundTripResult:
     """The object as a client would read it after each conversion."""
     pruned: list[FieldPath] = field(default_factory=list)
     """The paths that were pruned from the first view."""
+    has_defaults: bool = False
+    """Whether a schema has added a default to any result."""
     failure: Failure | None = None
 
 
@@ -104,6 +102,8 @@ class RoundTrip:
             except (ConversionFailed, StatusError) as error:  # Defaults can make an object too large.
                 conversions.failure = Failure(f"{source.name} -> {target.name}", str(error))
                 break
+            if current != view:
+                conversions.has_defaults = True
             if not conversions.views:
                 conversions.pruned = pruned
             conversions.views.append(deep_copy(current) if target.storage else view)
@@ -116,46 +116,6 @@ class RoundTrip:
     def invalid_results(self, obj: JsonObject, conversions: RoundTripResult) -> list[Problem]:
         """Return what the other version prunes or rejects, for a round trip that has not failed."""
         return [*self._pruned(conversions), *self._rejected(obj, conversions)]
-
-    async def losses(self, obj: JsonObject, conversions: RoundTripResult, *, is_generated: bool) -> list[Problem]:
-        """Return the values that are lost, changed or added, for a round trip that has not failed."""
-        differences = [other for other in self.differences(obj, conversions) if other.outcome is not Outcome.EQUIVALENT]
-        defaulted = await self._defaulted(obj, differences)
-        problems = []
-        for difference in differences:
-            path = difference.path
-            rule, message = _DIFFERENCES[difference.outcome]
-            if path in defaulted and difference.before is ABSENT:
-                rule = Rule.DEFAULT_ADDED
-                message = "gets a default in {}"
-            elif path in defaulted and self._is_unset_in_kubernetes(difference):
-                rule, message = _DIFFERENCES[Outcome.AMBIGUOUS]
-            elif path in defaulted:
-                rule = Rule.ZERO_VALUE_LOST
-                message = "the default replaces a zero or empty value in {}"
-            elif is_generated and path[0] != "metadata" and len(path) > len(difference.field):
-                rule = Rule.UNUSUAL_VALUE
-                message = "made-up fields in it do not survive {}"
-            problems.append(Problem(rule, difference.field, message.format(self.name), str(difference), path))
-        return problems
-
-    def _is_unset_in_kubernetes(self, difference: Difference) -> bool:
-        """Return whether an empty string in an embedded built-in type got the default that Kubernetes gives it too."""
-        if difference.before != "" or difference.after not in (ABSENT, difference.schema.default):
-            return False
-        return has_built_in_default(self.source.root, difference.field)
-
-    async def _defaulted(self, obj: JsonObject, differences: list[Difference]) -> set[FieldPath]:
-        """Return the paths at which a default, and not the conversion, has replaced an absent, empty or zero value."""
-        unset = [difference for difference in differences if is_empty_or_zero(difference.before)]
-        omitted = {other.path for other in unset if other.outcome is Outcome.LOST and other.schema.has_default}
-        replaced = _replaced_fields(unset)
-        if not replaced:
-            return omitted
-        plain = await self.run(obj, defaults=False)
-        if plain.failure:
-            return omitted
-        return omitted | (replaced - _replaced_fields(self.differences(obj, plain)))
 
     def _pruned(self, conversions: RoundTripResult) -> Iterator[Problem]:
         target = self.samplers[1]
@@ -179,23 +139,21 @@ class RoundTrip:
         errors = [(result.find(error.location), error) for error in write_errors(target, result.value)]
         if not errors:
             return
-        elements = root_element(self.source.root, self.decode(obj)).walk()
-        arbitrary = [element.value for element in elements if not element.node.schema.enum]
-        source_name = self.versions[0].name
+        original = root_element(self.source.root, self.decode(obj))
+        arbitrary = [element.value for element in original.walk() if not element.node.schema.enum]
         for element, error in errors:
             if not element.field and len(errors) > 1:
                 continue  # It only says that the other errors have kept the rules from running.
-            if _is_passed_on(element, arbitrary):
-                message = f"{target.version.name} rejects some objects that {source_name} allows"
-                yield Problem(Rule.STRICTER_SCHEMA, element.field, message, str(error), element.path)
-            else:
-                yield self.rejection(element.field, str(error))._replace(path=element.path)
+            rule = _rule_for_rejection(element, original.value, arbitrary)
+            yield self.rejection(rule, element.field, str(error))._replace(path=element.path)
 
-    def rejection(self, field: FieldPath, error: str) -> Problem:
-        """Return the problem that the conversion is to blame for an invalid ``field`` in the `first_result`."""
-        target = self.versions[self._first_served()]
-        message = f"the conversion from {self.versions[0].name} returns an object that {target.name} rejects"
-        return Problem(Rule.RESULT_REJECTED, field, message, error)
+    def rejection(self, rule: Rule, field: FieldPath, error: str) -> Problem:
+        """Return the problem that a ``field`` of the `first_result` is invalid."""
+        source = self.versions[0].name
+        target = self.versions[self._first_served()].name
+        if rule is Rule.STRICTER_SCHEMA:
+            return Problem(rule, field, f"{target} rejects some objects that {source} allows", error)
+        return Problem(rule, field, f"the conversion from {source} returns an object that {target} rejects", error)
 
     def _first_served(self) -> int:
         return next(index for index, version in enumerate(self.versions) if index and version.served)
@@ -206,7 +164,7 @@ class RoundTrip:
         steps = [*self.storage_steps(), Step(Verb.CREATE, source)]
         if rule is Rule.RESULT_PRUNED and self.versions[1].served:
             return *steps, Step(Verb.LABEL, self.versions[1].name), Step(Verb.APPLY, source)
-        if rule in (Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA):
+        if rule in (Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA, Rule.INVALID_RESULT):
             return *steps, Step(Verb.COPY, self.versions[self._first_served()].name)
         return *steps, *self.visit_steps(), Step(Verb.GET, source)
 
@@ -223,14 +181,17 @@ class RoundTrip:
         return [Step(Verb.STORE, self.other.version.name)]
 
 
-def _replaced_fields(differences: list[Difference]) -> set[FieldPath]:
-    return {difference.path for difference in differences if difference.outcome in (Outcome.ADDED, Outcome.CHANGED)}
-
-
-def _is_passed_on(element: Element, arbitrary: list[Json]) -> bool:
-    """Return whether a rejected value may come from the original object, in which ``arbitrary`` values were allowed."""
-    if element.value is ABSENT:
-        return True
-    if not isinstance(element.value, _TYPES.get(element.node.schema.type, object)):
-        return False
-    return not element.value or isinstance(element.value, dict | list) or element.value in arbitrary
+def _rule_for_rejection(element: Element, original: JsonObject, arbitrary: list[Json]) -> Rule:
+    """Return the rule for a rejected element of a result. The ``original`` has ``arbitrary`` values outside enums."""
+    value = element.value
+    if value is not ABSENT:
+        if not isinstance(value, _TYPES.get(element.node.schema.type, object)):
+            return Rule.RESULT_REJECTED
+        if value and value in arbitrary:
+            return Rule.STRICTER_SCHEMA
+        if value and not isinstance(value, dict | list):
+            return Rule.RESULT_REJECTED
+    # The schemas are known to differ only if the original is valid with the same value in the same place.
+    if paths.get(original, element.path.parent) is not ABSENT and paths.get(original, element.path) == value:
+        return Rule.STRICTER_SCHEMA
+    return Rule.INVALID_RESULT

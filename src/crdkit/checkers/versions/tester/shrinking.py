@@ -28,7 +28,7 @@ async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, 
     metadata = {name: value for name, value in obj["metadata"].items() if name not in CONVERTIBLE_METADATA}
     # The value may depend on others nearby, so more and more of what is around it stays.
     for length in range(len(hint), 0, -1):
-        if await shrinker.attempt(_only(root_element(root, obj), hint[:length]) | {"metadata": metadata}):
+        if await shrinker.attempt(root_element(root, obj).only(hint[:length]) | {"metadata": metadata}):
             break
     while True:  # Removing one field can make another unnecessary.
         previous = shrinker.obj
@@ -43,17 +43,35 @@ async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, 
     return shrinker.obj
 
 
-def _only(element: Element, path: FieldPath) -> Json:
-    """Return the value of an element, reduced to its required fields and the field at ``path``."""
-    children = element.children()
-    if element.path == path or not children:
-        return element.value
-    kept = [child for child in children if path.is_within(child.path) or not child.is_optional]
-    if isinstance(element.value, list):
-        return [_only(child, path) for child in kept or children[: element.node.schema.min_items or 0]]
-    fields = {child.path[-1] for child in children}
-    others = {key: value for key, value in element.value.items() if key not in fields}
-    return others | {child.path[-1]: _only(child, path) for child in kept}
+async def shrink_values(generator: ObjectGenerator, obj: JsonObject, shows: Condition) -> JsonObject:
+    """Return a copy of ``obj`` whose made-up integers and words are just large enough, such as 101 for a limit of 100.
+
+    A value whose size does not matter stays, so that the reader can tell it from the others.
+    """
+    for element in root_element(generator.root, obj).walk():
+        value = element.value
+        is_word = isinstance(value, str) and value.isalpha()
+        if generator.is_from_sample(element) or element.node.schema.enum or not (is_word or type(value) is int):
+            continue
+        too_small = 0
+        size = len(value) if is_word else abs(value)
+        is_ordinary = value in generator.values(element.node).ordinary
+        if is_ordinary and await shows(paths.replace(obj, element.path, _with_size(value, 1))):
+            continue
+        while size - too_small > 1:
+            middle = (too_small + size) // 2
+            if await shows(paths.replace(obj, element.path, _with_size(value, middle))):
+                size = middle
+            else:
+                too_small = middle
+        obj = paths.replace(obj, element.path, _with_size(value, size))
+    return obj
+
+
+def _with_size(value: str | int, size: int) -> str | int:
+    if isinstance(value, str):
+        return value[:size]
+    return size if value > 0 else -size
 
 
 class _Shrinker:

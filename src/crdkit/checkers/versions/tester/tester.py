@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import time
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import replace
 from itertools import islice
 from typing import Final, TypeAlias
 
 from crdkit.apimachinery.meta.offload import run_sync
-from crdkit.apimachinery.meta.paths import FieldPath, format_path
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import value_at
 from crdkit.apiserver.conversion.converter import Converter, NoneConverter
@@ -23,8 +23,8 @@ from crdkit.checkers.report.findings import Severity, field_text
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreachable
-from crdkit.checkers.versions.tester.grouping import group_by_cause
-from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, Proof, Rule
+from crdkit.checkers.versions.tester.grouping import Proven, group_by_cause
+from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest, count_steps
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, write_errors
@@ -67,7 +67,27 @@ def check_conversion(
     deadline = time.monotonic() + time_limit
     with suppress(limits.LimitReached), enforce_limits(deadline):
         run_sync(test.run(converter, seed, deadline))
-    return test.report(deadline)
+    (report,) = report_together([test], deadline)
+    return report
+
+
+def report_together(tests: Sequence[ConversionTest], deadline: float) -> list[ConversionReport]:
+    """Return the results of each test so far, with causes that can span CRDs. ``deadline`` is that of their runs."""
+    round_trips = [round_trip for test in tests for round_trip in test.round_trip_tests.values()]
+    gaps = []
+    try:
+        with limits.enforce(deadline + _GROUPING_SECONDS):
+            groups = group_by_cause(round_trips)
+    except limits.LimitReached:
+        singles = ([Proven(test, proof)] for test in round_trips for proof in test.proofs.values())
+        groups = list(islice(singles, _MAX_UNGROUPED))
+        gaps.append(_gap(Rule.NOT_TESTED, "there are too many findings to report"))
+    reports = []
+    for test in tests:
+        own = set(test.round_trip_tests.values())
+        members = ((cause, member) for cause, group in enumerate(groups) for member in group if member.test in own)
+        reports.append(test.report([_finding(*member, cause) for cause, member in members] + gaps))
+    return reports
 
 
 def enforce_limits(deadline: float) -> AbstractContextManager[None]:
@@ -83,12 +103,14 @@ class ConversionTest:
         in_use = [version for version in crd.stored.versions if version.served or version.storage]
         self._samplers = {version.name: Sampler(crd, version.name) for version in in_use}
         self._samples: dict[str, list[JsonObject]] = defaultdict(list)
-        self._tests: _Tests = {}
+        self.round_trip_tests: _Tests = {}
         self._gaps: list[ConversionFinding] | None = None
         """The findings about what was not tested, or None if there was no time to finish."""
         self._has_tried_all_round_trips = False
         self.not_exercised: dict[str, FieldPath] = {}
         """After `report`, the fields that no object has set, by their text in `ConversionReport.not_exercised`."""
+        self.opaque: set[str] = set()
+        """Those of the fields in `not_exercised` for which only a sample can supply content."""
         self.unreachable = ""
         """The error of a webhook that has never responded."""
 
@@ -137,7 +159,7 @@ class ConversionTest:
     async def run(self, converter: Converter, seed: int, deadline: float, progress: Progress = NO_PROGRESS) -> None:
         """Run the test until ``deadline``, in the seconds of `time.monotonic`. Call this within `enforce_limits`."""
         timed = TimedConverter(converter, deadline)
-        tests = self._tests.values()
+        tests = self.round_trip_tests.values()
         try:
             await self._run_tests(timed, seed, progress)
             silent = [test.round_trip.name for test in tests if not test.converted]
@@ -155,7 +177,7 @@ class ConversionTest:
             self._gaps = [_gap(Rule.NOT_TESTED, message, str(error))]
 
     async def _run_tests(self, converter: TimedConverter, seed: int, progress: Progress) -> None:
-        tests = self._tests
+        tests = self.round_trip_tests
         # Most problems show in the first stage, so a time limit should let every round trip have that.
         for names in self._round_trips():
             converter.check_time()
@@ -172,10 +194,9 @@ class ConversionTest:
                 await test.run_edits(reverse)
                 await test.run_edits(test)
 
-    def report(self, deadline: float) -> ConversionReport:
-        """Return the results so far, however `run` has ended. ``deadline`` is the one that it was given."""
-        objects = sum(test.converted for test in self._tests.values())
-        findings = _findings(self._tests, deadline + _GROUPING_SECONDS)
+    def report(self, findings: list[ConversionFinding]) -> ConversionReport:
+        """Return the ``findings`` of this test with its coverage, and with what it has not finished."""
+        objects = sum(test.converted for test in self.round_trip_tests.values())
         if self._gaps is not None:
             findings += self._gaps
         elif not objects:
@@ -192,7 +213,7 @@ class ConversionTest:
         """Return the fields that were exercised on all round trips, the others, and those with equivalent values."""
         round_trips: Counter[tuple[str, FieldPath]] = Counter()
         changed_form: set[tuple[str, FieldPath]] = set()
-        for (name, *_), test in self._tests.items():
+        for (name, *_), test in self.round_trip_tests.items():
             round_trips.update((name, field) for field in test.generator.exercised)
             changed_form.update((name, field) for field in test.equivalent)
         exercised = []
@@ -208,23 +229,13 @@ class ConversionTest:
                     exercised.append(label)
                 else:
                     self.not_exercised[label] = field
+                    if node.is_opaque:
+                        self.opaque.add(label)
         return exercised, list(self.not_exercised), equivalent
 
 
 def _gap(rule: Rule, message: str, result: str = "") -> ConversionFinding:
     return ConversionFinding(rule.id, rule.severity, "", "", message, {}, (), result)
-
-
-def _findings(tests: _Tests, deadline: float) -> list[ConversionFinding]:
-    """Return the findings with their causes, or only the first few if they cannot be grouped before ``deadline``."""
-    try:
-        with limits.enforce(deadline):
-            groups = group_by_cause(tests.values())
-    except limits.LimitReached:
-        proofs = islice(((test, proof) for test in tests.values() for proof in test.proofs.values()), _MAX_UNGROUPED)
-        findings = [_finding(test, proof, cause) for cause, (test, proof) in enumerate(proofs)]
-        return [*findings, _gap(Rule.NOT_TESTED, "there are too many findings to report")]
-    return [_finding(test, proof, cause) for cause, group in enumerate(groups) for test, proof in group]
 
 
 def _finding(test: RoundTripTest, proof: Proof, cause: int) -> ConversionFinding:
@@ -241,4 +252,22 @@ def _finding(test: RoundTripTest, proof: Proof, cause: int) -> ConversionFinding
         problem.result,
         cause,
         path=problem.field,
+        crd=test.round_trip.source.crd.name,
+        covers=(_baseline_key(test, problem),),
+        location=test.round_trip.converter.locations.get(problem.result),
     )
+
+
+def _baseline_key(test: RoundTripTest, problem: Problem) -> str:
+    """Return the text by which a baseline knows a problem. It depends neither on the seed nor on other fields."""
+    field = problem.named_field
+    effect = problem.rule.id
+    if problem.rule in DIFFERENCES:
+        # One bug can lose a value or change it, depending on the other values in the object.
+        effect = "some values do not come back" if field in test.survived else "no value comes back"
+    elif problem.rule is Rule.CONVERSION_FAILS:
+        effect = problem.message
+    elif problem.rule is Rule.INVALID_RESULT:
+        field = ROOT  # It needs combinations of empty values, of which each seed finds others.
+    versions = "/".join(sorted({version.name for version in test.round_trip.versions}))
+    return f"{test.round_trip.source.crd.name} {versions} {format_path(field)}: {effect}"

@@ -1,0 +1,165 @@
+"""The control experiments that a difference must pass before it is reported as a loss.
+
+They repeat a request, or change one value in it, and look at what changes in the result.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath, format_path
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
+from crdkit.checkers.comparison import Outcome, compare, is_empty_or_zero, show
+from crdkit.checkers.versions.tester.elements import Element, root_element
+from crdkit.checkers.versions.tester.objects import ObjectGenerator
+from crdkit.checkers.versions.tester.problems import DIFFERENCES, Problem, Rule
+from crdkit.checkers.versions.tester.round_trips import REPETITIONS, RoundTrip, RoundTripResult
+
+
+async def find_varying_orders(round_trip: RoundTrip, obj: JsonObject, conversions: RoundTripResult) -> list[Problem]:
+    """Repeat the round trip that gave ``conversions``, and return a problem for each list whose order varies."""
+    top = root_element(round_trip.source.root, conversions.views[-1])
+    lists = {path: value for path, value in paths.walk(top.value) if isinstance(value, list) and len(value) > 1}
+    if not lists:
+        return []
+    message = f"the order of the items varies from call to call in {round_trip.name}"
+    problems = {}
+    for _ in range(REPETITIONS):
+        repeated = await round_trip.run(obj)
+        if repeated.failure or repeated.views[-1] == top.value:
+            continue
+        reordered: list[FieldPath] = []
+        for path, items in lists.items():
+            others = paths.get(repeated.views[-1], path)
+            if any(map(path.is_within, reordered)) or not _is_reordered(items, others):
+                continue
+            reordered.append(path)
+            element = top.find(path)
+            if element.node.schema.list_type not in ("map", "set"):
+                result = f"one call returns {show(items)}, and another {show(others)}"
+                problems[path] = Problem(Rule.ORDER_VARIES, element.field, message, result, path)
+    return list(problems.values())
+
+
+def _is_reordered(items: list[Json], others: Json) -> bool:
+    """Return whether ``others`` is a list of the same items in another order."""
+    if not isinstance(others, list):
+        return False
+    first = list(map(_unordered, items))
+    second = list(map(_unordered, others))
+    return first != second and sorted(first) == sorted(second)
+
+
+def _unordered(item: Json) -> list[str]:
+    """Return the content of an item in a form that does not depend on the order of the lists inside it."""
+    return sorted(repr((paths.any_items(path), value)) for path, value in paths.scalars(item))
+
+
+def with_other_made_up_values(generator: ObjectGenerator, obj: JsonObject) -> Iterator[JsonObject]:
+    """Yield copies of an object with other content in a made-up opaque field, or without a repeated value."""
+    seen = []
+    for element in root_element(generator.root, obj).walk():
+        if element.node.is_opaque and generator.is_made_up(element):
+            values = generator.values(element.node)
+            for value in filter(None, (*values.ordinary, *values.boundary, *values.unusual)):
+                yield paths.replace(obj, element.path, value)
+        elif not element.node.subfields and (element.node, element.value) in seen:
+            yield paths.replace(obj, element.path, generator.other_value(element))
+        seen.append((element.node, element.value))
+
+
+class Moves:
+    """Finds the values that a round trip returns in another field, as with an old and a new name for one setting."""
+
+    def __init__(self, round_trip: RoundTrip, generator: ObjectGenerator) -> None:
+        self._round_trip = round_trip
+        self._generator = generator
+
+    async def explain(self, problem: Problem, example: JsonObject) -> Problem | None:
+        """Return the move that causes a problem with its smallest ``example``, or None if there is none.
+
+        A move explains the loss of the field itself, and that of what it overwrites in the section where it arrives.
+        """
+        if problem.rule not in (*DIFFERENCES, Rule.DEPRECATED_FIELD_LOST, Rule.VALUE_ADDED):
+            return None
+        top = root_element(self._generator.root, example)
+        for path in await self._lost_paths(example):
+            source = top.find(path)
+            # The value may move only if the other field is not set.
+            destination = await self._destination(top.only(path), source) or await self._destination(example, source)
+            if destination is None:
+                continue
+            field = format_path(top.find(destination).field)
+            if problem.path == path:
+                message = f"moves to {field} in {self._round_trip.name}"
+            elif await self._overwrites(example, path, destination, problem.path):
+                message = f"changes when {format_path(source.field)} moves to {field} in {self._round_trip.name}"
+            else:
+                continue
+            return problem._replace(rule=Rule.VALUE_MOVED, message=message)
+        return None
+
+    async def _lost_paths(self, obj: JsonObject) -> list[FieldPath]:
+        conversions = await self._round_trip.run(obj)
+        if conversions.failure:
+            return []
+        differences = self._round_trip.differences(obj, conversions)
+        return [other.path for other in differences if is_empty_or_zero(other.after) and other.before is not ABSENT]
+
+    async def _destination(self, obj: JsonObject, source: Element) -> FieldPath | None:
+        """Return the path at which the whole value of ``source`` comes back, or None if it does not."""
+        scalars = [value for _, value in paths.scalars(source.value) if value is not ABSENT]
+        values = [value for value in scalars if not is_empty_or_zero(value)] or scalars
+        conversions = await self._round_trip.run(obj)
+        control = await self._round_trip.run(self._with_other_values(obj, source))
+        if not values or conversions.failure or control.failure:
+            return None
+        returned = _differing_scalars(conversions.views[-1], control.views[-1])
+        found = [[path for path, other in returned.items() if _means_the_same(value, other)] for value in values]
+        if not all(found) or found[0][0].is_within(source.path):
+            return None
+        # Two fields are one setting only if both become the same in the other version. Otherwise they were mixed up.
+        again = await self._round_trip.run(conversions.views[-1])
+        if again.failure:
+            return None
+        for view, control_view, second_view in zip(conversions.views, control.views, again.views, strict=True):
+            if _differing_scalars(view, control_view).keys() & _differing_scalars(view, second_view).keys():
+                return None
+        return found[0][0]
+
+    def _with_other_values(self, obj: JsonObject, source: Element) -> JsonObject:
+        """Return a copy of an object with other values in ``source``, or without it if there are no others."""
+        for element in (source, *source.walk()):
+            if element.node.subfields:
+                continue
+            other = self._generator.other_value(element)
+            if other == element.value or element.node.is_opaque:
+                obj = paths.replace(obj, source.path, ABSENT)
+                break
+            obj = paths.replace(obj, element.path, other)
+        return obj
+
+    async def _overwrites(self, obj: JsonObject, source: FieldPath, destination: FieldPath, path: FieldPath) -> bool:
+        """Return whether ``path`` is in the section to which ``source`` moves, and survives without ``source``."""
+        section = destination
+        while not source.is_within(section.parent):
+            section = section.parent
+        if not path.is_within(section):
+            return False
+        without = paths.replace(obj, source, ABSENT)
+        control = await self._round_trip.run(without)
+        if control.failure:
+            return False
+        differences = self._round_trip.differences(without, control)
+        return all(other.path != path or other.outcome is Outcome.EQUIVALENT for other in differences)
+
+
+def _differing_scalars(obj: JsonObject, other: JsonObject) -> dict[FieldPath, Json]:
+    """Return the scalars outside the metadata of ``obj`` that ``other`` does not have at the same path."""
+    scalars = ((path, value) for path, value in paths.scalars(obj) if not path.is_within(METADATA))
+    return {path: value for path, value in scalars if not _means_the_same(value, paths.get(other, path))}
+
+
+def _means_the_same(value: Json, other: Json) -> bool:
+    return all(difference.outcome is Outcome.EQUIVALENT for difference in compare(value, other))

@@ -1,0 +1,139 @@
+"""Decides which rule applies to each value that does not come back from a round trip."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import METADATA, SPEC, STATUS, FieldPath
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
+from crdkit.apimachinery.meta.values import deep_equal, is_empty
+from crdkit.checkers.comparison import Difference, Outcome, is_empty_or_zero, is_zero
+from crdkit.checkers.manifests.lines import schema_path
+from crdkit.checkers.samples.built_in_types import has_built_in_default
+from crdkit.checkers.versions.tester.elements import Element, root_element
+from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path
+from crdkit.checkers.versions.tester.problems import Problem, Rule
+from crdkit.checkers.versions.tester.round_trips import RoundTrip, RoundTripResult
+
+_MESSAGES: Final = {
+    Rule.VALUE_LOST: "lost in {}",
+    Rule.VALUE_CHANGED: "changed in {}",
+    Rule.ZERO_VALUE_LOST: "the default replaces a zero or empty value in {}",
+    Rule.DEPRECATED_FIELD_LOST: "deprecated, and lost in {}",
+    Rule.VALUE_ADDED: "gets a value from the conversion in {}",
+    Rule.DEFAULT_ADDED: "gets a default in {}",
+    Rule.UNUSUAL_VALUE: "made-up content does not survive {}",
+    Rule.AMBIGUOUS_VALUE: "comes back from {} in a form that may or may not mean the same",
+}
+
+
+class Losses:
+    """Classifies the differences on one round trip. The ``generator`` knows which values are made up."""
+
+    def __init__(self, round_trip: RoundTrip, generator: ObjectGenerator) -> None:
+        self._round_trip = round_trip
+        self._generator = generator
+
+    async def find(self, obj: JsonObject, conversions: RoundTripResult) -> list[Problem]:
+        """Return the values that are lost, changed or added, for a round trip that has not failed."""
+        differences = self._round_trip.differences(obj, conversions)
+        differences = [other for other in differences if other.outcome is not Outcome.EQUIVALENT]
+        defaulted = await self._defaulted(obj, conversions, differences)
+        top = root_element(self._generator.root, obj)
+        problems = []
+        for difference in differences:
+            path = difference.path
+            field = difference.field if path.is_within(METADATA) else top.find(path).field
+            rule = self._rule_for_default(difference) if path in defaulted else self._rule(difference)
+            if content := self._made_up_content(top, path):
+                field = content.field
+                # A conversion that knows the field returns at least an empty value.
+                if undeclared_path(content) or paths.get(conversions.views[-1], content.path) not in (ABSENT, None):
+                    rule = Rule.UNUSUAL_VALUE
+            if rule in (Rule.VALUE_LOST, Rule.ZERO_VALUE_LOST) and self._is_deprecated(field):
+                rule = Rule.DEPRECATED_FIELD_LOST
+            problems.append(Problem(rule, field, _MESSAGES[rule].format(self._round_trip.name), str(difference), path))
+        return problems
+
+    def _rule(self, difference: Difference) -> Rule:
+        """Return the rule for a difference that the conversion has made."""
+        if difference.outcome is Outcome.AMBIGUOUS or self._is_omitted_default(difference):
+            return Rule.AMBIGUOUS_VALUE
+        if difference.outcome is Outcome.ADDED and is_empty(difference.before):
+            return Rule.VALUE_ADDED
+        # Go writes a zero for a field that the conversion has not set.
+        if difference.outcome is Outcome.LOST or is_zero(difference.after):
+            return Rule.VALUE_LOST
+        return Rule.VALUE_CHANGED
+
+    def _rule_for_default(self, difference: Difference) -> Rule:
+        """Return the rule for an absent, empty or zero value that a schema's default has replaced."""
+        if difference.before is ABSENT:
+            return Rule.DEFAULT_ADDED
+        if self._is_unset_in_kubernetes(difference) or self._is_omitted_default(difference):
+            return Rule.AMBIGUOUS_VALUE
+        return Rule.ZERO_VALUE_LOST
+
+    def _is_omitted_default(self, difference: Difference) -> bool:
+        """Return whether a value is gone with its section, and would be the default if the section were set again."""
+        if difference.after is not ABSENT:
+            return False
+        path = difference.path
+        for length in range(len(path), 0, -1):
+            node = self._generator.root.find(path[:length])
+            if node and node.schema.has_default:
+                return deep_equal(paths.get(node.schema.default, path[length:]), difference.before)
+        return False
+
+    def _is_unset_in_kubernetes(self, difference: Difference) -> bool:
+        """Return whether an empty string in an embedded built-in type got the default that Kubernetes gives it too."""
+        if difference.before != "" or difference.after not in (ABSENT, difference.schema.default):
+            return False
+        return has_built_in_default(self._generator.root, difference.field)
+
+    def _made_up_content(self, top: Element, path: FieldPath) -> Element | None:
+        """Return the element that preserves unknown fields and has made-up content at ``path``, if there is one."""
+        element = top
+        for step in path:
+            if undeclared_path(element) == element.path / step:
+                return element
+            child = element.child(step)
+            if child is None or child.node not in self._generator.paths:
+                return None
+            if child.node.is_opaque:
+                return child if self._generator.is_made_up(child) else None
+            element = child
+        return None
+
+    def _is_deprecated(self, field: FieldPath) -> bool:
+        """Return whether the description of a field, or of a section around it, has Go's marker for deprecation."""
+        version = self._round_trip.source.version
+        manifest = {"spec": version.crd.spec}
+        # On the whole object, spec or status, the marker is about the version, whose objects must still be converted.
+        while field and field not in (SPEC, STATUS):
+            description = paths.get(manifest, schema_path(version.name, field) / "description")
+            # Older versions of controller-gen join the lines of a comment.
+            sentences = description.replace(". ", "\n").splitlines() if isinstance(description, str) else []
+            if any(sentence.lstrip().startswith("Deprecated:") for sentence in sentences):
+                return True
+            field = field.parent
+        return False
+
+    async def _defaulted(
+        self, obj: JsonObject, conversions: RoundTripResult, differences: list[Difference]
+    ) -> set[FieldPath]:
+        """Return the paths at which a default, and not the conversion, has replaced an absent, empty or zero value."""
+        unset = [difference for difference in differences if is_empty_or_zero(difference.before)]
+        omitted = {other.path for other in unset if other.outcome is Outcome.LOST and other.schema.has_default}
+        replaced = _replaced_fields(unset)
+        if not replaced or not conversions.has_defaults:
+            return omitted
+        plain = await self._round_trip.run(obj, defaults=False)
+        if plain.failure:
+            return omitted
+        return omitted | (replaced - _replaced_fields(self._round_trip.differences(obj, plain)))
+
+
+def _replaced_fields(differences: list[Difference]) -> set[FieldPath]:
+    return {difference.path for difference in differences if difference.outcome in (Outcome.ADDED, Outcome.CHANGED)}

@@ -1,0 +1,101 @@
+"""A failure gets a cause only if an experiment has shown it."""
+
+import pytest
+
+from tests.support.checkers.conversions import (
+    LOGIN,
+    QUESTIONABLE,
+    SIZE,
+    ZONED,
+    Case,
+    by_spec,
+    found,
+)
+from tests.support.checkers.widgets import PRESERVE, array, mapping, string, struct, widget
+
+HOSTS = struct({"hosts": array(string())})
+MODE = string(enum=["Fast", "Safe"])
+
+
+def failures(schema, fails, **options):
+    """Return the message for each field, for a conversion that raises whatever ``fails`` returns for a spec."""
+
+    def up(spec):
+        if error := fails(spec):
+            raise ValueError(error)
+
+    findings = Case((schema, schema), by_spec(up)).check(**options).findings
+    rules = ("conversion-fails", "unparsable-value")
+    return {
+        (finding.field, finding.message.partition(" fails")[2].strip()) for finding in findings if finding.rule in rules
+    }
+
+
+@pytest.mark.parametrize(
+    ("schema", "fails", "field", "cause"),
+    [
+        (HOSTS, lambda spec: len(spec.get("hosts", ())) > 1, "spec.hosts", "if this field has several items"),
+        (
+            struct({"tags": mapping(string())}),
+            lambda spec: len(spec.get("tags", ())) > 1,
+            "spec.tags",
+            "if this field has several items",
+        ),
+        (HOSTS, lambda spec: spec.get("hosts") == [], "spec.hosts", "if this field is []"),
+        (struct({"mode": MODE}), lambda spec: spec.get("mode") == "Safe", "spec.mode", 'if this field is "Safe"'),
+        (LOGIN, lambda spec: "host" not in spec, "spec.host", "if this field is absent"),
+        (LOGIN, lambda spec: "host" in spec, "spec.host", "if this field is set as in the example"),
+        (LOGIN, lambda spec: spec.keys() == {"user"}, "spec.host", "for a combination of this field and others"),
+        (
+            struct({"host": string(default="db")}),
+            lambda spec: spec.get("host", "db") not in ("db", ""),
+            "spec.host",
+            "if this field has a value like the example's",
+        ),
+    ],
+)
+def test_cause(schema, fails, field, cause):
+    assert failures(schema, fails) == {(field, cause)}
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_an_error_that_lists_the_bad_items_is_not_blamed_on_their_number(seed):
+    def bad_items(spec):
+        return [index for index, mode in enumerate(spec.get("modes", ())) if mode == "Safe"]
+
+    sample = widget({"modes": ["Fast", "Safe", "Safe"]})
+    causes = failures(struct({"modes": array(MODE)}), bad_items, seed=seed, objects=[sample])
+    assert causes == {("spec.modes[*]", 'if this field is "Safe"')}
+
+
+def test_two_fields_that_fail_only_together_are_not_blamed_alone():
+    causes = {cause for _, cause in failures(LOGIN, lambda spec: len(spec) == 2)}
+    assert causes == {"for a combination of this field and others"}
+
+
+def test_a_change_that_only_gives_another_error_is_no_cause():
+    report = Case((SIZE, SIZE), lambda obj, _: obj["spec"]["missing"]).check()
+    assert found(report) == {("conversion-fails", ""), ("not-tested", "")}
+
+
+def test_a_crash_with_one_message_is_traced_to_the_inner_field():
+    def convert(obj, api_version):
+        if "size" not in obj.get("spec", {}):
+            raise RuntimeError("nil pointer")
+        return {"metadata": {}} | obj | {"apiVersion": api_version}
+
+    assert found(Case((ZONED, ZONED), convert).check()) == {
+        ("conversion-fails", "spec"),
+        ("conversion-fails", "spec.size"),
+    }
+
+
+def test_a_required_opaque_field_is_not_blamed_for_another_field():
+    schema = struct({"config": PRESERVE, "host": string()}, required=["config"])
+    assert failures(schema, lambda spec: "host" in spec) == {("spec.host", "if this field is set as in the example")}
+
+
+def test_the_example_without_metadata_has_none_and_one_error():
+    (finding, _) = QUESTIONABLE["passes metadata on"].check().findings
+    assert "metadata" not in finding.example
+    assert finding.result.startswith("conversion webhook for example.com/")
