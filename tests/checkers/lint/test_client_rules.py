@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from contextlib import nullcontext
 
 import pytest
 
@@ -52,3 +53,16 @@ def test_finding_has_a_proof(spec, example):
 )
 def test_no_finding_without_a_rejected_update(definition):
     assert findings(definition) == []
+
+
+def test_each_crd_has_its_own_limit():
+    limited = []
+
+    def limit(file):
+        limited.append(file)
+        return nullcontext()
+
+    names = ["widgets", "gadgets"]
+    inputs = [item for name in names for item in documents.parse(json.dumps(manifest(plural=name)).encode(), name)]
+    lint(inputs, DEFAULT, limit=limit)
+    assert limited == names

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from typing import Any, Final, TypeVar
 
@@ -22,6 +23,7 @@ _NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
 RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *_VERSION_RULES, *_NODE_RULES)
 DEFAULT_RULES: Final = frozenset(rule.id for rule in RULES if rule.severity is not Severity.NOTE)
 _Target = TypeVar("_Target")
+_Limit = Callable[[str], AbstractContextManager[object]]
 
 
 def lint(
@@ -30,24 +32,29 @@ def lint(
     *,
     enabled: frozenset[str] = DEFAULT_RULES,
     advance: Callable[[], None] = lambda: None,
+    limit: _Limit = nullcontext,
 ) -> Report:
     """Report the API server's errors and the lint rules' findings for the CRDs in the input.
 
     ``enabled`` has the IDs of the rules to run. ``advance`` is called after each document, to show progress.
+    The rules for each CRD run in the context that ``limit`` returns for its file.
     """
     report, valid_crds = check_crds(inputs, kube, advance)
-    add_rule_findings(report, valid_crds, enabled)
+    add_rule_findings(report, valid_crds, enabled, limit)
     return report
 
 
-def add_rule_findings(report: Report, valid_crds: Iterable[ValidCRD], enabled: frozenset[str]) -> None:
+def add_rule_findings(
+    report: Report, valid_crds: Iterable[ValidCRD], enabled: frozenset[str], limit: _Limit = nullcontext
+) -> None:
     """Run the lint rules whose IDs are in ``enabled`` on each valid CRD, and add their findings to ``report``."""
     previous: list[CRD] = []
     for valid in valid_crds:
         crd = valid.stored
         replaced = set(format_warnings(crd.raw, crd.kube))  # A lint rule says more about these.
         report.findings = [finding for finding in report.findings if finding.message not in replaced]
-        report.findings += _findings(valid, _violations(crd, previous, enabled))
+        with limit(valid.document.file):
+            report.findings += _findings(valid, _violations(crd, previous, enabled))
         previous.append(crd)
 
 

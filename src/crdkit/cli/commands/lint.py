@@ -81,7 +81,8 @@ def _run(given: _Options, fail_on: FailOn) -> Report:
         manifests = inputs.load(given.paths, replace(given.reading, fail_on_unchecked=fail_on.unchecked), progress)
         found = manifests.distinct()
         progress.begin("Checking", len(found))
-        with reporting.within_limits(", ".join(given.paths)):
-            report = linter.lint(found, given.kube_version, enabled=enabled, advance=progress.advance)
+        report = linter.lint(
+            found, given.kube_version, enabled=enabled, advance=progress.advance, limit=reporting.within_limits
+        )
     manifests.add_to(report)
     return report
