@@ -32,6 +32,7 @@ class Placement(NamedTuple):
     switch: str = ""
     is_enabled: bool = True
     is_owned: bool = False
+    is_also_in_crds: bool = False
 
 
 class Upgrade(NamedTuple):
@@ -63,6 +64,12 @@ IF_INSTALL = Placement(condition=".Release.IsInstall")
 IF_MISSING = Placement(condition=f"not {_LOOKUP}")
 IF_MISSING_OR_OWNED = Placement(condition=f"or (not {_LOOKUP}) (eq {_RELEASE} .Release.Name)")
 IF_NOT_SERVED = Placement(condition='not (.Capabilities.APIVersions.Has "example.com/v1/KIND")')
+IF_EMPTY = Placement(condition=f"eq 0 (len {_LOOKUP})")
+IF_PIPED = Placement(
+    condition='"PLURAL.example.com" | lookup "apiextensions.k8s.io/v1" (print `CustomResourceDefinition`) "" | not'
+)
+IF_STORED = Placement(condition=f'or .Release.IsInstall (has "v1" {_LOOKUP}.status.storedVersions)')
+COPY_IF_MISSING = IF_MISSING._replace(is_also_in_crds=True)
 _OTHER_EVENTS = ("pre-install", "post-install", "pre-delete", "post-delete", "pre-rollback", "post-rollback", "test")
 
 UPGRADES = {
@@ -110,6 +117,11 @@ UPGRADES = {
     "added, only on install": Upgrade(None, IF_INSTALL, SKIPPED),
     "only in the first revision": Upgrade(TEMPLATE, Placement(condition="eq .Release.Revision 1"), DELETED),
     "only if missing": Upgrade(IF_MISSING, IF_MISSING, DELETED),
+    "only if the lookup is empty": Upgrade(TEMPLATE, IF_EMPTY, DELETED),
+    "added, only if the lookup is empty": Upgrade(None, IF_EMPTY, APPLIED),
+    "lookup in a pipeline": Upgrade(TEMPLATE, IF_PIPED, DELETED),
+    "lookup of the status": Upgrade(TEMPLATE, IF_STORED, APPLIED),
+    "crds, and a template only if missing": Upgrade(COPY_IF_MISSING, COPY_IF_MISSING, SKIPPED),
     "added, only if missing": Upgrade(None, IF_MISSING, APPLIED),
     "crds to template, only if missing": Upgrade(CRDS, IF_MISSING, SKIPPED),
     "pre-upgrade, only if missing": Upgrade(PRE_HOOK, IF_MISSING._replace(hook=PRE_HOOK.hook), SKIPPED),
@@ -148,6 +160,8 @@ def write_charts(release, titles):
                 dependencies.append({"name": plural, "version": "1.0.0", placement.switch: switch})
                 write({f"{chart}/Chart.yaml": _chart(plural)})
             write({f"{chart}/{placement.directory}/{plural}.yaml": _crd(release, plural, side, placement)})
+            if placement.is_also_in_crds:
+                write({f"{chart}/crds/{plural}.yaml": _crd(release, plural, side, CRDS)})
         write({f"{root}/Chart.yaml": _chart(release, dependencies=dependencies), f"{root}/values.yaml": values})
     return plurals
 

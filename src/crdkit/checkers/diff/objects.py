@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
@@ -86,7 +86,7 @@ def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -
         if source.startswith(sources.CLUSTER):
             documents: Iterable[Document] = _fetch(source, crds, new)
         else:
-            report.files.append(loading.load([source], old.options))
+            report.files.append(loading.load([source], replace(old.options, installed_crds=None)))
             documents = parsed(report.files[-1].distinct())
         for document in documents:
             crd = served.get((str(document.value.get("apiVersion")), str(document.value.get("kind"))))

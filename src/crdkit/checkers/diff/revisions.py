@@ -21,7 +21,7 @@ from crdkit.checkers.manifests import files, git, loading, sources
 from crdkit.checkers.manifests.coverage import RenderedChart
 from crdkit.checkers.manifests.documents import Document, NoInput, parsed
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.renderers.helm.rendering import NOT_AS_UPGRADE
+from crdkit.checkers.manifests.renderers.helm.rendering import UPGRADE_FAILS
 
 _MAYBE_REMOVED: Final = "CRD removed, or in a part that is not rendered"
 
@@ -120,7 +120,7 @@ def _without_webhook_address(crd: JsonObject) -> Json:
 
 def read_revisions(old_source: str, new_source: str, options: ReadOptions) -> tuple[Revision, Revision]:
     """Read both revisions. The charts of the new one are rendered as an upgrade in a cluster with the old CRDs."""
-    old = Revision(old_source, new_source, options, is_old=True)
+    old = Revision(old_source, new_source, replace(options, installed_crds=()), is_old=True)
     installed = [copy for copies in old.copies.values() for copy in copies if is_created_by_install(copy)]
     installed.sort(key=lambda copy: bool(copy.template))  # The last copy counts, and only a chart's has a release.
     return old, Revision(new_source, old_source, replace(options, is_update=True, installed_crds=tuple(installed)))
@@ -155,7 +155,7 @@ def _newly_unrendered(old: Revision, new: Revision) -> set[str]:
     """Return the files of the charts and kustomizations that lack objects for a reason that the old ones did not."""
     known = {entry.cause for entry in old.manifests.unrendered}
     entries = [entry for entry in new.manifests.unrendered if entry.cause not in known]
-    return {entry.file for entry in entries if entry.cause.detail != NOT_AS_UPGRADE}
+    return {entry.file for entry in entries if entry.cause.detail != UPGRADE_FAILS}
 
 
 def _spec_changes(old: Revision, new: Revision, name: str, *, checks_objects: bool) -> list[Change]:
@@ -169,7 +169,7 @@ def _spec_changes(old: Revision, new: Revision, name: str, *, checks_objects: bo
     stored_versions = old_manifest.get("status", {}).get("storedVersions") if old.is_cluster else None
     try:
         changes = diff_crds(old.load(name), crd, stored_versions=stored_versions or (), checks_objects=checks_objects)
-        return [*pruning_changes(old.load(name), crd, new_manifest), *changes]
+        return [*pruning_changes(old.load(name), crd, old_manifest, new_manifest), *changes]
     except StatusError as error:  # Defaults can make an example too large for the server.
         raise NoInput(f"{name}: not checked: {error}") from error
 

@@ -65,8 +65,8 @@ class ReadOptions:
     """Whether to look for objects in all skipped files, even those that git ignores. A ``.venv`` can take seconds."""
     is_update: bool = False
     """Whether the objects will be compared with existing ones, so that Helm would upgrade its releases."""
-    installed_crds: tuple[documents.Document, ...] = field(default=(), compare=False)
-    """The CRDs that a chart finds in the cluster when Helm upgrades its release."""
+    installed_crds: tuple[documents.Document, ...] | None = field(default=None, compare=False)
+    """The CRDs that the cluster has before a chart is installed or upgraded, if they are known."""
     is_base: bool = False
     """Whether this is the state before a change, which may lack the paths and files that the change adds."""
     notices: set[str] = field(default_factory=set, compare=False)

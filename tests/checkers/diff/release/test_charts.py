@@ -15,6 +15,8 @@ from tests.support.programs import needs_helm
 pytestmark = needs_helm
 CRD = manifest()
 CHANGED = manifest(version(struct({"a": integer()})))
+LOOKUP = 'lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" ""'
+NOT_SERVED = 'not (.Capabilities.APIVersions.Has "example.com/v1/Widget")'
 
 
 @pytest.fixture(autouse=True)
@@ -116,5 +118,47 @@ def test_upgrade_that_cannot_be_rendered_is_a_warning():
     chart("a", CRD)
     chart("b", '{{ if .Release.IsUpgrade }}{{ fail "no" }}{{ end }}' + json.dumps(manifest(plural="gadgets")))
     result = run("diff a b")
-    assert "rendered as an install, not an upgrade" in result.stderr
+    assert "what an upgrade renders" in result.stderr
     assert DELETED in result.stdout
+
+
+def crd_if(condition):
+    return "{{ if " + condition + " }}" + json.dumps(CRD) + "{{ end }}"
+
+
+@pytest.mark.parametrize(
+    "template",
+    [
+        '{{ define "a" }}{{ if '
+        + LOOKUP
+        + " . }}y{{ end }}{{ end }}"
+        + crd_if('not (include "a" "widgets.example.com")'),
+        '{{ if .Release.IsUpgrade }}{{ fail "no password" }}{{ end }}' + crd_if(".Release.IsInstall"),
+        '{{ tpl (.Files.Get "crd.txt") . }}',
+        crd_if(f'not ({LOOKUP} "").items'),
+        crd_if(NOT_SERVED),
+    ],
+    ids=["named template", "failure", "file", "list", "capabilities"],
+)
+def test_crd_that_only_an_install_renders_is_deleted(template):
+    chart("a", template)
+    write({"a/crd.txt": crd_if(".Release.IsInstall"), "copy.yaml": CRD})
+    assert DELETED in run("diff . .").stdout
+
+
+@pytest.mark.parametrize("old", ["a", "exported.yaml"])
+def test_chart_recognizes_the_crd_of_its_release(old):
+    write({"exported.yaml": annotated("meta.helm.sh/release-name", "shop")})
+    owner = f'({LOOKUP} "widgets.example.com").metadata.annotations'
+    has_name = f'(eq .Release.Name (get {owner} "meta.helm.sh/release-name"))'
+    has_namespace = f'(eq "other" (get {owner} "meta.helm.sh/release-namespace"))'
+    chart("a", crd_if(f"or .Release.IsInstall (and {has_name} {has_namespace})"))
+    result = run(f"diff {old} a --helm-option=--namespace=other")
+    assert ("no changes" in result.stdout, result.stderr) == (True, "")
+
+
+def test_crds_are_not_copied_for_each_lookup():
+    chart("a", annotated("large", "x" * 100_000))
+    write({"a/templates/_b.tpl": '{{ define "b" }}' + ("{{ " + LOOKUP + " . }}") * 100 + "{{ end }}"})
+    result = run("diff a a")
+    assert ("no changes" in result.stdout, result.stderr) == (True, "")

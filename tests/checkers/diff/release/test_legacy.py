@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 from tests.support.checkers.repository import write
@@ -9,7 +11,9 @@ from tests.support.checkers.widgets import PRESERVE, integer, manifest, struct, 
 from tests.support.cli.diff import run
 
 A = struct({"a": integer()})
-EXPORTED = manifest(version(A), preserveUnknownFields=True)
+EXPLICIT = manifest(version(A), preserveUnknownFields=True)
+EXPORTED = EXPLICIT | {"metadata": EXPLICIT["metadata"] | {"uid": "1"}}
+LAST_APPLIED = {"annotations": {"kubectl.kubernetes.io/last-applied-configuration": json.dumps(EXPLICIT)}}
 WEBHOOK = {"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": {"url": "https://a"}}}
 
 
@@ -39,6 +43,12 @@ def test_upgrade_of_a_crd_that_preserves_unknown_fields(old, new, status, text):
     result = diff(old, new)
     assert text in result.output
     assert result.exit_code == status
+
+
+@pytest.mark.parametrize("old", [EXPLICIT, EXPORTED | {"metadata": EXPORTED["metadata"] | LAST_APPLIED}])
+def test_apply_removes_the_field_if_the_old_manifest_set_it(old):
+    result = diff(old, manifest(version(A)))
+    assert (result.exit_code, "now pruned: spec.unknownField" in result.stdout) == (1, True)
 
 
 @pytest.mark.parametrize(

@@ -7,9 +7,10 @@ from typing import Final
 
 from crdkit.apiextensions.crd import decoding, v1beta1
 from crdkit.apiextensions.crd.preparing import prepare_create
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, mapping_at, value_at
+from crdkit.apimachinery.meta.values import deep_copy, mapping_at, string_at, value_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource, decode_crd
 from crdkit.checkers.diff.changes import Change, Proof, Verdict
@@ -19,6 +20,7 @@ from crdkit.checkers.dry_run.write import DryRunWrite
 from crdkit.checkers.samples.sampler import SampleError, sample
 
 _PRESERVE: Final = "preserveUnknownFields"
+_LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 
 
 def load_stored(manifest: JsonObject, kube: KubeVersion) -> CRD:
@@ -58,15 +60,15 @@ def _update_unchanged(manifest: JsonObject, kube: KubeVersion) -> ValidationResu
     return DryRunWrite(CRDResource(kube).main, deep_copy(manifest)).update(_as_stored(manifest, kube))
 
 
-def pruning_changes(old: CRD, new: CRD, manifest: JsonObject) -> Iterator[Change]:
+def pruning_changes(old: CRD, new: CRD, old_manifest: JsonObject, new_manifest: JsonObject) -> Iterator[Change]:
     """Yield a change if only the old CRD has ``spec.preserveUnknownFields: true``.
 
-    ``manifest`` is the new CRD as it is written, since applying it keeps the old value unless it sets the field.
+    Applying the new manifest keeps that value, unless it sets the field or the previously applied manifest did.
     """
     if not old.stored.spec.get(_PRESERVE) or new.stored.spec.get(_PRESERVE):
         return
     path = SPEC / _PRESERVE
-    if value_at(manifest, "spec", _PRESERVE) is False:
+    if value_at(new_manifest, "spec", _PRESERVE) is False or _was_applied(old_manifest):
         proof = _prove_pruning(old, new)
         verdict = Verdict.BREAKING if proof else Verdict.REVIEW
         yield Change(new.name, None, path, verdict, "now false, so objects lose their unknown fields", proof)
@@ -81,6 +83,17 @@ def pruning_changes(old: CRD, new: CRD, manifest: JsonObject) -> Iterator[Change
     else:
         message = "stays true when the new CRD is applied; if it is replaced instead, objects lose their unknown fields"
         yield Change(new.name, None, path, Verdict.REVIEW, message)
+
+
+def _was_applied(crd: JsonObject) -> bool:
+    """Return whether a CRD has ``spec.preserveUnknownFields`` from its manifest, and not from the server's default."""
+    if not string_at(crd, "metadata", "uid"):
+        return _PRESERVE in mapping_at(crd, "spec")
+    try:
+        applied = json.decode(string_at(crd, "metadata", "annotations", _LAST_APPLIED).encode())
+    except ValueError:
+        return False
+    return _PRESERVE in mapping_at(applied, "spec")
 
 
 def _prove_pruning(old: CRD, new: CRD) -> Proof | None:

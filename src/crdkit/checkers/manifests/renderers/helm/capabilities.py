@@ -34,6 +34,8 @@ def apis(tree: Tree, chart: Chart, *, is_deployed: bool) -> tuple[list[str], lis
 def _custom_apis(tree: Tree, groups: set[str], *, is_deployed: bool) -> Iterator[str]:
     """Yield the custom APIs that have a CRD. Only a chart that is deployed sees the CRDs of other charts."""
     yield from tree.custom_apis(groups)
+    if tree.options.installed_crds is not None:  # A copy of a chart's CRD in another file is not installed before it.
+        return
     for crd in tree.built.of_kind("CustomResourceDefinition"):
         kind = defined_kind(crd.value)
         if kind.group in groups and (is_deployed or not crd.template):

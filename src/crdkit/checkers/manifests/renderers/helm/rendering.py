@@ -33,7 +33,7 @@ from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.manifests.variables import StandIns
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
-NOT_AS_UPGRADE: Final = "rendered as an install, not an upgrade"
+UPGRADE_FAILS: Final = "what an upgrade renders"
 _UPGRADE: Final = re.compile(rb"\.Release\.(?:IsUpgrade|IsInstall|Revision)\b")
 _REVISION: Final = re.compile(rb"(?<![\w$.)])[\w$.]*+(?<=\.Release\.Revision)")
 
@@ -247,6 +247,8 @@ class Rendering:
         release = self._release
         if self._tree.options.follow_releases:
             objects = self._with_optional_objects(command, objects)
+        if self._tree.options.installed_crds is not None:
+            objects = self._after_crds_directory(command, objects)
         candidates = list(self._with_other_values(command))
         if release.may_need_values and not release.values:
             candidates += alternatives.null_defaults(command)
@@ -292,22 +294,43 @@ class Rendering:
         kept = [document for document in objects if group_kind(document.value).group not in groups]
         return kept + optional
 
+    def _after_crds_directory(self, command: Command, objects: list[Document]) -> list[Document]:
+        """Return the objects of an install, which creates the CRDs in ``crds`` before it renders the templates."""
+        crds = [document for document in objects if document.is_in_crds_directory]
+        if not (crds and installed_crds.may_read_crds(command)):
+            return objects
+        result = installed_crds.with_crds(self._tree, command, crds).try_run(self._tree)
+        if isinstance(result, ProgramError):
+            self._unchecked.append(Unchecked(Reason.NEEDS_CLUSTER, "rendered without its CRDs installed", str(result)))
+            return objects
+        return result
+
+    def _upgraded(self, command: Command, installed: list[Document]) -> list[Document] | None:
+        """Return the objects that an upgrade renders, or None if they are unknown or cannot differ from an install."""
+        has_crds = self._chart.has_crds or any(defined_kind(document.value).kind for document in installed)
+        crds = self._tree.options.installed_crds if has_crds else None
+        if crds and installed_crds.may_read_crds(command):
+            command = installed_crds.with_crds(self._tree, command, crds)
+        elif not any(map(_UPGRADE.search, command.package.values() if crds else [self._chart.templates])):
+            return None
+        # Helm has no flag for the revision, which is often in the name of a Job.
+        upgrade = command.with_flags("--is-upgrade").with_templates(lambda text: _REVISION.sub(b"999", text))
+        result = upgrade.try_run(self._tree)
+        if isinstance(result, list):
+            return result
+        if not crds:
+            detail = "rendered as an install, not an upgrade"
+            self._unchecked.append(Unchecked(Reason.NOT_APPLICABLE, detail, str(result)))
+            return None
+        self._unchecked.append(Unchecked(Reason.NEEDS_CLUSTER, UPGRADE_FAILS, str(result)))
+        # Many charts require an existing Secret for an upgrade, which must not hide that it deletes a CRD.
+        result = alternatives.without_requirements(upgrade).try_run(self._tree)
+        return result if isinstance(result, list) else None
+
     def _with_upgrade(self, command: Command, installed: list[Document]) -> list[Document]:
         """Return the objects of an upgrade, and as creates those that only an install has."""
         objects = installed
-        has_crds = any(defined_kind(document.value).kind for document in installed)
-        crds = self._tree.options.installed_crds if has_crds or self._chart.has_crds else ()
-        reads_crds = bool(crds) and installed_crds.may_read_crds(self._chart.templates)
-        if reads_crds:
-            command = installed_crds.with_crds(command, crds)
-        if reads_crds or _UPGRADE.search(self._chart.templates):
-            # Helm has no flag for the revision, which is often in the name of a Job.
-            upgrade = command.with_flags("--is-upgrade").with_templates(lambda text: _REVISION.sub(b"999", text))
-            result = upgrade.try_run(self._tree)
-            if isinstance(result, ProgramError):
-                reason = Reason.NEEDS_CLUSTER if crds else Reason.NOT_APPLICABLE  # The upgrade may delete a CRD.
-                self._unchecked.append(Unchecked(reason, NOT_AS_UPGRADE, str(result)))
-                return installed
+        if (result := self._upgraded(command, installed)) is not None:
             known = {object_key(document.value): document.assumptions for document in installed}
             upgraded = [
                 replace(document, assumptions=known.get(object_key(document.value), ()))
