@@ -116,3 +116,15 @@ def test_without_a_schema_the_outermost_missing_fields_are_reported():
 def test_difference_has_the_path_and_both_values():
     (difference,) = compare({"a": {"b.c": [1, 2]}}, {"a": {"b.c": [1, 3]}})
     assert (format_path(difference.path), str(difference)) == ("a[b.c][1]", "2 comes back as 3")
+
+
+def test_reordered_items_are_recognized_although_they_have_changed():
+    before = [{"name": "b", "port": 2}, {"name": "a"}]
+    after = [{"name": "a"}, {"name": "b"}]
+    assert [format_path(difference.path) for difference in compare(before, after)] == [".", "[0].port"]
+
+
+def test_a_value_that_two_items_have_swapped_is_no_reordering():
+    before = [{"name": "a", "port": 1}, {"name": "b", "port": 2}]
+    after = [{"name": "a", "port": 2}, {"name": "b", "port": 1}]
+    assert [format_path(difference.path) for difference in compare(before, after)] == ["[0].port", "[1].port"]

@@ -7,6 +7,7 @@ server has its own comparisons for ratcheting and for managedFields, which must 
 from __future__ import annotations
 
 import enum
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
@@ -14,6 +15,7 @@ from crdkit.apiextensions.schema.embedded import with_resource_fields
 from crdkit.apiextensions.schema.patterns import compile_pattern
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, Structural
 from crdkit.apimachinery.gocompat import duration, json, rfc3339
+from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, FieldPath, Step
 from crdkit.apimachinery.meta.quantity import Quantity, parse_quantity
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
@@ -189,12 +191,32 @@ def _compare_lists(pair: Difference) -> Iterator[Difference]:
 
 
 def _in_original_order(pair: Difference) -> list[Json]:
-    """Return the items of the second list in the order of the first if they are the same, or have the same keys."""
+    """Return the items of the second list in the order of the first if they are the same, or can be recognized."""
     identities = [_identity(pair.schema, item) for item in pair.before]
     if sorted(identities) != sorted(_identity(pair.schema, item) for item in pair.after):
-        return list(pair.after)
+        return list(pair.after) if pair.schema.list_map_keys else _paired_by_content(pair.before, pair.after)
     items = {_identity(pair.schema, item): item for item in pair.after}
     return [items[key] for key in identities]
+
+
+def _paired_by_content(before: list[Json], after: list[Json]) -> list[Json]:
+    """Return the items of ``after`` in the order of those in ``before`` with which they share most distinct values."""
+    holders: dict[tuple[FieldPath, Json], list[int]] = defaultdict(list)
+    for index, item in enumerate(after):
+        for scalar in paths.scalars(item):
+            holders[scalar].append(index)
+    matches = {}
+    for index, item in enumerate(before):
+        shared = Counter(holders[scalar][0] for scalar in paths.scalars(item) if len(holders[scalar]) == 1)
+        if shared:
+            matches[index] = max([index, *shared], key=shared.__getitem__)
+    matched = set(matches.values())
+    # An object may have lost all its distinct values, but a scalar without a match is just another value.
+    unmatched = (item for index, item in enumerate(before) if index not in matches)
+    if len(matched) < len(matches) or not all(isinstance(item, dict) for item in unmatched):
+        return list(after)
+    others = (item for index, item in enumerate(after) if index not in matched)
+    return [after[matches[index]] if index in matches else next(others) for index in range(len(before))]
 
 
 def _common_items(pair: Difference) -> list[Json]:
