@@ -76,3 +76,9 @@ def test_schema_that_is_missing_or_not_structural_is_compared(schema, text):
 def test_crd_that_no_cluster_can_hold_is_an_error(old):
     result = diff(old, manifest())
     assert (result.exit_code, "old.json:1: " in result.stderr) == (2, True)
+
+
+def test_a_file_that_may_be_an_export_gets_both_outcomes():
+    report = diff(EXPLICIT, manifest(version(struct({"a": integer(default=1)})))).stdout
+    assert "now false, so objects lose their unknown fields" in report
+    assert "if the cluster has set it by default, it stays true" in report

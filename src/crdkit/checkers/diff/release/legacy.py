@@ -68,19 +68,25 @@ def pruning_changes(old: CRD, new: CRD, old_manifest: JsonObject, new_manifest: 
     if not old.stored.spec.get(_PRESERVE) or new.stored.spec.get(_PRESERVE):
         return
     path = SPEC / _PRESERVE
-    if value_at(new_manifest, "spec", _PRESERVE) is False or _was_applied(old_manifest):
+    is_set = value_at(new_manifest, "spec", _PRESERVE) is False
+    is_pruned = is_set or _was_applied(old_manifest)
+    if is_pruned:
         proof = _prove_pruning(old, new)
         verdict = Verdict.BREAKING if proof else Verdict.REVIEW
         yield Change(new.name, None, path, verdict, "now false, so objects lose their unknown fields", proof)
-        return
+        # A file without a uid may also be an export that someone has tidied, and that was never applied.
+        if is_set or string_at(old_manifest, "metadata", "uid"):
+            return
     applied = new.stored.raw | {"spec": new.stored.spec | {_PRESERVE: True}}
     if errors := _update_unchanged(applied, new.kube_version).errors:
         message = (
             f"stays true when the new CRD is applied, so a cluster rejects it ({'; '.join(map(str, errors))}); "
             "set it to false, which prunes unknown fields"
         )
+        if is_pruned:
+            message = f"if the cluster has set it by default, it {message}"
         yield Change(new.name, None, path, Verdict.BREAKING, message)
-    else:
+    elif not is_pruned:
         message = "stays true when the new CRD is applied; if it is replaced instead, objects lose their unknown fields"
         yield Change(new.name, None, path, Verdict.REVIEW, message)
 
