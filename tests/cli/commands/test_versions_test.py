@@ -30,6 +30,7 @@ def files(tmp_path, monkeypatch):
     write("durations.json", QUESTIONABLE["parses a duration"].manifest(conversion=WEBHOOK))
     write("one.json", crd_with(SIZE, plural="gadgets"))
     write("gap.json", crd_with(*[struct({"never": integer("false")})] * 2))
+    write("typo.json", widget({"sise": 1}))
     write("invalid.json", widget({"size": "large"}))
 
 
@@ -38,6 +39,8 @@ def files(tmp_path, monkeypatch):
     [
         ("good.json", 0, "1 CRD checked, 0 errors, 0 warnings\n6 of 6 fields exercised"),
         ("good.json", 0, "widgets.example.com has no webhook"),
+        (f"good.json --using {__name__}:pass_on", 0, "has no webhook, so a cluster never calls the function"),
+        ("good.json typo.json", 0, "typo.json: unknown fields were pruned: spec.sise"),
         ("good.json one.json --fail-on unchecked", 0, "1 skipped (no conversion to test: 1)"),
         ("lossy.json", 1, "spec.tls.host: lost in v1 -> v2 -> v1 [value-lost]\n    also: spec.tls.user\n    example: "),
         ("lossy.json --ignore-field spec.tls", 0, "0 errors"),
@@ -103,7 +106,7 @@ def test_one_cause_in_two_crds_is_one_finding_and_one_entry():
     assert "1 suppressed" in run("versions test lossy.json other.json --write-baseline known.json").stderr
     (entry,) = json.loads(Path("known.json").read_text())["findings"]
     assert entry["covers"] == finding["covers"]
-    assert entry["covers"][0] == "gadgets.example.com v1/v2 spec.tls.host: no value comes back"
+    assert entry["covers"][0] == "gadgets.example.com v1/v2 spec.tls.host: loses a value"
     assert run("versions test other.json --baseline known.json").exit_code == 0
     assert (
         "0 suppressed by known.json, 1 no longer found" in run("versions test good.json --baseline known.json").stderr

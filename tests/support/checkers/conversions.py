@@ -337,12 +337,15 @@ _CONTAINER_PORT = struct(
 
 _TIMEOUTS = struct({"timeouts": struct({"total": integer(minimum=1), "step": integer(minimum=1)}), "zone": string()})
 TWO_TIMEOUTS = (struct({"timeout": integer(minimum=1)} | _TIMEOUTS["properties"]), _TIMEOUTS)
+_DEPRECATED_TIMEOUT = struct(
+    {"timeout": integer(minimum=1, description="Deprecated: Use timeouts.")} | _TIMEOUTS["properties"]
+)
 move_timeout = move("timeout", "timeouts", lambda total: {"total": total})
 _RETRY = {"limit": 3, "jitter": False, "policy": "Always"}
 
 QUESTIONABLE = {
     "adds a value": Case((SIZE, SIZE), by_spec(lambda spec: spec.setdefault("size", 3)), "value-added", "spec.size"),
-    "moves a value": Case(TWO_TIMEOUTS, by_spec(move_timeout), "value-moved", "spec.timeout"),
+    "moves a value": Case((_DEPRECATED_TIMEOUT, _TIMEOUTS), by_spec(move_timeout), "value-moved", "spec.timeout"),
     "drops a deprecated field": Case(
         (struct({"size": integer(), "zone": string(description="The zone.\n\nDeprecated: It has no effect.")}), SIZE),
         None,

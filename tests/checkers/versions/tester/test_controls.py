@@ -45,13 +45,16 @@ def test_a_value_may_move_only_if_the_other_field_is_absent():
     }
 
 
-def test_a_move_does_not_excuse_a_loss_in_another_section():
+def test_a_move_does_not_excuse_the_loss_of_other_fields():
     def up(spec):
         if "timeout" in spec:
             spec.pop("zone", None)
         move_timeout(spec)
 
-    assert found(Case(TWO_TIMEOUTS, by_spec(up)).check(), "error") == {("value-lost", "spec.zone")}
+    assert found(Case(TWO_TIMEOUTS, by_spec(up)).check(), "error") == {
+        ("value-lost", "spec.zone"),
+        ("value-lost", "spec.timeouts.step"),
+    }
 
 
 def test_a_move_of_only_the_first_item_is_a_loss():
@@ -91,14 +94,42 @@ def test_the_order_of_a_set_may_vary():
     assert Case((schema, schema), by_spec(move("hosts", "hosts", in_go_map_order))).check().findings == []
 
 
-def test_items_that_are_merged_because_their_keys_are_equal_are_unusual():
-    item = struct({"type": string(enum=["A", "B"]), "note": string()}, required=["type", "note"])
+@pytest.mark.parametrize(("key", "rule"), [(string(), "unusual-value"), (string(enum=["A", "B"]), "value-changed")])
+def test_equal_values_in_two_items_are_unusual_except_in_an_enum(key, rule):
+    item = struct({"type": key, "note": string()}, required=["type", "note"])
     schema = struct({"items": array(item)})
     function = by_spec(move("items", "items", lambda items: list({item["type"]: item for item in items}.values())))
-    assert found(Case((schema, schema), function).check()) == {("unusual-value", "spec.items")}
+    assert found(Case((schema, schema), function).check()) == {(rule, "spec.items")}
 
 
 def test_a_loss_in_some_calls_is_reported_as_that():
     calls = itertools.count()
     report = Case((SIZE, SIZE), by_spec(lambda spec: next(calls) % 3 or spec.clear())).check()
     assert first(report, "value-lost").result.endswith("comes back as no value, but not in every call")
+
+
+def test_a_value_that_moves_only_in_some_objects_is_lost_in_the_others():
+    def up(spec):
+        if "timeout" in spec:
+            spec.setdefault("timeouts", {"total": spec.pop("timeout")})
+
+    (error,) = Case(TWO_TIMEOUTS, by_spec(up)).check().errors
+    assert (error.field, error.example["spec"]["timeouts"]) == ("spec.timeout", {})
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_sorted_list_whose_items_also_lose_a_field_has_two_errors(seed):
+    def sort(params):
+        return [
+            {"name": param["name"], "value": param["value"]}
+            for param in sorted(params, key=lambda param: param["name"])
+        ]
+
+    report = Case((PARAMETERS, PARAMETERS), by_spec(move("params", "params", sort))).check(seed=seed)
+    assert found(report) == {("value-changed", "spec.params"), ("value-lost", "spec.params[*].note")}
+    assert first(report, "value-changed").covers == ("widgets.example.com v1/v2 spec.params: reordered",)
+
+
+def test_a_random_order_does_not_hide_a_lost_item():
+    function = by_spec(move("params", "params", lambda params: in_go_map_order(params[:2])))
+    assert ("value-changed", "spec.params") in found(Case((PARAMETERS, PARAMETERS), function).check())

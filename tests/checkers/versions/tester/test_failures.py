@@ -34,12 +34,12 @@ def failures(schema, fails, **options):
 @pytest.mark.parametrize(
     ("schema", "fails", "field", "cause"),
     [
-        (HOSTS, lambda spec: len(spec.get("hosts", ())) > 1, "spec.hosts", "if this field has several items"),
+        (HOSTS, lambda spec: len(spec.get("hosts", ())) > 1, "spec.hosts", "if this field has 2 items"),
         (
             struct({"tags": mapping(string())}),
             lambda spec: len(spec.get("tags", ())) > 1,
             "spec.tags",
-            "if this field has several items",
+            "if this field has 2 items",
         ),
         (HOSTS, lambda spec: spec.get("hosts") == [], "spec.hosts", "if this field is []"),
         (struct({"mode": MODE}), lambda spec: spec.get("mode") == "Safe", "spec.mode", 'if this field is "Safe"'),
@@ -99,3 +99,19 @@ def test_the_example_without_metadata_has_none_and_one_error():
     (finding, _) = QUESTIONABLE["passes metadata on"].check().findings
     assert "metadata" not in finding.example
     assert finding.result.startswith("conversion webhook for example.com/")
+
+
+def test_a_failure_that_needs_one_value_of_a_required_enum_is_a_combination():
+    schema = struct({"mode": MODE, "host": string()}, required=["mode"])
+    causes = failures(schema, lambda spec: spec.get("mode") == "Fast" and "host" not in spec)
+    assert causes == {("spec.host", "for a combination of this field and others")}
+
+
+def test_two_crashes_in_one_field_are_two_causes():
+    def convert(obj, api_version):
+        count = len(obj.get("spec", {}).get("hosts", [0]))
+        assert count > 0
+        assert count < 2
+        return obj | {"apiVersion": api_version}
+
+    assert len({finding.cause for finding in Case((HOSTS, HOSTS), convert).check().errors}) == 2

@@ -11,6 +11,7 @@ from tests.support.checkers.conversions import (
     ZONED,
     Case,
     by_spec,
+    first,
     found,
     move,
 )
@@ -80,10 +81,10 @@ def test_a_default_that_overwrites_a_value_is_an_error():
     }
 
 
-def test_a_key_that_is_added_to_the_users_map_is_an_error():
+def test_a_key_that_is_added_to_the_users_map_is_a_warning():
     schema = struct({"selector": mapping(string())})
     function = by_spec(move("selector", "selector", lambda labels: labels | {"tier": "web"}))
-    assert found(Case((schema, schema), function).check()) == {("value-changed", "spec.selector")}
+    assert found(Case((schema, schema), function).check()) == {("value-added", "spec.selector")}
 
 
 def test_a_lost_section_with_defaults_is_an_error():
@@ -102,3 +103,25 @@ def test_a_section_that_comes_back_zeroed_is_one_cause():
 
 def test_equal_schemas_are_not_called_stricter():
     assert found(QUESTIONABLE["omits a required empty string"].check()) == {("invalid-result", "spec.name")}
+
+
+def test_a_deprecated_alias_may_follow_its_successor():
+    schema = struct({"user": string(description="Deprecated: Use login."), "login": string()})
+    function = by_spec(lambda spec: spec.get("login") and spec.update(user=spec["login"]))
+    assert found(Case((schema, schema), function).check()) == {("deprecated-field-lost", "spec.user")}
+
+
+def test_each_lost_value_of_an_enum_has_a_key_for_the_baseline():
+    schema = struct({"mode": string(enum=["A", "B", "C", "D"])})
+    function = by_spec(move("mode", "mode", lambda mode: "A" if mode in "BC" else mode))
+    finding = first(Case((schema, schema), function).check(), "value-changed")
+    key = "widgets.example.com v1/v2 spec.mode: loses"
+    assert finding.covers == (f"{key} a value", f'{key} "B"', f'{key} "C"')
+    assert finding.result.endswith('these values never come back: "B", "C"')
+
+
+def test_a_field_whose_default_is_true_belongs_to_its_lost_section():
+    schema = struct({"size": integer(), "tls": struct({"host": string(), "verify": boolean(default=True)})})
+    report = Case((schema, schema), by_spec(lambda spec: spec.get("tls", {}).clear())).check()
+    assert found(report) == {("value-lost", "spec.tls.host"), ("zero-value-lost", "spec.tls.verify")}
+    assert len({finding.cause for finding in report.findings}) == 1

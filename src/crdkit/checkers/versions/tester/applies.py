@@ -18,7 +18,7 @@ from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.managedfields import kinds
 from crdkit.apiserver.managedfields.manager import FieldManager
-from crdkit.checkers.samples.nodes import Node
+from crdkit.checkers.samples.nodes import Node, size_of
 from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
@@ -26,6 +26,8 @@ from crdkit.checkers.versions.tester.round_trips import RoundTrip
 from crdkit.checkers.versions.tester.shrinking import shrink
 
 _TIME: Final = "2025-01-01T00:00:00Z"
+_MAX_EXAMPLE_SIZE: Final = 300
+"""Limits an example that the conversion has made, since a JSON report prints each example in full."""
 
 
 class Applies:
@@ -75,6 +77,8 @@ class Applies:
         if not (error and failure) or other_error:  # A failure that does not need the label has a finding of its own.
             return None
         sent, _ = failure
+        if size_of(sent) > _MAX_EXAMPLE_SIZE:
+            sent = paths.replace(example, METADATA, ABSENT)
         source = round_trip.source.version.name
         other = round_trip.other.version.name
         message = "the conversion fails for an object without metadata, which server-side apply can send"

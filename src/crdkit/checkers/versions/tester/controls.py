@@ -12,6 +12,7 @@ from crdkit.apimachinery.meta.paths import METADATA, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import Outcome, compare, is_empty_or_zero, show
 from crdkit.checkers.versions.tester.elements import Element, root_element
+from crdkit.checkers.versions.tester.losses import is_deprecated
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import DIFFERENCES, Problem, Rule
 from crdkit.checkers.versions.tester.round_trips import REPETITIONS, RoundTrip, RoundTripResult
@@ -64,7 +65,7 @@ def with_other_made_up_values(generator: ObjectGenerator, obj: JsonObject) -> It
             values = generator.values(element.node)
             for value in filter(None, (*values.ordinary, *values.boundary, *values.unusual)):
                 yield paths.replace(obj, element.path, value)
-        elif not element.node.subfields and (element.node, element.value) in seen:
+        elif not (element.node.subfields or element.node.finite_values) and (element.node, element.value) in seen:
             yield paths.replace(obj, element.path, generator.other_value(element))
         seen.append((element.node, element.value))
 
@@ -79,26 +80,37 @@ class Moves:
     async def explain(self, problem: Problem, example: JsonObject) -> Problem | None:
         """Return the move that causes a problem with its smallest ``example``, or None if there is none.
 
-        A move explains the loss of the field itself, and that of what it overwrites in the section where it arrives.
+        A move explains the loss of the field itself, and that of what it overwrites.
         """
         if problem.rule not in (*DIFFERENCES, Rule.DEPRECATED_FIELD_LOST, Rule.VALUE_ADDED):
             return None
         top = root_element(self._generator.root, example)
         for path in await self._lost_paths(example):
             source = top.find(path)
-            # The value may move only if the other field is not set.
-            destination = await self._destination(top.only(path), source) or await self._destination(example, source)
+            destination = await self.destination(example, path)
             if destination is None:
                 continue
             field = format_path(top.find(destination).field)
             if problem.path == path:
                 message = f"moves to {field} in {self._round_trip.name}"
-            elif await self._overwrites(example, path, destination, problem.path):
+            elif await self._overwrites(example, source, destination, problem.path):
                 message = f"changes when {format_path(source.field)} moves to {field} in {self._round_trip.name}"
             else:
                 continue
             return problem._replace(rule=Rule.VALUE_MOVED, message=message)
         return None
+
+    async def destination(self, obj: JsonObject, path: FieldPath) -> FieldPath | None:
+        """Return the path to which the value at ``path`` moves, or would move if the object did not set that field."""
+        if destination := await self._trace(obj, path):
+            return destination
+        top = root_element(self._generator.root, obj)
+        path_alone = FieldPath(0 if isinstance(step, int) else step for step in path)
+        destination = await self._trace(top.only(path), path_alone)
+        if destination is None:
+            return None
+        field = top.find(_whole_value(top, path_alone, destination)).field
+        return destination if any(element.field == field for element in top.walk()) else None
 
     async def _lost_paths(self, obj: JsonObject) -> list[FieldPath]:
         conversions = await self._round_trip.run(obj)
@@ -107,8 +119,9 @@ class Moves:
         differences = self._round_trip.differences(obj, conversions)
         return [other.path for other in differences if is_empty_or_zero(other.after) and other.before is not ABSENT]
 
-    async def _destination(self, obj: JsonObject, source: Element) -> FieldPath | None:
-        """Return the path at which the whole value of ``source`` comes back, or None if it does not."""
+    async def _trace(self, obj: JsonObject, path: FieldPath) -> FieldPath | None:
+        """Return the path in another field at which the whole value at ``path`` comes back, or None."""
+        source = root_element(self._generator.root, obj).find(path)
         scalars = [value for _, value in paths.scalars(source.value) if value is not ABSENT]
         values = [value for value in scalars if not is_empty_or_zero(value)] or scalars
         conversions = await self._round_trip.run(obj)
@@ -116,17 +129,25 @@ class Moves:
         if not values or conversions.failure or control.failure:
             return None
         returned = _differing_scalars(conversions.views[-1], control.views[-1])
-        found = [[path for path, other in returned.items() if _means_the_same(value, other)] for value in values]
-        if not all(found) or found[0][0].is_within(source.path):
+        found = [[place for place, other in returned.items() if _means_the_same(value, other)] for value in values]
+        if not all(found) or paths.any_items(found[0][0]).is_within(paths.any_items(path)):
             return None
-        # Two fields are one setting only if both become the same in the other version. Otherwise they were mixed up.
+        if self._is_deprecated(source.field) or await self._is_one_setting(conversions, control):
+            return found[0][0]
+        return None
+
+    def _is_deprecated(self, field: FieldPath) -> bool:
+        return is_deprecated(self._round_trip.source.version, field)
+
+    async def _is_one_setting(self, conversions: RoundTripResult, control: RoundTripResult) -> bool:
+        """Return whether a moved value is converted as it was before the move. Otherwise two fields were mixed up."""
         again = await self._round_trip.run(conversions.views[-1])
         if again.failure:
-            return None
+            return False
         for view, control_view, second_view in zip(conversions.views, control.views, again.views, strict=True):
             if _differing_scalars(view, control_view).keys() & _differing_scalars(view, second_view).keys():
-                return None
-        return found[0][0]
+                return False
+        return True
 
     def _with_other_values(self, obj: JsonObject, source: Element) -> JsonObject:
         """Return a copy of an object with other values in ``source``, or without it if there are no others."""
@@ -140,19 +161,31 @@ class Moves:
             obj = paths.replace(obj, element.path, other)
         return obj
 
-    async def _overwrites(self, obj: JsonObject, source: FieldPath, destination: FieldPath, path: FieldPath) -> bool:
-        """Return whether ``path`` is in the section to which ``source`` moves, and survives without ``source``."""
-        section = destination
-        while not source.is_within(section.parent):
+    async def _overwrites(self, obj: JsonObject, source: Element, destination: FieldPath, path: FieldPath) -> bool:
+        """Return whether ``path`` is where ``source`` moves to, and survives without ``source``.
+
+        A deprecated field may replace the whole section that has succeeded it.
+        """
+        section = _whole_value(root_element(self._generator.root, obj), source.path, destination)
+        while self._is_deprecated(source.field) and not source.path.is_within(section.parent):
             section = section.parent
         if not path.is_within(section):
             return False
-        without = paths.replace(obj, source, ABSENT)
+        without = paths.replace(obj, source.path, ABSENT)
         control = await self._round_trip.run(without)
         if control.failure:
             return False
         differences = self._round_trip.differences(without, control)
         return all(other.path != path or other.outcome is Outcome.EQUIVALENT for other in differences)
+
+
+def _whole_value(top: Element, source: FieldPath, destination: FieldPath) -> FieldPath:
+    """Return the path of the list or map into which a value has moved from outside, or else its ``destination``."""
+    for length in range(len(destination)):
+        parent = destination[:length]
+        if not source.is_within(parent) and not top.find(parent).node.properties:
+            return parent
+    return destination
 
 
 def _differing_scalars(obj: JsonObject, other: JsonObject) -> dict[FieldPath, Json]:

@@ -253,8 +253,16 @@ class Diagnosis:
         return self._proof(problem, example)
 
     async def _is_enough(self, obj: JsonObject, element: Element) -> bool:
-        """Return whether an element of a failing object needs no optional field beside it to cause the failure."""
-        return not await self._converts(root_element(self._generator.root, obj).only(element.path))
+        """Return whether an element causes a failure without optional fields, and with other values in enums."""
+        alone = root_element(self._generator.root, obj).only(element.path)
+        controls = [alone]
+        for other in self._elements(alone):
+            if other.field != element.field:
+                controls += [paths.replace(alone, other.path, value) for value in other.node.finite_values]
+        for control in controls:
+            if await self._converts(control):
+                return False
+        return True
 
     def _avoid(self, repair: _Repair) -> None:
         """Make the generator do without the value that a repair replaces."""
@@ -348,5 +356,5 @@ def _condition(element: Element) -> str:
     if element.value is ABSENT:
         return "is absent"
     if element.value and element.node.subfields:
-        return "has several items"
+        return f"has {len(element.value)} items"
     return f"is {show(element.value)}"

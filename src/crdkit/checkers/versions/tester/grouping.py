@@ -72,7 +72,8 @@ def _repeats(test: RoundTripTest, problem: Problem, loss: Problem) -> bool:
             return loss.field.is_within(problem.field)
     if problem.rule in _LESSER:
         return problem.field.is_within(loss.field)
-    return problem.rule is Rule.ZERO_VALUE_LOST and loss.rule is Rule.VALUE_LOST and problem.field == loss.field
+    is_consequence = problem.rule in (Rule.ZERO_VALUE_LOST, Rule.INVALID_RESULT)
+    return is_consequence and loss.rule is Rule.VALUE_LOST and problem.field == loss.field
 
 
 def _marks(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
@@ -82,8 +83,15 @@ def _marks(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
     if rule is Rule.UNPARSABLE_VALUE:
         yield problem.message
         return
+    if rule is Rule.CONVERSION_FAILS:
+        symptom = test.round_trip.converter.locations.get(problem.result) or problem.message
+        yield symptom, problem.named_field
+        yield symptom, _declaration(test, problem, problem.field)
+        return
     # A bug in one direction shows on the round trips from both versions, and one in shared code in several CRDs.
     yield rule, problem.named_field
+    if rule is Rule.ZERO_VALUE_LOST and _is_in_lost_section(test, problem.field):
+        rule = Rule.VALUE_LOST
     if rule in _ONE_FIX:
         yield test, problem.message
     elif rule in DIFFERENCES:
@@ -110,8 +118,19 @@ def _declaration(test: RoundTripTest, problem: Problem, field: FieldPath) -> Has
     return field[-1:], tuple(parent.properties)
 
 
+def _is_in_lost_section(test: RoundTripTest, field: FieldPath) -> bool:
+    """Return whether a field is in a section that is lost with more than its zero values."""
+    section = _lost_section(test, field)
+    return any(rule is Rule.VALUE_LOST and other.is_within(section) for rule, other, _ in test.proofs)
+
+
 def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
-    """Return the outermost field around ``field`` in which no value has survived."""
-    while len(field) > 1 and field.parent not in test.survived:
+    """Return the outermost field around ``field`` in which every exercised subfield loses values."""
+    lost = {other for rule, other, _ in test.proofs if rule in (*_GONE, Rule.ZERO_VALUE_LOST)}
+    changed = {other for rule, other, _ in test.proofs if rule is Rule.VALUE_CHANGED}
+    while len(field) > 1:
+        inside = [other for other in test.generator.exercised if other.is_within(field.parent)]
+        if not inside or not all(other in changed or any(map(other.is_within, lost)) for other in inside):
+            break
         field = field.parent
     return field

@@ -95,8 +95,10 @@ class Results:
         if settings.function and (code := getattr(inspect.unwrap(settings.function), "__code__", None)):
             self._function_location = (code.co_filename, code.co_firstlineno)
         for target in targets:
-            if not target.test.crd.uses_webhook and settings.function is None:
-                self._report.add_hint(f"{target.subject.name} has no webhook, so only its apiVersion is converted")
+            if target.test.crd.uses_webhook:
+                continue
+            effect = "a cluster never calls the function" if settings.function else "only its apiVersion is converted"
+            self._report.add_hint(f"{target.subject.name} has no webhook, so {effect}")
 
     def _read(self, inputs: Iterable[Input], kube: KubeVersion) -> list[_Target]:
         targets = []
@@ -118,6 +120,8 @@ class Results:
             try:
                 for test in tests:
                     test.add_sample(document.value)
+                    if unknown := test.crd.admit(document.value).unknown_fields:
+                        self._report.add_hint(f"{document.file}: unknown fields were pruned: {abbreviate(unknown)}")
             except ValueError as error:
                 raise NoInput(f"{document.file}:{document.line()}: {error}") from error
         return targets

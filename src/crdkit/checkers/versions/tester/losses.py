@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, SPEC, STATUS, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.apimachinery.meta.values import deep_equal, is_empty
+from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.comparison import Difference, Outcome, is_empty_or_zero, is_zero
 from crdkit.checkers.manifests.lines import schema_path
+from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.samples.built_in_types import has_built_in_default
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path
@@ -26,6 +28,20 @@ _MESSAGES: Final = {
     Rule.UNUSUAL_VALUE: "made-up content does not survive {}",
     Rule.AMBIGUOUS_VALUE: "comes back from {} in a form that may or may not mean the same",
 }
+
+
+def is_deprecated(version: CRDVersion, field: FieldPath) -> bool:
+    """Return whether the description of a field, or of a section around it, has Go's marker for deprecation."""
+    manifest = {"spec": version.crd.spec}
+    # On the whole object, spec or status, the marker is about the version, whose objects must still be converted.
+    while field and field not in (SPEC, STATUS):
+        description = paths.get(manifest, schema_path(version.name, field) / "description")
+        # Older versions of controller-gen join the lines of a comment.
+        sentences = description.replace(". ", "\n").splitlines() if isinstance(description, str) else []
+        if any(sentence.lstrip().startswith("Deprecated:") for sentence in sentences):
+            return True
+        field = field.parent
+    return False
 
 
 class Losses:
@@ -48,19 +64,21 @@ class Losses:
             rule = self._rule_for_default(difference) if path in defaulted else self._rule(difference)
             if content := self._made_up_content(top, path):
                 field = content.field
-                # A conversion that knows the field returns at least an empty value.
-                if undeclared_path(content) or paths.get(conversions.views[-1], content.path) not in (ABSENT, None):
+                # A conversion that knows the field returns at least an empty object or list.
+                if undeclared_path(content) or paths.get(conversions.views[-1], content.path) not in (ABSENT, None, ""):
                     rule = Rule.UNUSUAL_VALUE
-            if rule in (Rule.VALUE_LOST, Rule.ZERO_VALUE_LOST) and self._is_deprecated(field):
+            if self._is_deprecated_loss(rule, difference, obj):
                 rule = Rule.DEPRECATED_FIELD_LOST
-            problems.append(Problem(rule, field, _MESSAGES[rule].format(self._round_trip.name), str(difference), path))
+            is_reordering = rule is Rule.VALUE_CHANGED and _is_reordering(difference)
+            message = ("reordered in {}" if is_reordering else _MESSAGES[rule]).format(self._round_trip.name)
+            problems.append(Problem(rule, field, message, str(difference), path, is_reordering))
         return problems
 
     def _rule(self, difference: Difference) -> Rule:
         """Return the rule for a difference that the conversion has made."""
         if difference.outcome is Outcome.AMBIGUOUS or self._is_omitted_default(difference):
             return Rule.AMBIGUOUS_VALUE
-        if difference.outcome is Outcome.ADDED and is_empty(difference.before):
+        if difference.outcome is Outcome.ADDED:
             return Rule.VALUE_ADDED
         # Go writes a zero for a field that the conversion has not set.
         if difference.outcome is Outcome.LOST or is_zero(difference.after):
@@ -74,6 +92,12 @@ class Losses:
         if self._is_unset_in_kubernetes(difference) or self._is_omitted_default(difference):
             return Rule.AMBIGUOUS_VALUE
         return Rule.ZERO_VALUE_LOST
+
+    def _is_deprecated_loss(self, rule: Rule, difference: Difference, obj: JsonObject) -> bool:
+        """Return whether a deprecated field is lost, or gets the value of another field, as an alias does."""
+        if rule.severity is not Severity.ERROR or not is_deprecated(self._round_trip.source.version, difference.field):
+            return False
+        return rule is not Rule.VALUE_CHANGED or any(value == difference.after for _, value in paths.walk(obj))
 
     def _is_omitted_default(self, difference: Difference) -> bool:
         """Return whether a value is gone with its section, and would be the default if the section were set again."""
@@ -106,20 +130,6 @@ class Losses:
             element = child
         return None
 
-    def _is_deprecated(self, field: FieldPath) -> bool:
-        """Return whether the description of a field, or of a section around it, has Go's marker for deprecation."""
-        version = self._round_trip.source.version
-        manifest = {"spec": version.crd.spec}
-        # On the whole object, spec or status, the marker is about the version, whose objects must still be converted.
-        while field and field not in (SPEC, STATUS):
-            description = paths.get(manifest, schema_path(version.name, field) / "description")
-            # Older versions of controller-gen join the lines of a comment.
-            sentences = description.replace(". ", "\n").splitlines() if isinstance(description, str) else []
-            if any(sentence.lstrip().startswith("Deprecated:") for sentence in sentences):
-                return True
-            field = field.parent
-        return False
-
     async def _defaulted(
         self, obj: JsonObject, conversions: RoundTripResult, differences: list[Difference]
     ) -> set[FieldPath]:
@@ -133,6 +143,12 @@ class Losses:
         if plain.failure:
             return omitted
         return omitted | (replaced - _replaced_fields(self._round_trip.differences(obj, plain)))
+
+
+def _is_reordering(difference: Difference) -> bool:
+    """Return whether a difference is between lists of the same length, whose items are compared separately."""
+    are_lists = isinstance(difference.before, list) and isinstance(difference.after, list)
+    return are_lists and len(difference.before) == len(difference.after)
 
 
 def _replaced_fields(differences: list[Difference]) -> set[FieldPath]:

@@ -328,6 +328,13 @@ class ObjectGenerator:
                     obj = paths.replace(obj, element.path, value)
         return obj
 
+    def with_reversed_lists(self, obj: JsonObject) -> JsonObject:
+        """Return a copy of an object in which the items of each list are in the opposite order."""
+        for element in reversed(list(root_element(self.root, obj).walk())):
+            if element.node.items and element.value:
+                obj = paths.replace(obj, element.path, paths.get(obj, element.path)[::-1])
+        return obj
+
     def around(self, node: Node, value: Json) -> JsonObject | None:
         """Generate a small object in which the field ``node`` has ``value``, or None if the rules seem to forbid it."""
         obj = self._generator.embed(self.root, self.paths[node], value, only_valid=True)

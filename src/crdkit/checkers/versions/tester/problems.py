@@ -183,6 +183,8 @@ class Problem(NamedTuple):
     message: str
     result: str
     path: FieldPath = ROOT
+    is_reordering: bool = False
+    """Whether a list comes back with the same items in another order."""
 
     @property
     def key(self) -> Key:

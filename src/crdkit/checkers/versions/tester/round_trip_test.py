@@ -8,8 +8,8 @@ from typing import Final, TypeVar
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
-from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.comparison import Outcome, is_empty_or_zero
+from crdkit.apimachinery.meta.types import ABSENT, JsonObject
+from crdkit.checkers.comparison import Outcome, is_empty_or_zero, show
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.samples.distinct_values import SYNTAXES
@@ -67,8 +67,10 @@ class RoundTripTest:
         """The number of objects that came back."""
         self.equivalent: Final[set[FieldPath]] = set()
         """The fields in which a value came back in another form with the same meaning."""
-        self.survived: Final[set[FieldPath]] = set()
-        """The fields in or below which a value has come back that is neither zero nor the default."""
+        self.returned: Final[set[FieldPath]] = set()
+        """The fields that were set, and have come back with a value other than zero or the default."""
+        self.returned_enum_values: Final[set[tuple[FieldPath, str]]] = set()
+        """The values of enums that have come back, as JSON after their field."""
         self._filled: set[FieldPath] = set()
         """The fields that have had a value in a `RoundTrip.first_result`."""
         self._has_unusual_values = False
@@ -96,16 +98,24 @@ class RoundTripTest:
             for generate in generator.untested(node):
                 await self._test_until_converted(generate)
         await self._fill_rejected_fields()
-        for obj in filter(self.round_trip.accepts, (*self._samples, *map(generator.random, _REPEATED_STYLES))):
-            conversions = await self.round_trip.run(obj)
-            if not conversions.failure:
-                await self._test_order(obj, conversions)
+        await self._test_lists()
         self._has_unusual_values = True
         for style in self._track(_UNUSUAL_STYLES):
             await self._test_until_converted(partial(generator.random, style))
         for node in generator.paths:
             for generate in generator.untested_unusual(node):
                 await self._test_until_converted(generate)
+
+    async def _test_lists(self) -> None:
+        """Test that lists keep their order, also if the request is repeated."""
+        objects = list(map(self.generator.random, _REPEATED_STYLES))
+        for obj in filter(self.round_trip.accepts, (*self._samples, *objects)):
+            conversions = await self.round_trip.run(obj)
+            if not conversions.failure:
+                await self._test_order(obj, conversions)
+        # A list may happen to be sorted, but not both forward and backward.
+        for obj in filter(self.round_trip.accepts, (objects[0], self.generator.with_reversed_lists(objects[0]))):
+            await self._test(obj, is_generated=True)
 
     async def run_applies(self) -> None:
         """Test the incomplete objects of server-side apply."""
@@ -135,6 +145,15 @@ class RoundTripTest:
                 ):
                     self.proofs.setdefault(proof.problem.key, proof)
 
+    def lost_enum_values(self, problem: Problem) -> list[str]:
+        """Return the values of a problem's enum that have never come back although others have, as JSON."""
+        node = self.generator.root.find(problem.field)
+        if problem.rule not in DIFFERENCES or node is None or problem.field not in self.returned:
+            return []
+        values = [value for value in node.schema.enum if value and value != node.schema.default]
+        tested = [show(value) for value in values if self.generator.has_tested(node, value)]
+        return [value for value in tested if (problem.field, value) not in self.returned_enum_values]
+
     def never_filled(self, problem: Problem) -> bool:
         """Return whether a problem is that a result lacks a value which the conversion has set in no result at all."""
         is_rejection = problem.rule in (Rule.STRICTER_SCHEMA, Rule.INVALID_RESULT)
@@ -154,16 +173,15 @@ class RoundTripTest:
         # A conversion may empty the made-up content of an opaque field.
         self._filled.update(element.field for element in elements if element.value or element.node.is_opaque)
 
-    def _note_survivors(self, obj: JsonObject, losses: list[Problem]) -> None:
-        lost = {loss.path for loss in losses}
-        for element in root_element(self.generator.root, obj).walk():
-            if element.field in self.survived or element.node.subfields:
+    def _note_returned(self, obj: JsonObject, conversions: RoundTripResult) -> None:
+        for element in root_element(self.generator.root, conversions.views[-1]).walk():
+            schema = element.node.schema
+            if schema.enum:
+                self.returned_enum_values.add((element.field, show(element.value)))
+            if element.field in self.returned or is_empty_or_zero(element.value) or element.value == schema.default:
                 continue
-            if is_empty_or_zero(element.value) or element.value == element.node.schema.default:
-                continue
-            lengths = range(len(element.path) + 1)
-            if lost.isdisjoint(element.path[:length] for length in lengths):
-                self.survived.update(element.field[:length] for length in lengths)
+            if paths.get(obj, element.path) is not ABSENT:
+                self.returned.add(element.field)
 
     def _track(self, items: Iterable[_Item]) -> Iterator[_Item]:
         for item in items:
@@ -196,10 +214,8 @@ class RoundTripTest:
         differences = self.round_trip.differences(obj, conversions)
         self.equivalent.update(other.field for other in differences if other.outcome is Outcome.EQUIVALENT)
         self._note_filled(conversions)
-        losses = await self._losses.find(obj, conversions)
-        if not self._has_unusual_values:  # They are the same in all fields, so a mix-up would not show.
-            self._note_survivors(obj, losses)
-        problems = losses + self.round_trip.invalid_results(obj, conversions)
+        self._note_returned(obj, conversions)
+        problems = await self._losses.find(obj, conversions) + self.round_trip.invalid_results(obj, conversions)
         if self._new(problems, obj):
             await self._test_order(obj, conversions)
         new = self._new(problems, obj)
@@ -223,6 +239,8 @@ class RoundTripTest:
             return False
         for rule, field, _ in self.proofs:
             if rule is Rule.ORDER_VARIES and problem.field.is_within(field):
+                if problem.field == field:
+                    return problem.is_reordering
                 items = paths.get(obj, problem.path[: len(field)])
                 if isinstance(items, list) and len(items) > 1:
                     return True
@@ -271,7 +289,9 @@ class RoundTripTest:
         async def shows(candidate: JsonObject) -> bool:
             nonlocal proof
             found = await self._problems_like(problem, candidate) or {}
-            if problem.key not in found or (not may_move and await self._moves.explain(found[problem.key], candidate)):
+            if problem.key not in found or (
+                not may_move and await self._moves.destination(candidate, found[problem.key].path)
+            ):
                 return False
             proof = Proof(found[problem.key], candidate, proof.steps, frozenset(found))
             return True
@@ -285,12 +305,11 @@ class RoundTripTest:
         """Return the proof of a problem of ``obj``, under the rule that the controls leave it with."""
         proof = await self._smallest(problem, obj)
         if move := await self._moves.explain(proof.problem, proof.example):
-            # The smallest value can move although a larger one does not, as when only the first item is converted.
-            alone = root_element(self.generator.root, obj).only(problem.path)
-            found = await self._problems_like(problem, alone) or {}
-            if problem.key not in found or await self._moves.explain(found[problem.key], alone):
+            # A value may move in the smallest object and yet be lost in another, as when only its first item moves.
+            is_source = await self._moves.destination(proof.example, move.path) is not None
+            if not is_source or await self._moves.destination(obj, problem.path):
                 return proof._replace(problem=move)
-            proof = await self._smallest(found[problem.key], alone, may_move=False)
+            proof = await self._smallest(problem, obj, may_move=False)
         problem = proof.problem
         if problem.rule in DIFFERENCES:
             for _ in range(REPETITIONS):

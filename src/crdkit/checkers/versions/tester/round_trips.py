@@ -144,7 +144,7 @@ class RoundTrip:
         for element, error in errors:
             if not element.field and len(errors) > 1:
                 continue  # It only says that the other errors have kept the rules from running.
-            rule = _rule_for_rejection(element, original.value, arbitrary)
+            rule = _rule_for_rejection(element, original, arbitrary)
             yield self.rejection(rule, element.field, str(error))._replace(path=element.path)
 
     def rejection(self, rule: Rule, field: FieldPath, error: str) -> Problem:
@@ -181,17 +181,22 @@ class RoundTrip:
         return [Step(Verb.STORE, self.other.version.name)]
 
 
-def _rule_for_rejection(element: Element, original: JsonObject, arbitrary: list[Json]) -> Rule:
+def _rule_for_rejection(element: Element, original: Element, arbitrary: list[Json]) -> Rule:
     """Return the rule for a rejected element of a result. The ``original`` has ``arbitrary`` values outside enums."""
     value = element.value
     if value is not ABSENT:
         if not isinstance(value, _TYPES.get(element.node.schema.type, object)):
             return Rule.RESULT_REJECTED
         if value and value in arbitrary:
-            return Rule.STRICTER_SCHEMA
+            same_field = original.node.find(element.path)
+            is_same_schema = same_field is not None and same_field.schema == element.node.schema
+            return Rule.INVALID_RESULT if is_same_schema else Rule.STRICTER_SCHEMA
         if value and not isinstance(value, dict | list):
             return Rule.RESULT_REJECTED
     # The schemas are known to differ only if the original is valid with the same value in the same place.
-    if paths.get(original, element.path.parent) is not ABSENT and paths.get(original, element.path) == value:
+    if (
+        paths.get(original.value, element.path.parent) is not ABSENT
+        and paths.get(original.value, element.path) == value
+    ):
         return Rule.STRICTER_SCHEMA
     return Rule.INVALID_RESULT

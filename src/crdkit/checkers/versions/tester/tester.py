@@ -241,6 +241,10 @@ def _gap(rule: Rule, message: str, result: str = "") -> ConversionFinding:
 def _finding(test: RoundTripTest, proof: Proof, cause: int) -> ConversionFinding:
     problem = proof.problem
     version = test.round_trip.versions[1 if problem.rule in ABOUT_THE_RESULT else 0]
+    lost_values = test.lost_enum_values(problem)
+    result = problem.result
+    if len(lost_values) > 1:
+        result += f"; these values never come back: {', '.join(lost_values)}"
     return ConversionFinding(
         problem.rule.id,
         problem.rule.severity,
@@ -249,25 +253,31 @@ def _finding(test: RoundTripTest, proof: Proof, cause: int) -> ConversionFinding
         problem.message,
         proof.example,
         proof.steps,
-        problem.result,
+        result,
         cause,
         path=problem.field,
         crd=test.round_trip.source.crd.name,
-        covers=(_baseline_key(test, problem),),
+        covers=tuple(_baseline_keys(test, problem)),
         location=test.round_trip.converter.locations.get(problem.result),
     )
 
 
-def _baseline_key(test: RoundTripTest, problem: Problem) -> str:
-    """Return the text by which a baseline knows a problem. It depends neither on the seed nor on other fields."""
+def _baseline_keys(test: RoundTripTest, problem: Problem) -> Iterator[str]:
+    """Yield the texts by which a baseline knows a problem. A worse form of the same problem has more of them."""
     field = problem.named_field
-    effect = problem.rule.id
-    if problem.rule in DIFFERENCES:
-        # One bug can lose a value or change it, depending on the other values in the object.
-        effect = "some values do not come back" if field in test.survived else "no value comes back"
-    elif problem.rule is Rule.CONVERSION_FAILS:
-        effect = problem.message
-    elif problem.rule is Rule.INVALID_RESULT:
+    if problem.rule is Rule.INVALID_RESULT:
         field = ROOT  # It needs combinations of empty values, of which each seed finds others.
     versions = "/".join(sorted({version.name for version in test.round_trip.versions}))
-    return f"{test.round_trip.source.crd.name} {versions} {format_path(field)}: {effect}"
+    place = f"{test.round_trip.source.crd.name} {versions} {format_path(field)}"
+    if problem.is_reordering:
+        yield f"{place}: reordered"
+    elif problem.rule in DIFFERENCES:
+        # One bug can lose a value or change it, depending on the other values in the object.
+        yield f"{place}: loses a value"
+        if field not in test.returned:
+            yield f"{place}: loses every value"
+        yield from (f"{place}: loses {value}" for value in test.lost_enum_values(problem))
+    elif problem.rule is Rule.CONVERSION_FAILS:
+        yield f"{place}: {problem.message}"
+    else:
+        yield f"{place}: {problem.rule.id}"
