@@ -1,4 +1,4 @@
-"""The experiments that tell a loss from a move, a random order and an unusual value."""
+"""The experiments that distinguish a loss from a move, a random order and an unusual value."""
 
 import itertools
 

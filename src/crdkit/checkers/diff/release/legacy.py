@@ -12,6 +12,7 @@ from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, mapping_at, string_at, value_at
 from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.managedfields import last_applied
 from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource, decode_crd
 from crdkit.checkers.diff.changes import Change, Proof, Verdict
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, validate_crd
@@ -20,7 +21,6 @@ from crdkit.checkers.dry_run.write import DryRunWrite
 from crdkit.checkers.samples.sampler import SampleError, sample
 
 _PRESERVE: Final = "preserveUnknownFields"
-_LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 
 
 def load_stored(manifest: JsonObject, kube: KubeVersion) -> CRD:
@@ -96,7 +96,7 @@ def _was_applied(crd: JsonObject) -> bool:
     if not string_at(crd, "metadata", "uid"):
         return _PRESERVE in mapping_at(crd, "spec")
     try:
-        applied = json.decode(string_at(crd, "metadata", "annotations", _LAST_APPLIED).encode())
+        applied = json.decode(string_at(crd, "metadata", "annotations", last_applied.ANNOTATION).encode())
     except ValueError:
         return False
     return _PRESERVE in mapping_at(applied, "spec")

@@ -283,15 +283,18 @@ class RoundTripTest:
         return problem.key in (await self._problems_like(problem, obj) or {})
 
     async def _smallest(self, problem: Problem, obj: JsonObject, *, may_move: bool = True) -> Proof:
-        """Return the proof of a problem of ``obj``, with an example from which nothing more can be removed."""
+        """Return the proof of a problem of ``obj``, with an example from which nothing more can be removed.
+
+        Without ``may_move``, the example is one in which the value does not come back in another field.
+        """
         proof = Proof(problem, obj, self.round_trip.steps(problem.rule))
 
         async def shows(candidate: JsonObject) -> bool:
             nonlocal proof
             found = await self._problems_like(problem, candidate) or {}
-            if problem.key not in found or (
-                not may_move and await self._moves.destination(candidate, found[problem.key].path)
-            ):
+            if problem.key not in found:
+                return False
+            if not may_move and await self._moves.destination(candidate, found[problem.key].path):
                 return False
             proof = Proof(found[problem.key], candidate, proof.steps, frozenset(found))
             return True
@@ -302,7 +305,7 @@ class RoundTripTest:
         return proof
 
     async def _prove(self, problem: Problem, obj: JsonObject, *, is_generated: bool) -> Proof:
-        """Return the proof of a problem of ``obj``, under the rule that the controls leave it with."""
+        """Return the proof of a problem of ``obj``. It becomes a warning if the value has moved or is unusual."""
         proof = await self._smallest(problem, obj)
         if move := await self._moves.explain(proof.problem, proof.example):
             # A value may move in the smallest object and yet be lost in another, as when only its first item moves.

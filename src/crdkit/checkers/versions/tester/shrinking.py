@@ -46,7 +46,7 @@ async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, 
 async def shrink_values(generator: ObjectGenerator, obj: JsonObject, shows: Condition) -> JsonObject:
     """Return a copy of ``obj`` whose made-up integers and words are just large enough, such as 101 for a limit of 100.
 
-    A value whose size does not matter stays, so that the reader can tell it from the others.
+    A value whose size does not matter stays, so that it remains distinct from the others.
     """
     for element in root_element(generator.root, obj).walk():
         value = element.value
