@@ -28,8 +28,8 @@ _LARGE_FIELDS: Final = ("schema", "managedFields", "kubectl.kubernetes.io/last-a
 _API: Final = re.compile(r"[A-Za-z0-9./-]{1,400}")
 _QUOTED_KIND: Final = re.compile(rb'["`]CustomResourceDefinition["`]')
 # The closing delimiters are optional, so that a malformed template is scanned only once.
-_LITERAL: Final = rb'"(?:[^"\\]|\\.)*+"?|`[^`]*+`?|\'(?:[^\'\\]|\\.)*+\'?|/\*.*?(?:\*/|\Z)'
-_ACTION: Final = re.compile(rb"\{\{(?:%s|[^}])*+\}?" % _LITERAL, re.DOTALL)
+_LITERAL: Final = rb'"(?>[^"\\]|\\.)*+"?|`[^`]*+`?|\'(?>[^\'\\]|\\.)*+\'?|/\*.*?(?:\*/|\Z)'
+_ACTION: Final = re.compile(rb"\{\{(?>%s|[^}])*+\}?" % _LITERAL, re.DOTALL)
 _TOKEN: Final = re.compile(rb"%s|[\w$.]++|[()|}]|\s-\}" % _LITERAL, re.DOTALL)
 _LOOKUP_TEMPLATE: Final = b"""
 {{- define "crdkit.lookup" -}}
