@@ -95,6 +95,17 @@ def test_a_required_opaque_field_is_not_blamed_for_another_field():
     assert failures(schema, lambda spec: "host" in spec) == {("spec.host", "if this field is set as in the example")}
 
 
+def test_a_required_opaque_field_is_not_blamed_for_two_other_fields():
+    schema = struct({"config": PRESERVE, "host": string(), "user": string()}, required=["config"])
+    causes = failures(schema, lambda spec: "host" in spec and "user" in spec)
+    assert {cause for _, cause in causes} == {"for a combination of this field and others"}
+
+
+def test_an_opaque_field_that_is_parsed_only_beside_another_field_is_no_error():
+    schema = struct({"config": PRESERVE, "host": string()})
+    assert {field for field, _ in failures(schema, lambda spec: len(spec) == 2)} == {"spec.config"}
+
+
 def test_the_example_without_metadata_has_none_and_one_error():
     (finding, _) = QUESTIONABLE["passes metadata on"].check().findings
     assert "metadata" not in finding.example

@@ -290,7 +290,9 @@ class Diagnosis:
                 is_enough = await self._is_enough(obj, innermost)
                 if is_enough:
                     generator.exclude(innermost.node)
-                    elements = [innermost, *innermost.walk()]
+                # Made-up values in the required fields around these have just been converted.
+                needed = [innermost] if is_enough else _innermost(optional)
+                elements = [inner for element in needed for inner in (element, *element.walk())]
                 problem = _caused_by(innermost, failure, "is set as in the example", is_enough=is_enough)
                 proof = self._proof(problem, obj)
         for element in elements:
@@ -327,6 +329,11 @@ def _caused_by(element: Element, failure: Failure, condition: str, *, is_enough:
     cause = f"if this field {condition}" if is_enough else "for a combination of this field and others"
     message = f"the conversion {failure.direction} fails {cause}"
     return Problem(Rule.CONVERSION_FAILS, element.field, message, failure.message)
+
+
+def _innermost(elements: list[Element]) -> list[Element]:
+    """Return those of some elements that contain none of the others."""
+    return [element for element in elements if not any(inner in elements for inner in element.walk())]
 
 
 def _absent_fields(parents: list[Element]) -> Iterator[Element]:
