@@ -54,6 +54,8 @@ class Difference(NamedTuple):
     before: Json
     after: Json
     outcome: Outcome = Outcome.CHANGED
+    is_reordering: bool = False
+    """Whether the difference is the order of a list. Differences inside its items are reported separately."""
 
     def __str__(self) -> str:
         text = f"{show(self.before)} comes back as {show(self.after)}"
@@ -182,7 +184,8 @@ def _compare_lists(pair: Difference) -> Iterator[Difference]:
     if len(pair.before) == len(pair.after):
         items = _in_original_order(pair)
         if items != pair.after:
-            yield pair._replace(outcome=_REORDERED.get(pair.schema.list_type or "atomic", Outcome.CHANGED))
+            outcome = _REORDERED.get(pair.schema.list_type or "atomic", Outcome.CHANGED)
+            yield pair._replace(outcome=outcome, is_reordering=True)
     else:
         yield pair._replace(outcome=_outcome(pair.schema, pair.before, pair.after))
         items = _common_items(pair)  # The difference in length must not hide those in the items.

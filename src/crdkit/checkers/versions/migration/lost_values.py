@@ -117,4 +117,4 @@ def _is_usually_harmless(difference: Difference) -> bool:
     is_marker = schema.type == "object" and not (schema.properties or schema.values or schema.preserve_unknown_fields)
     if difference.outcome is not Outcome.AMBIGUOUS or is_marker or is_selector(schema):
         return False
-    return is_empty(difference.before) or is_empty(difference.after) or isinstance(difference.after, list)
+    return is_empty(difference.before) or is_empty(difference.after) or difference.is_reordering

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
-from crdkit.checkers.comparison import Outcome, compare, is_empty_or_zero, show
+from crdkit.checkers.comparison import Outcome, compare, compare_resources, is_empty_or_zero, show
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.losses import is_deprecated
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
@@ -21,40 +21,20 @@ from crdkit.checkers.versions.tester.round_trips import REPETITIONS, RoundTrip, 
 async def find_varying_orders(round_trip: RoundTrip, obj: JsonObject, conversions: RoundTripResult) -> list[Problem]:
     """Repeat the round trip that gave ``conversions``, and return a problem for each list whose order varies."""
     top = root_element(round_trip.source.root, conversions.views[-1])
-    lists = {path: value for path, value in paths.walk(top.value) if isinstance(value, list) and len(value) > 1}
-    if not lists:
+    if not any(isinstance(value, list) and len(value) > 1 for _, value in paths.walk(top.value)):
         return []
     message = f"the order of the items varies from call to call in {round_trip.name}"
     problems = {}
     for _ in range(REPETITIONS):
         repeated = await round_trip.run(obj)
-        if repeated.failure or repeated.views[-1] == top.value:
+        if repeated.failure:
             continue
-        reordered: list[FieldPath] = []
-        for path, items in lists.items():
-            others = paths.get(repeated.views[-1], path)
-            if any(map(path.is_within, reordered)) or not _is_reordered(items, others):
-                continue
-            reordered.append(path)
-            element = top.find(path)
-            if element.node.schema.list_type not in ("map", "set"):
-                result = f"one call returns {show(items)}, and another {show(others)}"
-                problems[path] = Problem(Rule.ORDER_VARIES, element.field, message, result, path)
+        for difference in compare_resources(top.value, repeated.views[-1], top.node.schema):
+            if difference.is_reordering and difference.outcome is Outcome.CHANGED:
+                path = difference.path
+                result = f"one call returns {show(difference.before)}, and another {show(difference.after)}"
+                problems[path] = Problem(Rule.ORDER_VARIES, top.find(path).field, message, result, path)
     return list(problems.values())
-
-
-def _is_reordered(items: list[Json], others: Json) -> bool:
-    """Return whether ``others`` is a list of the same items in another order."""
-    if not isinstance(others, list):
-        return False
-    first = list(map(_unordered, items))
-    second = list(map(_unordered, others))
-    return first != second and sorted(first) == sorted(second)
-
-
-def _unordered(item: Json) -> list[str]:
-    """Return the content of an item in a form that does not depend on the order of the lists inside it."""
-    return sorted(repr((paths.any_items(path), value)) for path, value in paths.scalars(item))
 
 
 def with_other_made_up_values(generator: ObjectGenerator, obj: JsonObject) -> Iterator[JsonObject]:
@@ -189,7 +169,10 @@ def _whole_value(top: Element, source: FieldPath, destination: FieldPath) -> Fie
 
 
 def _differing_scalars(obj: JsonObject, other: JsonObject) -> dict[FieldPath, Json]:
-    """Return the scalars outside the metadata of ``obj`` that ``other`` does not have at the same path."""
+    """Return the scalars outside the metadata of ``obj`` that ``other`` does not have at the same path.
+
+    Each is compared by itself, since `compare` reports a longer list as a whole, and a move needs the exact path.
+    """
     scalars = ((path, value) for path, value in paths.scalars(obj) if not path.is_within(METADATA))
     return {path: value for path, value in scalars if not _means_the_same(value, paths.get(other, path))}
 

@@ -69,7 +69,7 @@ class Losses:
                     rule = Rule.UNUSUAL_VALUE
             if self._is_deprecated_loss(rule, difference, obj):
                 rule = Rule.DEPRECATED_FIELD_LOST
-            is_reordering = rule is Rule.VALUE_CHANGED and _is_reordering(difference)
+            is_reordering = rule is Rule.VALUE_CHANGED and difference.is_reordering
             message = ("reordered in {}" if is_reordering else _MESSAGES[rule]).format(self._round_trip.name)
             problems.append(Problem(rule, field, message, str(difference), path, is_reordering))
         return problems
@@ -143,12 +143,6 @@ class Losses:
         if plain.failure:
             return omitted
         return omitted | (replaced - _replaced_fields(self._round_trip.differences(obj, plain)))
-
-
-def _is_reordering(difference: Difference) -> bool:
-    """Return whether a difference is between lists of the same length, whose items are compared separately."""
-    are_lists = isinstance(difference.before, list) and isinstance(difference.after, list)
-    return are_lists and len(difference.before) == len(difference.after)
 
 
 def _replaced_fields(differences: list[Difference]) -> set[FieldPath]:
