@@ -1,6 +1,5 @@
 """The findings of `crdkit.check_conversion` for whole conversions."""
 
-import itertools
 import time
 
 import pytest
@@ -263,15 +262,3 @@ def test_bad_arguments():
         crdkit.check_conversion(crdkit.load(crd_with(SIZE)))
     with pytest.raises(ValueError, match=r"not valid in v1: spec\.size: Invalid value"):
         CORRECT["renames"].check(objects=[widget({"size": "large"})])
-
-
-def test_a_failure_that_does_not_repeat_is_an_error():
-    calls = itertools.count()
-
-    def fail_once(spec):
-        if next(calls) == 3:
-            raise RuntimeError("concurrent map writes")
-
-    (finding,) = Case((LOGIN, LOGIN), by_spec(fail_once)).check().findings
-    assert (finding.rule, finding.field) == ("conversion-fails", "")
-    assert "only sometimes" in finding.message

@@ -11,11 +11,12 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import Outcome, compare, compare_resources, is_empty_or_zero, show
+from crdkit.checkers.versions.tester.conversions import REPETITIONS
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.losses import is_deprecated
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import DIFFERENCES, Problem, Rule
-from crdkit.checkers.versions.tester.round_trips import REPETITIONS, RoundTrip, RoundTripResult
+from crdkit.checkers.versions.tester.round_trips import RoundTrip, RoundTripResult
 
 
 async def find_varying_orders(round_trip: RoundTrip, obj: JsonObject, conversions: RoundTripResult) -> list[Problem]:

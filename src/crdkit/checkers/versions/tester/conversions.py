@@ -1,4 +1,4 @@
-"""Calls the conversion under test, within a time limit."""
+"""Calls the conversion under test, within a time limit, and repeats each call that fails."""
 
 from __future__ import annotations
 
@@ -13,7 +13,10 @@ from crdkit.apiserver.conversion.function import FunctionConverter, FunctionFail
 from crdkit.apiserver.conversion.webhook import WebhookConverter
 from crdkit.apiserver.webhooks.caller import ConnectFailed
 from crdkit.checkers.limits import OutOfTime
+from crdkit.checkers.versions.tester.problems import Proof, Step, Verb, intermittent_failure
 
+REPETITIONS: Final = 12
+"""How often a request is repeated to see whether its result varies."""
 _HANGING_SECONDS: Final = 5
 """A call that has taken this long when the time limit ends it counts as a failure."""
 _SYSTEM_METADATA: Final = {
@@ -40,6 +43,8 @@ class TimedConverter:
         """Whether the time limit has interrupted a call of the user's function."""
         self.last_failure: tuple[JsonObject, str] | None = None
         """The object and the error of the latest call, if that has failed."""
+        self.intermittent: Proof | None = None
+        """The first failed call that has succeeded when it was repeated. Its caller has only seen the success."""
         self.locations: Final[dict[str, tuple[str, int]]] = {}
         """The file and the line at which the user's function raised an exception, by the message of the failure."""
 
@@ -50,6 +55,31 @@ class TimedConverter:
 
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
         """Convert an object, with the metadata that the server would have given it."""
+        try:
+            return await self._call(obj, api_version)
+        except ConversionFailed as error:
+            converted = await self._retry(obj, api_version)
+            if converted is None:
+                raise
+            if self.intermittent is None:
+                source = obj["apiVersion"].rpartition("/")[2]
+                target = api_version.rpartition("/")[2]
+                steps = (Step(Verb.CREATE, source), Step(Verb.GET, target))
+                self.intermittent = Proof(intermittent_failure(str(error)), obj, steps)
+            return converted
+
+    async def _retry(self, obj: JsonObject, api_version: str) -> JsonObject | None:
+        """Repeat a failed call, several times if the conversion is known to be unreliable. Return None if all fail."""
+        for _ in range(REPETITIONS if self.intermittent else 1):
+            try:
+                return await self._call(obj, api_version)
+            except ConversionFailed:
+                continue
+            except (OutOfTime, Unreachable):
+                break  # The first failure must still be reported. The next call ends the test.
+        return None
+
+    async def _call(self, obj: JsonObject, api_version: str) -> JsonObject:
         self.check_time()
         if obj.get("metadata"):  # Server-side apply may have removed it.
             obj = obj | {"metadata": _SYSTEM_METADATA | obj["metadata"]}

@@ -14,10 +14,11 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import show
 from crdkit.checkers.samples.distinct_values import SYNTAXES, Syntax, Values
+from crdkit.checkers.versions.tester.conversions import REPETITIONS
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path
-from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule
-from crdkit.checkers.versions.tester.round_trips import REPETITIONS, Failure, RoundTrip
+from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, intermittent_failure
+from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip
 from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values
 
 _MAX_ELEMENTS: Final = 60
@@ -52,14 +53,12 @@ class Diagnosis:
 
     async def explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> list[Proof]:
         """Return a proof for each field that makes the conversion of ``obj`` fail as it did."""
-        if await self._failure(obj) is None:
-            return [self._intermittent(obj, failure)]
         is_stable = await self._has_stable_message(obj, failure)
         smallest = await self._shrink(obj, failure, is_stable=is_stable)
         for _ in range(REPETITIONS):
             repeated = await self._failure(smallest)
             if repeated is None:
-                return [self._intermittent(smallest, failure)]
+                return [self._proof(intermittent_failure(failure.message), smallest)]
             failure = repeated
         # An error that lists all bad items, or has an index, has kept the other items from being removed.
         for single in filter(self._round_trip.accepts, _with_single_items(smallest, self._elements(smallest))):
@@ -72,10 +71,6 @@ class Diagnosis:
         repaired, repairs = await self._repair(smallest, failure, is_stable=is_stable)
         proofs = [await self._confirm(repaired, repair, is_generated=is_generated) for repair in repairs]
         return list(filter(None, proofs)) or [await self._exclude(smallest, failure, is_generated=is_generated)]
-
-    def _intermittent(self, obj: JsonObject, failure: Failure) -> Proof:
-        message = f"the conversion {failure.direction} fails only sometimes for the same object"
-        return self._proof(Problem(Rule.CONVERSION_FAILS, ROOT, message, failure.message), obj)
 
     def _elements(self, obj: JsonObject) -> list[Element]:
         return list(root_element(self._generator.root, obj).walk())

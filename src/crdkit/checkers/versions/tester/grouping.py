@@ -58,6 +58,8 @@ def _distinct(test: RoundTripTest) -> Iterator[Proof]:
             yield proof._replace(problem=test.round_trip.rejection(Rule.RESULT_REJECTED, problem.field, problem.result))
         else:
             yield proof
+    if intermittent := test.round_trip.converter.intermittent:
+        yield intermittent
 
 
 def _repeats(test: RoundTripTest, problem: Problem, loss: Problem) -> bool:

@@ -200,6 +200,11 @@ class Problem(NamedTuple):
         return field
 
 
+def intermittent_failure(error: str) -> Problem:
+    """Return the problem that a request has failed with an ``error``, and has succeeded at another time."""
+    return Problem(Rule.CONVERSION_FAILS, ROOT, "the conversion fails only sometimes for the same object", error)
+
+
 class Proof(NamedTuple):
     """A ``problem``, an ``example`` object that has it, and the ``steps`` that show it on a server."""
 

@@ -16,13 +16,14 @@ from crdkit.checkers.samples.distinct_values import SYNTAXES
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.tester.applies import Applies
 from crdkit.checkers.versions.tester.controls import Moves, find_varying_orders, with_other_made_up_values
+from crdkit.checkers.versions.tester.conversions import REPETITIONS
 from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.failures import Diagnosis
 from crdkit.checkers.versions.tester.losses import Losses
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
-from crdkit.checkers.versions.tester.round_trips import REPETITIONS, Failure, RoundTrip, RoundTripResult
+from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values
 
 _STYLES: Final = (

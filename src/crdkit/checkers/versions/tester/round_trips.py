@@ -23,8 +23,6 @@ from crdkit.checkers.versions.tester.conversions import TimedConverter
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.problems import Problem, Rule, Step, Verb
 
-REPETITIONS: Final = 12
-"""How often a request is repeated to see whether its result varies."""
 _TYPES: Final[dict[str, type | tuple[type, ...]]] = {
     "string": str,
     "integer": int,

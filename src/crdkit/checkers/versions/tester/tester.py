@@ -158,14 +158,13 @@ class ConversionTest:
 
     async def run(self, converter: Converter, seed: int, deadline: float, progress: Progress = NO_PROGRESS) -> None:
         """Run the test until ``deadline``, in the seconds of `time.monotonic`. Call this within `enforce_limits`."""
-        timed = TimedConverter(converter, deadline)
         tests = self.round_trip_tests.values()
         try:
-            await self._run_tests(timed, seed, progress)
+            await self._run_tests(converter, seed, deadline, progress)
             silent = [test.round_trip.name for test in tests if not test.converted]
             self._gaps = [_gap(Rule.NOT_TESTED, f"no object came back from {name}") for name in silent]
         except limits.OutOfTime:
-            if timed.has_hung:
+            if any(test.round_trip.converter.has_hung for test in tests):
                 self._gaps = [_gap(Rule.NOT_TESTED, "the conversion function did not return within the time limit")]
         except limits.OutOfMemory as limit:
             self._gaps = [_gap(Rule.NOT_TESTED, f"{limit} ended the test")]
@@ -176,12 +175,13 @@ class ConversionTest:
                 self.unreachable = str(error)
             self._gaps = [_gap(Rule.NOT_TESTED, message, str(error))]
 
-    async def _run_tests(self, converter: TimedConverter, seed: int, progress: Progress) -> None:
+    async def _run_tests(self, converter: Converter, seed: int, deadline: float, progress: Progress) -> None:
         tests = self.round_trip_tests
         # Most problems show in the first stage, so a time limit should let every round trip have that.
         for names in self._round_trips():
-            converter.check_time()
-            round_trip = RoundTrip([self._samplers[name] for name in names], converter)
+            timed = TimedConverter(converter, deadline)
+            timed.check_time()
+            round_trip = RoundTrip([self._samplers[name] for name in names], timed)
             tests[names] = RoundTripTest(round_trip, self._samples[names[0]], seed, progress)
             await tests[names].run_random()
         self._has_tried_all_round_trips = True
