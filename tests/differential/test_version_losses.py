@@ -97,17 +97,19 @@ HARMLESS = {
     "time-zone": Case(STRING, "2025-01-01T01:00:00+01:00", "2025-01-01T00:00:00Z"),
     "empty-list-added": Case(STRINGS, GONE, []),
     "go-struct-added": Case(FREE, {"a": 1}, {"a": 1, "metadata": {"creationTimestamp": None}}),
+    "go-structs-added": Case(FREE, {"a": 1}, {"a": 1, "template": {"metadata": {"creationTimestamp": None}}}),
     "set-sorted": Case(STRINGS | {"x-kubernetes-list-type": "set"}, ["b", "a"], ["a", "b"]),
 }
 WARNINGS = {
     "zero-omitted": Case(INTEGER, 0, GONE),
-    "empty-object-omitted": Case(struct(medium=STRING), {}, GONE),
     "false-added": Case(BOOLEAN, GONE, converted=False),
     "new-default-added": Case(INTEGER, GONE, GONE, new_default=7),
     "map-list-sorted": Case(PORTS, [B, A], [A, B]),
 }
 UNCERTAIN = {
     "number-in-string": Case(STRING, "1.10", "1.1"),
+    "empty-object-omitted": Case(struct(medium=STRING), {}, GONE),
+    "object-of-zeros-omitted": Case(struct(insecure=BOOLEAN), {"insecure": False}, GONE, "spec.x.insecure"),
     "object-without-fields-omitted": Case(struct(), {}, GONE),
     "version-with-a-pattern": Case(STRING | {"pattern": r"^v?[0-9]+(\.[0-9]+)*"}, "1.10", "1.1"),
     "empty-selector-added": Case(struct(matchLabels=MAP), GONE, {}),
@@ -193,7 +195,7 @@ def test_change_that_clients_also_make_is_a_warning_of_both(server: Server, tmp_
 def test_value_that_may_change_its_meaning_is_not_written(server: Server, tmp_path: Path, case: Case) -> None:
     with stored_in_v1(server.url, tmp_path, case) as apps:
         assert conversion_findings(apps, case) == {("warning", case.field)}
-        apps.assert_blocked("default/a and 1 other object: spec.x may change its meaning")
+        apps.assert_blocked(f"default/a and 1 other object: {case.field} may change its meaning")
 
 
 def test_default_of_another_field_does_not_excuse_an_invented_value(server: Server, tmp_path: Path) -> None:
@@ -274,9 +276,46 @@ def never_convert(obj: Json, api_version: str) -> Json:
 def test_dropped_value_is_lost_even_if_it_is_the_old_default(server: Server, tmp_path: Path) -> None:
     case = Case(INTEGER | {"default": 365}, 365, GONE, new_default=7)
     with stored_in_v1(server.url, tmp_path, case, never_convert) as apps:
-        apps.assert_blocked("default/a and 1 other object: spec.x would be lost: 365 comes back as no value\n")
+        apps.assert_blocked("default/a and 1 other object: spec.x would be changed: 365 comes back as 7\n")
         assert apps.migrate("--force").exit_code == 0
         assert apps.get()["spec"]["x"] == 7
+
+
+def never_convert_in_go(obj: Json, api_version: str) -> Json:
+    """Forget a field that has no ``omitempty`` in v1."""
+    converted = never_convert(obj, api_version)
+    if api_version.endswith("v1") and "spec" in converted:
+        converted["spec"]["x"] = False
+    return converted
+
+
+@pytest.mark.parametrize("convert", [never_convert, never_convert_in_go])
+def test_new_default_replaces_a_false_that_is_never_converted(
+    server: Server, tmp_path: Path, convert: Callable[[Json, str], Json]
+) -> None:
+    case = Case(BOOLEAN, before=False, converted=GONE, new_default=True)
+    with stored_in_v1(server.url, tmp_path, case, convert) as apps:
+        apps.assert_blocked("default/a and 1 other object: spec.x would be changed: false comes back as true\n")
+        assert apps.migrate("--force").exit_code == 0
+        assert apps.get()["spec"]["x"] is True
+
+
+def test_new_default_may_come_back_in_another_form(server: Server, tmp_path: Path) -> None:
+    def normalize(obj: Json, api_version: str) -> Json:
+        if obj.get("spec", {}).get("x") == "10m":
+            obj["spec"]["x"] = "10m0s"
+        return obj | {"apiVersion": api_version}
+
+    with stored_in_v1(server.url, tmp_path, Case(STRING, GONE, GONE, new_default="10m"), normalize) as apps:
+        assert apps.migrate().exit_code == 0
+        assert values(apps) == ["10m0s"] * 2
+
+
+def test_omitted_null_is_a_warning(server: Server, tmp_path: Path) -> None:
+    with stored_in_v1(server.url, tmp_path, Case(FREE, {"a": 1, "probe": None}, {"a": 1})) as apps:
+        result = apps.migrate()
+        assert result.exit_code == 0
+        assert "warning: default/a and 1 other object: spec.x.probe may change its meaning: null" in result.stderr
 
 
 def test_omitted_empty_string_is_a_warning(server: Server, tmp_path: Path) -> None:

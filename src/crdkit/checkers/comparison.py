@@ -56,6 +56,8 @@ class Difference(NamedTuple):
     outcome: Outcome = Outcome.CHANGED
     is_reordering: bool = False
     """Whether the difference is the order of a list. Differences inside its items are reported separately."""
+    is_parent_lost: bool = False
+    """Whether the object that had the field is gone too."""
 
     def __str__(self) -> str:
         text = f"{show(self.before)} comes back as {show(self.after)}"
@@ -96,6 +98,11 @@ def compare_resources(before: JsonObject, after: JsonObject, schema: Structural)
             yield from _compare_field(_inner(root, name, before.get(name, ABSENT), after.get(name, ABSENT)))
 
 
+def means_the_same(before: Json, after: Json, schema: Structural | None = None) -> bool:
+    """Return whether two values differ at most in their form, as ``60s`` and ``1m0s`` do."""
+    return all(difference.outcome is Outcome.EQUIVALENT for difference in compare(before, after, schema))
+
+
 def removed_fields(before: Json, after: Json) -> list[FieldPath]:
     """Return the outermost fields of ``before`` that ``after`` lacks, even if they are empty."""
     return [difference.path for difference in compare(before, after) if difference.after is ABSENT]
@@ -124,7 +131,7 @@ def _compare_field(pair: Difference) -> Iterator[Difference]:
     is_defaulted = pair.after in (ABSENT, default) and not isinstance(pair.after, dict)
     if default is ABSENT or pair.before is ABSENT or not is_defaulted:
         yield from _compare(pair)
-    elif any(difference.outcome is not Outcome.EQUIVALENT for difference in _compare(pair._replace(after=default))):
+    elif not means_the_same(pair.before, default, pair.schema):
         yield pair._replace(outcome=Outcome.LOST)
     elif pair.after != pair.before:
         yield pair._replace(outcome=Outcome.EQUIVALENT)
@@ -136,13 +143,13 @@ def _compare(pair: Difference) -> Iterator[Difference]:
     if deep_equal(before, after):
         return
     values = [value for value in (before, after) if value is not ABSENT and value is not None]
-    if len(values) == 1 and is_selector(pair.schema) and all(map(is_empty, mapping_at(values[0]).values())):
+    if len(values) == 1 and _is_selector(pair.schema) and all(map(is_empty, mapping_at(values[0]).values())):
         # An empty selector matches everything, and an absent one matches nothing.
         yield pair._replace(outcome=Outcome.AMBIGUOUS)
     elif before is ABSENT and pair.schema is _UNDECLARED and _has_only_nulls(after):
         yield pair._replace(outcome=Outcome.EQUIVALENT)
     elif is_empty(before) and is_empty(after):
-        is_ambiguous = before == {} and not _is_map(pair.schema)
+        is_ambiguous = before == {} and not is_map(pair.schema)
         yield pair._replace(outcome=Outcome.AMBIGUOUS if is_ambiguous else Outcome.EQUIVALENT)
     elif all(isinstance(value, dict) for value in values) and (pair.schema.properties or len(values) > 1):
         yield from _compare_objects(pair)
@@ -152,17 +159,19 @@ def _compare(pair: Difference) -> Iterator[Difference]:
         yield pair._replace(outcome=_outcome(pair.schema, before, after))
 
 
-def is_selector(schema: Structural) -> bool:
+def _is_selector(schema: Structural) -> bool:
     """Return whether a schema is that of a label selector."""
     return "matchLabels" in schema.properties
 
 
 def _has_only_nulls(value: Json) -> bool:
-    """Return whether a value is an object whose fields are all null, as Go writes an unset ``metadata``."""
-    return isinstance(value, dict) and all(item is None for item in value.values())
+    """Return whether a value is null or an object with only such values, as Go writes an unset ``metadata``."""
+    if isinstance(value, dict) and value:
+        return all(map(_has_only_nulls, value.values()))
+    return value is None
 
 
-def _is_map(schema: Structural) -> bool:
+def is_map(schema: Structural) -> bool:
     """Return whether an object has arbitrary keys. Any other may mean something while empty, as ``emptyDir: {}``."""
     return not schema.properties and bool(schema.additional_properties or schema.preserve_unknown_fields)
 
@@ -172,7 +181,9 @@ def _compare_objects(pair: Difference) -> Iterator[Difference]:
     after = mapping_at(pair.after)
     for name in before | after:
         inner = _inner(pair, name, before.get(name, ABSENT), after.get(name, ABSENT))
-        if name in pair.schema.properties and isinstance(pair.after, dict):
+        if not isinstance(pair.after, dict):
+            inner = inner._replace(is_parent_lost=True)
+        if name in pair.schema.properties and not inner.is_parent_lost:
             yield from _compare_field(inner)
         elif name in pair.schema.properties or not pair.schema.values or (name in before and name in after):
             yield from _compare(inner)

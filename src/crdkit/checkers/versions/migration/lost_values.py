@@ -15,9 +15,9 @@ from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, deep_equal, is_empty
+from crdkit.apimachinery.meta.values import deep_copy, is_empty
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
-from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_empty_or_zero, is_selector
+from crdkit.checkers.comparison import Difference, Outcome, compare_resources, is_empty_or_zero, is_map, means_the_same
 from crdkit.checkers.remote.client import Client
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER
@@ -70,6 +70,7 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
     ``written`` is the dry run in the version that the migration writes.
     """
     defaults = list(compare_resources(written.before, with_defaults(written.before, written.schema), written.schema))
+    dry_run = _with_new_defaults(dry_run, defaults)
     for difference in _differences(dry_run):
         field = paths.any_items(difference.path)
         detail = str(difference)
@@ -78,6 +79,21 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
         is_expected = _is_new_default(difference, defaults) or _is_rewritten_annotation(difference, written)
         severity = Severity.WARNING if is_expected or _is_usually_harmless(difference) else Severity.ERROR
         yield Problem(f"{format_path(field)} {_EFFECTS[difference.outcome]}", detail, severity)
+
+
+def _with_new_defaults(dry_run: DryRun, defaults: list[Difference]) -> DryRun:
+    """Return a dry run whose result has the new version's ``defaults`` in place of the values that were dropped.
+
+    A webhook that forgets a field in both directions does not show that default to a client of the old version.
+    """
+    after = dry_run.after
+    for default in defaults:
+        path = default.path
+        if is_empty_or_zero(default.after) or paths.get(dry_run.before, path) is ABSENT:
+            continue
+        if isinstance(paths.get(after, path.parent), dict) and is_empty_or_zero(paths.get(after, path)):
+            after = paths.replace(after, path, default.after)
+    return dry_run._replace(after=after)
 
 
 def _differences(dry_run: DryRun) -> Iterator[Difference]:
@@ -89,7 +105,7 @@ def _differences(dry_run: DryRun) -> Iterator[Difference]:
     for difference in compare_resources(with_defaults(dry_run.before, dry_run.schema), dry_run.after, dry_run.schema):
         if difference.outcome is not Outcome.EQUIVALENT:
             yield difference
-        elif difference.after is ABSENT and paths.get(dry_run.before, difference.path) not in (ABSENT, None):
+        elif difference.after is ABSENT and paths.get(dry_run.before, difference.path) is not ABSENT:
             is_unset = all(is_empty_or_zero(value) for _, value in paths.scalars(difference.before))
             outcome = Outcome.AMBIGUOUS if is_unset else Outcome.LOST
             yield difference._replace(outcome=outcome, schema=replace(difference.schema, default=ABSENT))
@@ -98,7 +114,9 @@ def _differences(dry_run: DryRun) -> Iterator[Difference]:
 def _is_new_default(difference: Difference, defaults: list[Difference]) -> bool:
     """Return whether an absent field gets the value that ``defaults`` add to a field of that name, wherever it is."""
     named = [default.after for default in defaults if default.path[-1] == difference.path[-1]]
-    return difference.before is ABSENT and any(deep_equal(difference.after, value) for value in named)
+    return difference.before is ABSENT and any(
+        means_the_same(value, difference.after, difference.schema) for value in named
+    )
 
 
 def _is_rewritten_annotation(difference: Difference, written: DryRun) -> bool:
@@ -112,9 +130,13 @@ def _is_rewritten_annotation(difference: Difference, written: DryRun) -> bool:
 
 
 def _is_usually_harmless(difference: Difference) -> bool:
-    """Return whether an empty or zero value is omitted or added, as Go does, or a list with keys is reordered."""
-    schema = difference.schema
-    is_marker = schema.type == "object" and not (schema.properties or schema.values or schema.preserve_unknown_fields)
-    if difference.outcome is not Outcome.AMBIGUOUS or is_marker or is_selector(schema):
+    """Return whether an empty or zero value is omitted or added, as Go does, or a list with keys is reordered.
+
+    An object other than a map must stay, since it can select or enable something even while it is empty.
+    """
+    if difference.outcome is not Outcome.AMBIGUOUS or difference.is_parent_lost:
+        return False
+    has_object = isinstance(difference.before, dict) or isinstance(difference.after, dict)
+    if has_object and not is_map(difference.schema):
         return False
     return is_empty(difference.before) or is_empty(difference.after) or difference.is_reordering

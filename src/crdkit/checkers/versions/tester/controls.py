@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
-from crdkit.checkers.comparison import Outcome, compare, compare_resources, is_empty_or_zero, show
+from crdkit.checkers.comparison import Outcome, compare_resources, is_empty_or_zero, means_the_same, show
 from crdkit.checkers.versions.tester.conversions import REPETITIONS
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.losses import is_deprecated
@@ -110,7 +110,7 @@ class Moves:
         if not values or conversions.failure or control.failure:
             return None
         returned = _differing_scalars(conversions.views[-1], control.views[-1])
-        found = [[place for place, other in returned.items() if _means_the_same(value, other)] for value in values]
+        found = [[place for place, other in returned.items() if means_the_same(value, other)] for value in values]
         if not all(found) or paths.any_items(found[0][0]).is_within(paths.any_items(path)):
             return None
         if self._is_deprecated(source.field) or await self._is_one_setting(conversions, control):
@@ -175,8 +175,4 @@ def _differing_scalars(obj: JsonObject, other: JsonObject) -> dict[FieldPath, Js
     Each is compared by itself, since `compare` reports a longer list as a whole, and a move needs the exact path.
     """
     scalars = ((path, value) for path, value in paths.scalars(obj) if not path.is_within(METADATA))
-    return {path: value for path, value in scalars if not _means_the_same(value, paths.get(other, path))}
-
-
-def _means_the_same(value: Json, other: Json) -> bool:
-    return all(difference.outcome is Outcome.EQUIVALENT for difference in compare(value, other))
+    return {path: value for path, value in scalars if not means_the_same(value, paths.get(other, path))}
