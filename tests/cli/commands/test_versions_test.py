@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.checkers.conversions import BROKEN, LOGIN, QUESTIONABLE, SIZE, WEBHOOK, ZONED, by_spec, crd_with
-from tests.support.checkers.widgets import PRESERVE, integer, struct, widget
+from tests.support.checkers.widgets import PRESERVE, integer, manifest, struct, version, widget
 from tests.support.cli.diff import run, write
 from tests.support.conversion_webhook import conversion_webhook
 
@@ -138,6 +138,12 @@ def test_the_summary_asks_for_a_sample_of_an_opaque_field():
     assert "5 of 6 fields exercised" in summary
     assert "only made-up content in widgets.example.com: v2 spec.config; add a sample" in summary
     assert "not exercised in" not in summary
+
+
+def test_the_summary_names_only_the_versions_that_are_not_served():
+    write("crd.json", manifest(version(SIZE, served=False), version(SIZE, "v2")))
+    hints = [line for line in run("versions test crd.json").output.splitlines() if "does not serve" in line]
+    assert hints == ["widgets.example.com does not serve v1, so no objects were written in it"]
 
 
 def test_a_failure_points_at_the_function_and_a_loss_at_the_field():

@@ -126,3 +126,9 @@ def test_two_crashes_in_one_field_are_two_causes():
         return obj | {"apiVersion": api_version}
 
     assert len({finding.cause for finding in Case((HOSTS, HOSTS), convert).check().errors}) == 2
+
+
+def test_the_only_enum_value_that_converts_is_found():
+    schema = struct({"mode": string(enum=["A", "B", "C", "D"])}, required=["mode"])
+    causes = failures(schema, lambda spec: spec.get("mode", "D") != "D")
+    assert causes == {("spec.mode", f'if this field is "{value}"') for value in "ABC"}

@@ -262,3 +262,12 @@ def test_bad_arguments():
         crdkit.check_conversion(crdkit.load(crd_with(SIZE)))
     with pytest.raises(ValueError, match=r"not valid in v1: spec\.size: Invalid value"):
         CORRECT["renames"].check(objects=[widget({"size": "large"})])
+
+
+def test_a_finding_names_the_version_whose_schema_has_its_field():
+    old = struct({"size": integer(), "zone": string()})
+    report = Case((old, struct({"size": integer(maximum=100)})), None).check()
+    assert {finding.rule: finding.version for finding in report.findings} == {
+        "value-lost": "v1",
+        "stricter-schema": "v2",
+    }
