@@ -68,6 +68,7 @@ IF_EMPTY = Placement(condition=f"eq 0 (len {_LOOKUP})")
 IF_PIPED = Placement(
     condition='"PLURAL.example.com" | lookup "apiextensions.k8s.io/v1" (print `CustomResourceDefinition`) "" | not'
 )
+IF_NO_UID = Placement(condition=f'not (dig "metadata" "uid" "" {_LOOKUP})')
 IF_STORED = Placement(condition=f'or .Release.IsInstall (has "v1" {_LOOKUP}.status.storedVersions)')
 COPY_IF_MISSING = IF_MISSING._replace(is_also_in_crds=True)
 _OTHER_EVENTS = ("pre-install", "post-install", "pre-delete", "post-delete", "pre-rollback", "post-rollback", "test")
@@ -120,6 +121,7 @@ UPGRADES = {
     "only if the lookup is empty": Upgrade(TEMPLATE, IF_EMPTY, DELETED),
     "added, only if the lookup is empty": Upgrade(None, IF_EMPTY, APPLIED),
     "lookup in a pipeline": Upgrade(TEMPLATE, IF_PIPED, DELETED),
+    "lookup of the uid": Upgrade(TEMPLATE, IF_NO_UID, DELETED),
     "lookup of the status": Upgrade(TEMPLATE, IF_STORED, APPLIED),
     "crds, and a template only if missing": Upgrade(COPY_IF_MISSING, COPY_IF_MISSING, SKIPPED),
     "added, only if missing": Upgrade(None, IF_MISSING, APPLIED),

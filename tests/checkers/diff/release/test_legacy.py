@@ -82,3 +82,11 @@ def test_a_file_that_may_be_an_export_gets_both_outcomes():
     report = diff(EXPLICIT, manifest(version(struct({"a": integer(default=1)})))).stdout
     assert "now false, so objects lose their unknown fields" in report
     assert "if the cluster has set it by default, it stays true" in report
+
+
+def test_the_last_applied_manifest_decides_in_an_export_without_a_uid():
+    plain = manifest(version(A))
+    annotations = {"kubectl.kubernetes.io/last-applied-configuration": json.dumps(plain)}
+    result = diff(EXPLICIT | {"metadata": EXPLICIT["metadata"] | {"annotations": annotations}}, plain)
+    assert "stays true" in result.stdout
+    assert "now false" not in result.stdout

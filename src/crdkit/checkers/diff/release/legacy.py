@@ -93,10 +93,11 @@ def pruning_changes(old: CRD, new: CRD, old_manifest: JsonObject, new_manifest: 
 
 def _was_applied(crd: JsonObject) -> bool:
     """Return whether a CRD has ``spec.preserveUnknownFields`` from its manifest, and not from the server's default."""
-    if not string_at(crd, "metadata", "uid"):
+    annotation = string_at(crd, "metadata", "annotations", last_applied.ANNOTATION)
+    if not annotation and not string_at(crd, "metadata", "uid"):
         return _PRESERVE in mapping_at(crd, "spec")
     try:
-        applied = json.decode(string_at(crd, "metadata", "annotations", last_applied.ANNOTATION).encode())
+        applied = json.decode(annotation.encode())
     except ValueError:
         return False
     return _PRESERVE in mapping_at(applied, "spec")

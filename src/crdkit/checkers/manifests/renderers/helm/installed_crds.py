@@ -25,6 +25,12 @@ MANAGED_BY: Final = "app.kubernetes.io/managed-by"
 RELEASE_NAME: Final = "meta.helm.sh/release-name"
 RELEASE_NAMESPACE: Final = "meta.helm.sh/release-namespace"
 _LARGE_FIELDS: Final = ("schema", "managedFields", "kubectl.kubernetes.io/last-applied-configuration")
+_SERVER_METADATA: Final[JsonObject] = {
+    "uid": "00000000-0000-4000-8000-000000000000",
+    "resourceVersion": "1",
+    "generation": 1,
+    "creationTimestamp": "2025-01-01T00:00:00Z",
+}
 _API: Final = re.compile(r"[A-Za-z0-9./-]{1,400}")
 _QUOTED_KIND: Final = re.compile(rb'["`]CustomResourceDefinition["`]')
 # The closing delimiters are optional, so that a malformed template is scanned only once.
@@ -112,7 +118,8 @@ def _as_installed(crd: Document, owner: JsonObject) -> JsonObject:
     installed: JsonObject = without(crd.value, lambda name, _: name in _LARGE_FIELDS)
     if not items_at(installed, "status", "storedVersions"):
         installed["status"] = _initial_status(installed)
-    metadata = mapping_at(installed, "metadata")
+    metadata = _SERVER_METADATA | mapping_at(installed, "metadata")
+    installed["metadata"] = metadata
     annotations = mapping_at(metadata, "annotations")
     if crd.template:
         is_in_release = not crd.is_in_crds_directory and HOOK not in annotations
