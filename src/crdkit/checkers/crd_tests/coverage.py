@@ -73,6 +73,7 @@ def _track_version(crd: ValidCRD, version: CRDVersion, index: int) -> list[RuleC
 def _rules(
     schema: Structural, location: FieldPath, path: FieldPath
 ) -> Iterator[tuple[JsonObject, FieldPath, FieldPath]]:
+    """Yield each CEL rule with its location in the CRD, which the sample generator's nodes lack, and its field."""
     for index, rule in enumerate(schema.validations):
         yield rule, (location / "x-kubernetes-validations").index(index), path
     for name, child in schema.properties.items():

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
-from crdkit.checkers.comparison import Outcome, compare
+from crdkit.checkers.comparison import Outcome, compare, show
 from crdkit.checkers.dry_run.result import ValidationResult
 
 _EVALUATION_ERROR: Final = re.compile(r" evaluating rule: |(?:cost exceeds limit|macro signature) for rule: ")
@@ -65,4 +64,4 @@ def _compare_values(expected: JsonObject, actual: Json) -> Iterator[str]:
 
 
 def _show(value: Json) -> str:
-    return "no value" if value is None else json.dumps(value, ensure_ascii=False)
+    return show(ABSENT if value is None else value)

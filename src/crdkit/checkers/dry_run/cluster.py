@@ -16,7 +16,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names
-from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at
+from crdkit.apimachinery.meta.values import deep_copy, is_empty, items_at, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
 from crdkit.apiserver.auth.user import AUTHENTICATED, MASTERS, User
@@ -317,5 +317,5 @@ def _without_empty_metadata(obj: JsonObject) -> JsonObject:
     return {
         name: _without_empty_metadata(value) if isinstance(value, dict) else value
         for name, value in obj.items()
-        if name != "metadata" or not isinstance(value, dict) or any(value.values())
+        if name != "metadata" or not isinstance(value, dict) or not all(map(is_empty, value.values()))
     }

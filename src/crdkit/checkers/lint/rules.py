@@ -128,7 +128,10 @@ class Node:
             yield Node(values, self.path / "additionalProperties", self.field / ANY_KEY, self)
 
     def walk(self) -> Iterator[Node]:
-        """Yield this node and all its descendants."""
+        """Yield this node and all its descendants.
+
+        The nodes of the sample generator lack the descriptions and the locations in the CRD, which lint needs.
+        """
         yield self
         for node in self.children():
             yield from node.walk()

@@ -61,6 +61,7 @@ def substitute(document: Document, values: Mapping[str, str]) -> Document:
         return document
     unresolved: set[str] = set()
 
+    # `values.mapped` would treat keys like values, but a key must stay a string.
     def visit(value: Json) -> Json:
         if isinstance(value, dict):
             return {_expand(name, values, unresolved): visit(item) for name, item in value.items()}

@@ -107,6 +107,7 @@ def _shorten(text: str) -> str:
 
 
 def _shorten_strings(value: Json, whole: Collection[str]) -> Json:
+    """Shorten the strings outside the fields named in ``whole``, which `values.mapped` could not skip."""
     if isinstance(value, dict):
         return {key: item if key in whole else _shorten_strings(item, whole) for key, item in value.items()}
     if isinstance(value, list | tuple):

@@ -362,7 +362,8 @@ class Generator:
     def _distinct(self, node: Node, value: Json, keys: set[str]) -> Iterator[Json]:
         """Yield variations of an item, such as ``a1`` and ``a2`` for ``a``, to fill a list with unique items.
 
-        If the item is an object, the fields named in ``keys`` are varied if possible.
+        If the item is an object, the fields named in ``keys`` are varied if possible. Unlike
+        `scalars.other_values`, this yields enough values for a long list.
         """
         if isinstance(value, dict):
             names = [name for name in node.properties if name in keys] or list(node.properties)

@@ -72,6 +72,7 @@ def _renamed(obj: JsonObject, names: Mapping[str, str]) -> JsonObject:
 def _adjusted(obj: JsonObject, names: Mapping[str, str]) -> JsonObject:
     """Return an object whose spec has other ``names``, and other node ports, since those are unique in a cluster."""
 
+    # `values.mapped` does not pass the name of the field.
     def adjust(value: Json, field: str) -> Json:
         if isinstance(value, dict):
             return {key: adjust(item, key.lower()) for key, item in value.items()}

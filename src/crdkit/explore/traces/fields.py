@@ -1,6 +1,6 @@
 """Reduces an object to its fields, so that two objects can be compared whatever the order of their lists.
 
-`crdkit.checkers.comparison.compare` cannot take the place of `flatten`. It needs a schema to pair the items of a list,
+`crdkit.checkers.comparison.compare` cannot take the place of `flatten`. It names the items of a list by their index,
 and it reports an absent map as one difference. Masks and exemptions need the same path for a scalar in every run.
 """
 

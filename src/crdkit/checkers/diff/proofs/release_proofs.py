@@ -117,7 +117,10 @@ def defaults_that_set(path: FieldPath, root: Node) -> list[FieldPath]:
 
 
 def _contains(node: Node, value: Json, path: FieldPath) -> bool:
-    """Return whether a value of the schema ``node`` has something at ``path``, in any of its list items or map keys."""
+    """Return whether a value of the schema ``node`` has something at ``path``, in any of its list items or map keys.
+
+    `paths.get` follows only the first match of a wildcard, and would take a declared field for a map key.
+    """
     if not path:
         return True
     match path[0], value:

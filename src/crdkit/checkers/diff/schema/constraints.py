@@ -48,7 +48,10 @@ def describe(keyword: str, old: Json, new: Json) -> str:
 
 
 def show(value: Json) -> str:
-    """Format a value as JSON, shortened to fit in a message."""
+    """Format a value as JSON, shortened to fit in a message.
+
+    Unlike `comparison.show`, it puts spaces between items, since it mostly shows enums within a sentence.
+    """
     shown = json.dumps(value, ensure_ascii=False, sort_keys=True)
     return shown if len(shown) <= _MAX_SHOWN_LENGTH else f"{shown[:_MAX_SHOWN_LENGTH]}... {_digest(shown)}"
 

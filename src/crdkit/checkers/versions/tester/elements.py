@@ -65,7 +65,10 @@ class Element(NamedTuple):
         return others | {child.path[-1]: child.only(path) for child in kept}
 
     def walk(self) -> Iterator[Element]:
-        """Yield every element inside this one, each before the elements inside it."""
+        """Yield every element inside this one, each before the elements inside it.
+
+        Unlike `paths.walk`, this follows the schema, and so leaves out the metadata and opaque content.
+        """
         for child in self.children():
             yield child
             yield from child.walk()

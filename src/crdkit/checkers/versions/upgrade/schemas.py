@@ -46,6 +46,7 @@ def _nodes(
     """Walk a schema, yielding ``(node, field path, is_metadata)`` for the given node and the fields and items below it.
 
     ``is_metadata`` is true for the ``metadata`` field of the custom resource or of an embedded resource.
+    The nodes are YAML with comments, which is edited in place and need not be a structural schema yet.
     """
     if not isinstance(node, CommentedMap):
         return
