@@ -7,7 +7,7 @@ import pytest
 
 from crdkit.apimachinery.meta.paths import format_path
 from tests.support.checkers.repository import write
-from tests.support.checkers.widgets import QUANTITY, SET, array, integer, keyed, string, struct, version
+from tests.support.checkers.widgets import QUANTITY, SET, array, integer, keyed, mapping, string, struct, version
 from tests.support.cli.diff import run
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.differential import Cluster
@@ -312,3 +312,12 @@ def test_immutable_section_rejects_a_quantity_that_is_written_back(cluster, tmp_
     assert (response.status, "failed rule: self == oldSelf" in response.body["message"]) == (422, True)
     cluster.install(version(struct({"cpu": QUANTITY}, "quantity(string(self.cpu)) == quantity(string(oldSelf.cpu))")))
     assert cluster.send("PUT", cluster.path("v1"), written_back).status == 200
+
+
+def test_recommended_rule_for_a_map_of_quantities_accepts_only_another_form(cluster):
+    is_same = "k in oldSelf && quantity(string(self[k])) == quantity(string(oldSelf[k]))"
+    rule = f"self.size() == oldSelf.size() && self.all(k, {is_same})"
+    cluster.install(version(mapping(QUANTITY | {"maxLength": 20}, rule, maxProperties=10)))
+    cluster.create("v1", {"cpu": 1})
+    for spec, status in (({"cpu": "1"}, 200), ({"cpu": "2"}, 422), ({"memory": "1"}, 422)):
+        assert cluster.send("PUT", cluster.path("v1"), cluster.get("v1") | {"spec": spec}).status == status
