@@ -128,3 +128,12 @@ def test_a_value_that_two_items_have_swapped_is_no_reordering():
     before = [{"name": "a", "port": 1}, {"name": "b", "port": 2}]
     after = [{"name": "a", "port": 2}, {"name": "b", "port": 1}]
     assert [format_path(difference.path) for difference in compare(before, after)] == ["[0].port", "[1].port"]
+
+
+def test_the_order_of_inner_sets_does_not_pair_the_items():
+    schema = array(struct({"name": string(), "verbs": array(string(), **SET)}))
+    forward = ["get", "list"]
+    backward = ["list", "get"]
+    before = [{"name": "pods", "verbs": forward}, {"name": "jobs", "verbs": backward}]
+    after = [{"name": "pods", "verbs": backward}, {"name": "jobs", "verbs": forward}]
+    assert differences(schema, before, after) == [("EQUIVALENT", "spec.x[*].verbs")] * 2

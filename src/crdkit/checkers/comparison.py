@@ -217,11 +217,11 @@ def _paired_by_content(before: list[Json], after: list[Json]) -> list[Json]:
     """Return the items of ``after`` in the order of those in ``before`` with which they share most distinct values."""
     holders: dict[tuple[FieldPath, Json], list[int]] = defaultdict(list)
     for index, item in enumerate(after):
-        for scalar in paths.scalars(item):
+        for scalar in _content(item):
             holders[scalar].append(index)
     matches = {}
     for index, item in enumerate(before):
-        shared = Counter(holders[scalar][0] for scalar in paths.scalars(item) if len(holders[scalar]) == 1)
+        shared = Counter(holders[scalar][0] for scalar in _content(item) if len(holders[scalar]) == 1)
         if shared:
             matches[index] = max([index, *shared], key=shared.__getitem__)
     matched = set(matches.values())
@@ -231,6 +231,11 @@ def _paired_by_content(before: list[Json], after: list[Json]) -> list[Json]:
         return list(after)
     others = (item for index, item in enumerate(after) if index not in matched)
     return [after[matches[index]] if index in matches else next(others) for index in range(len(before))]
+
+
+def _content(item: Json) -> list[tuple[FieldPath, Json]]:
+    """Return the distinct scalars of an item after their fields, whatever the order of the lists inside it."""
+    return list(dict.fromkeys((paths.any_items(path), value) for path, value in paths.scalars(item)))
 
 
 def _common_items(pair: Difference) -> list[Json]:
