@@ -228,6 +228,11 @@ def test_report_has_the_value_before_and_after(server: Server, tmp_path: Path) -
         apps.assert_blocked("default/a and 1 other object: spec.x would be lost: 365 comes back as 7\n")
 
 
+def test_report_says_that_the_object_around_a_zero_disappears(server: Server, tmp_path: Path) -> None:
+    with stored_in_v1(server.url, tmp_path, UNCERTAIN["object-of-zeros-omitted"]) as apps:
+        assert "false comes back as no value; all of spec.x disappears\n" in apps.migrate().stderr
+
+
 def test_values_of_an_unserved_version_are_not_written_unchecked(server: Server, tmp_path: Path) -> None:
     case = LOSSES["number-clamped"]
     with stored_in_v1(server.url, tmp_path, case) as apps:

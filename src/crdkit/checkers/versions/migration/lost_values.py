@@ -76,6 +76,8 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
         detail = str(difference)
         if len(detail) > _MAX_DETAIL_LENGTH:
             detail = f"{detail[:_MAX_DETAIL_LENGTH]}..."
+        if difference.is_parent_lost:
+            detail += f"; all of {format_path(field.parent)} disappears"
         is_expected = _is_new_default(difference, defaults) or _is_rewritten_annotation(difference, written)
         severity = Severity.WARNING if is_expected or _is_usually_harmless(difference) else Severity.ERROR
         yield Problem(f"{format_path(field)} {_EFFECTS[difference.outcome]}", detail, severity)
