@@ -7,14 +7,13 @@ from typing import Final
 
 from crdkit.apiextensions.crd import decoding, v1beta1
 from crdkit.apiextensions.crd.preparing import prepare_create
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, mapping_at, string_at, value_at
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apiserver.managedfields import last_applied
 from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource, decode_crd
 from crdkit.checkers.diff.changes import Change, Proof, Verdict
+from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, validate_crd
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import DryRunWrite
@@ -93,13 +92,9 @@ def pruning_changes(old: CRD, new: CRD, old_manifest: JsonObject, new_manifest: 
 
 def _was_applied(crd: JsonObject) -> bool:
     """Return whether a CRD has ``spec.preserveUnknownFields`` from its manifest, and not from the server's default."""
-    annotation = string_at(crd, "metadata", "annotations", last_applied.ANNOTATION)
-    if not annotation and not string_at(crd, "metadata", "uid"):
-        return _PRESERVE in mapping_at(crd, "spec")
-    try:
-        applied = json.decode(annotation.encode())
-    except ValueError:
-        return False
+    applied = kubectl_apply.recorded(crd)
+    if applied is None and not string_at(crd, "metadata", "uid"):
+        applied = crd
     return _PRESERVE in mapping_at(applied, "spec")
 
 
