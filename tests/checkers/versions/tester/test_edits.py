@@ -58,3 +58,7 @@ def test_a_crash_on_an_outdated_annotation_is_an_error():
     finding = first(check(array(string()), index_saved), "conversion-fails")
     assert finding.field == "spec.x"
     assert "fails after an edit in v2" in finding.message
+
+
+def test_an_edit_that_the_server_rejects_is_not_tried():
+    assert check(integer("self == oldSelf"), lambda _, current: current is not None).findings == []

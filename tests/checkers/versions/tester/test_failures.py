@@ -132,3 +132,20 @@ def test_the_only_enum_value_that_converts_is_found():
     schema = struct({"mode": string(enum=["A", "B", "C", "D"])}, required=["mode"])
     causes = failures(schema, lambda spec: spec.get("mode", "D") != "D")
     assert causes == {("spec.mode", f'if this field is "{value}"') for value in "ABC"}
+
+
+TYPED_CONFIG = struct({"mode": MODE, "host": string(), "config": PRESERVE | {"type": "object"}}, required=["config"])
+
+
+@pytest.mark.parametrize("selects", [lambda spec: spec.get("mode") == "Safe", lambda spec: "host" in spec])
+def test_made_up_content_that_another_field_selects_is_no_error(selects):
+    function = by_spec(lambda spec: selects(spec) and "config" in spec and spec["config"]["kind"])
+    case = Case((TYPED_CONFIG, TYPED_CONFIG), function)
+    assert found(case.check()) == {("unparsable-value", "spec.config")}
+    assert case.check(objects=[widget({"mode": "Safe", "host": "db", "config": {"kind": "A"}})]).errors == []
+    assert case.check(objects=[widget({"mode": "Safe", "host": "db", "config": {"name": "a"}})]).errors != []
+
+
+def test_content_that_is_always_read_does_not_excuse_a_crash():
+    causes = failures(TYPED_CONFIG, lambda spec: spec["config"].keys() is not None and spec.get("mode") == "Safe")
+    assert causes == {("spec.mode", 'if this field is "Safe"')}

@@ -125,3 +125,13 @@ def test_a_field_whose_default_is_true_belongs_to_its_lost_section():
     report = Case((schema, schema), by_spec(lambda spec: spec.get("tls", {}).clear())).check()
     assert found(report) == {("value-lost", "spec.tls.host"), ("zero-value-lost", "spec.tls.verify")}
     assert len({finding.cause for finding in report.findings}) == 1
+
+
+def test_deprecated_fields_are_one_warning_and_added_values_are_one_each():
+    deprecated = string(description="Deprecated: It has no effect.")
+    old = struct({"a": deprecated, "b": deprecated, "c": string(), "d": string()})
+    function = by_spec(lambda spec: spec.update({"c": "x", "d": "y"} | spec))
+    groups = {}
+    for finding in Case((old, struct({"c": string(), "d": string()})), function).check().findings:
+        groups.setdefault(finding.cause, set()).add(finding.field)
+    assert sorted(map(sorted, groups.values())) == [["spec.a", "spec.b"], ["spec.c"], ["spec.d"]]

@@ -241,11 +241,29 @@ class Diagnosis:
             if repair.syntax:
                 advice = f"it expects {repair.syntax.name}, so add {repair.syntax.constraint}"
             problem = _unparsable(element, await self._failure(example) or failure, advice)
+        elif unparsable := await self._parsed_content(example, repaired, failure):
+            problem = unparsable
         else:
             condition = "has a value like the example's" if is_made_up else _condition(element)
             problem = _caused_by(element, failure, condition, is_enough=await self._is_enough(example, element))
         self._avoid(repair)
         return self._proof(problem, example)
+
+    async def _parsed_content(self, obj: JsonObject, control: JsonObject, failure: Failure) -> Problem | None:
+        """Describe a failure on made-up opaque content that another field selects, or return None for another failure.
+
+        Changing that content must change the failure of ``obj``, while the similar object ``control`` still converts.
+        """
+        for element in self._elements(obj):
+            is_shared = paths.get(control, element.path) == element.value
+            if not (element.node.is_opaque and is_shared and self._generator.is_made_up(element)):
+                continue
+            for value in (ABSENT, "other"):
+                is_read = await self._failure(paths.replace(obj, element.path, value)) != failure
+                control_failure = await self._failure(paths.replace(control, element.path, value))
+                if is_read and control_failure is None and await self._has_stable_message(obj, failure):
+                    return _unparsable(element, failure, "add a sample like the example, with real content")
+        return None
 
     async def _is_enough(self, obj: JsonObject, element: Element) -> bool:
         """Return whether an element causes a failure without optional fields, and with other values in enums."""
@@ -281,7 +299,8 @@ class Diagnosis:
         if optional:
             innermost = optional[-1]
             generator.isolated.add(innermost.node)
-            if await self._converts(paths.replace(obj, innermost.path, ABSENT)):
+            control = paths.replace(obj, innermost.path, ABSENT)
+            if await self._converts(control):
                 is_enough = await self._is_enough(obj, innermost)
                 if is_enough:
                     generator.exclude(innermost.node)
@@ -289,7 +308,7 @@ class Diagnosis:
                 needed = [innermost] if is_enough else _innermost(optional)
                 elements = [inner for element in needed for inner in (element, *element.walk())]
                 problem = _caused_by(innermost, failure, "is set as in the example", is_enough=is_enough)
-                proof = self._proof(problem, obj)
+                proof = self._proof(await self._parsed_content(obj, control, failure) or problem, obj)
         for element in elements:
             if is_generated and await self._is_unparsable(obj, element, failure):
                 return self._proof(_unparsable(element, failure, "no value that it accepts was found"), obj)
