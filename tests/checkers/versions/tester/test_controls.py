@@ -133,3 +133,14 @@ def test_a_sorted_list_whose_items_also_lose_a_field_has_two_errors(seed):
 def test_a_random_order_does_not_hide_a_lost_item():
     function = by_spec(move("params", "params", lambda params: in_go_map_order(params[:2])))
     assert ("value-changed", "spec.params") in found(Case((PARAMETERS, PARAMETERS), function).check())
+
+
+def test_an_order_that_is_found_to_vary_later_is_not_also_reported_as_reordered():
+    calls = itertools.count()
+
+    def reorder(params):
+        is_varying = len(params) > 1 and next(calls) > 60
+        return in_go_map_order(params[::-1]) if is_varying else params[::-1]
+
+    report = Case((PARAMETERS, PARAMETERS), by_spec(move("params", "params", reorder))).check()
+    assert found(report) == {("order-varies", "spec.params")}

@@ -116,9 +116,8 @@ def _differences(dry_run: DryRun) -> Iterator[Difference]:
 def _is_new_default(difference: Difference, defaults: list[Difference]) -> bool:
     """Return whether an absent field gets the value that ``defaults`` add to a field of that name, wherever it is."""
     named = [default.after for default in defaults if default.path[-1] == difference.path[-1]]
-    return difference.before is ABSENT and any(
-        means_the_same(value, difference.after, difference.schema) for value in named
-    )
+    is_default = any(means_the_same(value, difference.after, difference.schema) for value in named)
+    return difference.before is ABSENT and is_default
 
 
 def _is_rewritten_annotation(difference: Difference, written: DryRun) -> bool:

@@ -47,10 +47,13 @@ def _rank(member: Proven) -> tuple[int, bool]:
 
 
 def _distinct(test: RoundTripTest) -> Iterator[Proof]:
-    """Yield the proofs of a test, apart from those that only repeat the loss of a field."""
+    """Yield the proofs of a test, apart from those that only repeat the loss of a field or of its order."""
     losses = [proof.problem for proof in test.proofs.values() if proof.problem.rule in (*_GONE, Rule.VALUE_CHANGED)]
+    varying = {field for rule, field, _ in test.proofs if rule is Rule.ORDER_VARIES}
     for proof in test.proofs.values():
         problem = proof.problem
+        if problem.is_reordering and problem.field in varying:
+            continue  # The first repetitions have returned the same order by chance.
         if any(_repeats(test, problem, loss) for loss in losses):
             continue
         if test.never_filled(problem):
