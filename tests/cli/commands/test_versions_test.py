@@ -146,6 +146,13 @@ def test_the_summary_names_only_the_versions_that_are_not_served():
     assert hints == ["widgets.example.com does not serve v1, so no objects were written in it"]
 
 
+def test_only_an_object_of_another_kind_is_skipped():
+    write("sample.json", widget({"size": 1}))
+    write("other.json", widget({"size": 1}) | {"kind": "Gadget"})
+    assert "skipped" not in run("versions test good.json sample.json").output
+    assert "1 skipped" in run("versions test good.json other.json").output
+
+
 def test_a_failure_points_at_the_function_and_a_loss_at_the_field():
     Path("failing.py").write_text(
         "\ndef convert(obj, version):\n    obj['spec'].pop('size', 0)\n    return obj | {'apiVersion': version}"

@@ -149,3 +149,10 @@ def test_made_up_content_that_another_field_selects_is_no_error(selects):
 def test_content_that_is_always_read_does_not_excuse_a_crash():
     causes = failures(TYPED_CONFIG, lambda spec: spec["config"].keys() is not None and spec.get("mode") == "Safe")
     assert causes == {("spec.mode", 'if this field is "Safe"')}
+
+
+def test_fields_that_fail_only_together_are_still_tested_alone():
+    def up(spec):
+        assert len(spec) < 2
+
+    assert Case((LOGIN, LOGIN), by_spec(up)).check().not_exercised == []

@@ -5,6 +5,7 @@ import pytest
 import crdkit
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import ABSENT
+from crdkit.checkers.samples.distinct_values import SYNTAXES
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator
@@ -78,3 +79,21 @@ def test_find(generator, text, path, value):
         paths.parse(text)
     )
     assert (element.path, element.value) == (path, value)
+
+
+def test_each_optional_field_is_left_out_beside_the_others(generator):
+    specs = [generate()["spec"] for generate in generator.untested(generator.root.find(("spec",)))]
+    assert {"user", "size", "limit", "metrics"} in map(set, specs)
+
+
+@pytest.mark.parametrize(
+    ("spec", "is_unusual"), [({"ports": [1, 2]}, False), ({"ports": [1, 1]}, True), ({"undeclared": "kept"}, True)]
+)
+def test_unusual_value(generator, spec, is_unusual):
+    assert generator.has_unusual_value(widget(spec)) is is_unusual
+
+
+def test_only_words_are_rewritten_in_another_syntax(generator):
+    spec = {"host": "host1", "user": "a b", "size": 1}
+    rewritten = generator.in_syntax(widget(spec), SYNTAXES[0])["spec"]
+    assert [name for name in spec if rewritten[name] != spec[name]] == ["host"]

@@ -24,6 +24,7 @@ from tests.support.checkers.widgets import integer, string, struct, widget
 def test_a_value_is_just_beyond_the_limit(old, new, value):
     (finding,) = Case((struct({"x": old}), struct({"x": new})), None).check().findings
     assert (finding.rule, finding.example["spec"]) == ("stricter-schema", {"x": value})
+    assert finding.message == "v2 rejects some objects that v1 allows"
 
 
 def test_the_result_is_that_of_the_example():

@@ -225,7 +225,7 @@ def test_the_time_limit_keeps_what_was_found(monkeypatch):
     clock = iter(range(10**6))
     monkeypatch.setattr(time, "monotonic", lambda: next(clock))
     report = BROKEN["forgets a field"].check(time_limit=12)
-    assert found(report) == {("value-lost", "spec.zone"), ("time-limit", "")}
+    assert found(report, "error") == {("value-lost", "spec.zone"), ("time-limit", "")}
 
 
 def test_a_time_limit_before_the_first_object_is_an_error():
@@ -271,3 +271,13 @@ def test_a_finding_names_the_version_whose_schema_has_its_field():
         "value-lost": "v1",
         "stricter-schema": "v2",
     }
+
+
+def test_the_text_of_a_report_ends_with_its_coverage():
+    complete = crdkit.ConversionReport([], 3, ["v1 spec.a"], [], ["v1 spec.a"])
+    assert str(complete).endswith("3 objects; 1 field came back in another form with the same meaning")
+    assert str(crdkit.ConversionReport([], 3, ["v1 spec.a"], ["v1 spec.b"], [])).splitlines() == [
+        "1 of 2 fields exercised with 3 objects",
+        "not exercised: v1 spec.b",
+        "to test these fields, pass objects that set them",
+    ]
