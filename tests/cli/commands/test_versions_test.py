@@ -125,6 +125,24 @@ def test_a_baseline_for_some_values_does_not_accept_the_loss_of_all():
     assert run(f"versions test good.json --using {__name__}:forget --baseline known.json").exit_code == 1
 
 
+def drop_tier(obj, api_version):
+    obj.setdefault("metadata", {}).get("labels", {}).pop("tier", None)
+    return obj | {"apiVersion": api_version}
+
+
+def drop_labels(obj, api_version):
+    obj.setdefault("metadata", {}).pop("labels", None)
+    return obj | {"apiVersion": api_version}
+
+
+def test_a_baseline_for_one_label_does_not_accept_the_loss_of_all():
+    write("sample.json", widget({"size": 1}, metadata={"name": "a", "labels": {"tier": "web"}}))
+    command = f"versions test good.json sample.json --using {__name__}"
+    run(f"{command}:drop_tier --write-baseline known.json")
+    assert run(f"{command}:drop_tier --baseline known.json").exit_code == 0
+    assert run(f"{command}:drop_labels --baseline known.json").exit_code == 1
+
+
 def test_the_report_starts_with_the_losses():
     write("other.json", QUESTIONABLE["has a stricter schema"].manifest(plural="gadgets"))
     findings = json.loads(run("versions test other.json lossy.json -o json").stdout)["findings"]

@@ -7,9 +7,10 @@ from functools import partial
 from typing import Final, TypeVar
 
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
-from crdkit.checkers.comparison import Outcome, is_empty_or_zero, show
+from crdkit.apimachinery.meta.values import mapping_at
+from crdkit.checkers.comparison import CONVERTIBLE_METADATA, Outcome, is_empty_or_zero, show
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.samples.distinct_values import SYNTAXES
@@ -175,6 +176,9 @@ class RoundTripTest:
         self._filled.update(element.field for element in elements if element.value or element.node.is_opaque)
 
     def _note_returned(self, obj: JsonObject, conversions: RoundTripResult) -> None:
+        for name in CONVERTIBLE_METADATA:
+            if mapping_at(obj, "metadata", name).keys() & mapping_at(conversions.views[-1], "metadata", name).keys():
+                self.returned.add(METADATA / name)
         for element in root_element(self.generator.root, conversions.views[-1]).walk():
             schema = element.node.schema
             if schema.enum:
