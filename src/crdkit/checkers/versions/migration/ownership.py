@@ -118,4 +118,5 @@ def _describe_combined_fields(sources: SourcesByPath, observed: Observations, ol
 
 
 def _format(path: Path) -> str:
+    """Format a path of managedFields as the server does in a conflict. A `FieldPath` cannot hold an item's keys."""
     return sets.format_path(path).removeprefix(".")

@@ -262,7 +262,7 @@ class Diagnosis:
                 is_read = await self._failure(paths.replace(obj, element.path, value)) != failure
                 control_failure = await self._failure(paths.replace(control, element.path, value))
                 if is_read and control_failure is None and await self._has_stable_message(obj, failure):
-                    return _unparsable(element, failure, "add a sample like the example, with real content")
+                    return _unparsable(element, failure, "only a sample can test real content there")
         return None
 
     async def _is_enough(self, obj: JsonObject, element: Element) -> bool:
