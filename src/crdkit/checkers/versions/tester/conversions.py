@@ -54,7 +54,7 @@ class TimedConverter:
             raise OutOfTime
 
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
-        """Convert an object, with the metadata that the server would have given it."""
+        """Convert an object, with the metadata that the server would have given it. Repeat a call that fails."""
         try:
             return await self._call(obj, api_version)
         except ConversionFailed as error:
