@@ -138,11 +138,12 @@ TYPED_CONFIG = struct({"mode": MODE, "host": string(), "config": PRESERVE | {"ty
 
 
 @pytest.mark.parametrize("selects", [lambda spec: spec.get("mode") == "Safe", lambda spec: "host" in spec])
-def test_made_up_content_that_another_field_selects_is_no_error(selects):
+def test_made_up_content_that_another_field_selects_needs_a_sample(selects):
     function = by_spec(lambda spec: selects(spec) and "config" in spec and spec["config"]["kind"])
     case = Case((TYPED_CONFIG, TYPED_CONFIG), function)
-    assert found(case.check()) == {("unparsable-value", "spec.config")}
-    assert case.check(objects=[widget({"mode": "Safe", "host": "db", "config": {"kind": "A"}})]).errors == []
+    assert {"spec.config is made up" in error.details["result"] for error in case.check().errors} == {True}
+    sample = widget({"mode": "Safe", "host": "db", "config": {"kind": "A"}})
+    assert case.check(objects=[sample, sample | {"apiVersion": "example.com/v2"}]).errors == []
     assert case.check(objects=[widget({"mode": "Safe", "host": "db", "config": {"name": "a"}})]).errors != []
 
 
@@ -156,3 +157,21 @@ def test_fields_that_fail_only_together_are_still_tested_alone():
         assert len(spec) < 2
 
     assert Case((LOGIN, LOGIN), by_spec(up)).check().not_exercised == []
+
+
+@pytest.mark.parametrize("samples", [[], [widget({"mode": "Fast", "host": "db", "config": {"kind": "A"}})]])
+@pytest.mark.parametrize(
+    ("fails", "field"),
+    [
+        (lambda spec: "config" in spec and "host" not in spec, "spec.host"),
+        (lambda spec: spec.get("mode") == "Safe" and f"unsupported {spec}", "spec.mode"),
+    ],
+)
+def test_a_crash_beside_opaque_content_is_an_error(fails, field, samples):
+    assert field in dict(failures(TYPED_CONFIG, fails, objects=samples))
+
+
+def test_a_loss_is_found_in_the_branch_that_parses_opaque_content():
+    function = by_spec(lambda spec: spec.get("mode") == "Safe" and spec["config"]["kind"] and spec.pop("host", None))
+    sample = widget({"mode": "Safe", "config": {"kind": "A"}})
+    assert ("value-lost", "spec.host") in found(Case((TYPED_CONFIG, TYPED_CONFIG), function).check(objects=[sample]))

@@ -70,7 +70,20 @@ class Diagnosis:
             return [self._proof(problem, smallest)]
         repaired, repairs = await self._repair(smallest, failure, is_stable=is_stable)
         proofs = [await self._confirm(repaired, repair, is_generated=is_generated) for repair in repairs]
-        return list(filter(None, proofs)) or [await self._exclude(smallest, failure, is_generated=is_generated)]
+        found = list(filter(None, proofs)) or [await self._exclude(smallest, failure, is_generated=is_generated)]
+        return [self._with_sample_advice(proof) for proof in found]
+
+    def _with_sample_advice(self, proof: Proof) -> Proof:
+        """Return a proof whose error names the example's made-up opaque content, if it has any.
+
+        A type field may select a branch that parses this content. Only real content can show whether that branch works.
+        """
+        opaque = [element for element in self._elements(proof.example) if element.node.is_opaque]
+        made_up = next(filter(self._generator.is_made_up, opaque), None)
+        if made_up is None or proof.problem.rule is not Rule.CONVERSION_FAILS:
+            return proof
+        advice = f"{made_up.field} is made up; if the conversion reads it, add a sample like this with real content"
+        return proof._replace(problem=proof.problem._replace(result=f"{proof.problem.result} ({advice})"))
 
     def _elements(self, obj: JsonObject) -> list[Element]:
         return list(root_element(self._generator.root, obj).walk())
@@ -241,29 +254,11 @@ class Diagnosis:
             if repair.syntax:
                 advice = f"it expects {repair.syntax.name}, so add {repair.syntax.constraint}"
             problem = _unparsable(element, await self._failure(example) or failure, advice)
-        elif unparsable := await self._parsed_content(example, repaired, failure):
-            problem = unparsable
         else:
             condition = "has a value like the example's" if is_made_up else _condition(element)
             problem = _caused_by(element, failure, condition, is_enough=await self._is_enough(example, element))
         self._avoid(repair)
         return self._proof(problem, example)
-
-    async def _parsed_content(self, obj: JsonObject, control: JsonObject, failure: Failure) -> Problem | None:
-        """Describe a failure on made-up opaque content that another field selects, or return None for another failure.
-
-        Changing that content must change the failure of ``obj``, while the similar object ``control`` still converts.
-        """
-        for element in self._elements(obj):
-            is_shared = paths.get(control, element.path) == element.value
-            if not (element.node.is_opaque and is_shared and self._generator.is_made_up(element)):
-                continue
-            for value in (ABSENT, "other"):
-                is_read = await self._failure(paths.replace(obj, element.path, value)) != failure
-                control_failure = await self._failure(paths.replace(control, element.path, value))
-                if is_read and control_failure is None and await self._has_stable_message(obj, failure):
-                    return _unparsable(element, failure, "only a sample can test real content there")
-        return None
 
     async def _is_enough(self, obj: JsonObject, element: Element) -> bool:
         """Return whether an element causes a failure without optional fields, and with other values in enums."""
@@ -299,8 +294,7 @@ class Diagnosis:
         if optional:
             innermost = optional[-1]
             generator.isolated.add(innermost.node)
-            control = paths.replace(obj, innermost.path, ABSENT)
-            if await self._converts(control):
+            if await self._converts(paths.replace(obj, innermost.path, ABSENT)):
                 is_enough = await self._is_enough(obj, innermost)
                 if is_enough:
                     generator.exclude(innermost.node)
@@ -308,7 +302,7 @@ class Diagnosis:
                 needed = [innermost] if is_enough else _innermost(optional)
                 elements = [inner for element in needed for inner in (element, *element.walk())]
                 problem = _caused_by(innermost, failure, "is set as in the example", is_enough=is_enough)
-                proof = self._proof(await self._parsed_content(obj, control, failure) or problem, obj)
+                proof = self._proof(problem, obj)
         for element in elements:
             if is_generated and await self._is_unparsable(obj, element, failure):
                 return self._proof(_unparsable(element, failure, "no value that it accepts was found"), obj)
