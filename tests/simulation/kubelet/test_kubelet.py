@@ -246,7 +246,6 @@ def test_claims_and_load_balancers_wait_while_pending(cluster: Server) -> None:
 
 
 def test_claim_is_expanded(cluster: Server) -> None:
-    cluster.patch("StorageClass", "standard", {"allowVolumeExpansion": True})
     start(cluster, "PersistentVolumeClaim/data")
     start(cluster, "PersistentVolumeClaim/data", spec={"resources": {"requests": {"storage": "2Gi"}}})
     assert status(cluster, "pvc/data")["capacity"] == cluster.list("pv")[0]["spec"]["capacity"] == {"storage": "2Gi"}

@@ -70,7 +70,8 @@ class VolumeProvisioner(Machine):
         classes = self.informers[STORAGE_CLASS]
         if key == _DEFAULT_CLASS and not classes.get("", key) and not any(map(is_default_storage_class, classes.all())):
             metadata = {"name": key, "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
-            await self.create(STORAGE_CLASS, {"metadata": metadata, "provisioner": _DRIVER})
+            storage_class = {"metadata": metadata, "provisioner": _DRIVER, "allowVolumeExpansion": True}
+            await self.create(STORAGE_CLASS, storage_class)
 
     @override
     async def sync_object(self, obj: JsonObject) -> None:
