@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import gzip
 import sys
 import tempfile
 from collections.abc import Iterable
 from pathlib import Path
 
 from crdkit.explore.traces import archive
+from tests.support import ROOT
 from tests.support.explore.kites import CASES, RECORDINGS, record
 
 
@@ -21,7 +23,9 @@ def main(names: Iterable[str]) -> None:
         exploration.options = []
         exploration.settings["setup"] = ["crd.yaml"]
         exploration.command = ["operator", *CASES[name].bugs.split()]
-        archive.save(exploration, RECORDINGS / f"{name}.json.gz")
+        path = RECORDINGS / f"{name}.json.gz"
+        archive.save(exploration, path)
+        path.write_bytes(gzip.compress(gzip.decompress(path.read_bytes()).replace(f"{ROOT}/".encode(), b"")))
         print(name, flush=True)
 
 

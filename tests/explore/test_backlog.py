@@ -17,8 +17,8 @@ def test_the_checks_take_turns_and_edits_share_jobs() -> None:
     backlog = Backlog([*faults, *edits], batch_size=2)
     jobs = []
     while backlog:
-        jobs.append(backlog.take(()))
-    assert jobs == [(edits[:2], True), (edits[2:4], True), (faults[:1], False), (edits[4:], False), (faults[1:], False)]
+        jobs.append(backlog.take(())[:2])
+    assert jobs == [(edits[:2], True), (faults[:1], False), (edits[2:4], True), (faults[1:], False), (edits[4:], False)]
 
 
 def test_edits_with_running_jobs_share_no_run_with_the_others() -> None:
@@ -35,8 +35,8 @@ def test_a_history_comes_last_if_one_with_its_topic_has_failed() -> None:
     assert [backlog.take([failed.topic]).histories for _ in range(2)] == [[other_write], [same_write]]
 
 
-def test_faults_wait_for_the_small_checks() -> None:
+def test_faults_do_not_wait_for_the_other_checks() -> None:
     fault = InjectedFault("kill", 1, Target("create"))
     deletions = [Deletion(1, key_of(make(kind))) for kind in ("Service", "Secret")]
     backlog = Backlog([fault, *deletions], batch_size=1)
-    assert [backlog.take(()).histories[0] for _ in range(3)] == [*deletions, fault]
+    assert [backlog.take(()).histories[0] for _ in range(3)] == [fault, *deletions]

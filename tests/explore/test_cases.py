@@ -41,7 +41,21 @@ def test_recorded_traces(name: str) -> None:
 @pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
 @pytest.mark.parametrize(
     "name",
-    ["correct", "job", "no-updates", "crashes", "leaks", "cache", "rewind", "upgrade-crd", "in-pod", "lamp-correct"],
+    [
+        "correct",
+        "job",
+        "no-updates",
+        "crashes",
+        "leaks",
+        "cache",
+        "rewind",
+        "upgrade-crd",
+        "in-pod",
+        "lamp-correct",
+        "throws",
+        "undead",
+        "echoes",
+    ],
 )
 def test_new_runs(name: str, tmp_path: Path) -> None:
     if name == "in-pod":
@@ -59,11 +73,11 @@ def test_the_scenario_of_a_finding_fails_until_the_operator_is_fixed(name: str, 
     title, command, *_ = path.read_text().splitlines()
     *arguments, bug = shlex.split(command.removeprefix("# crdkit explore "))
     result = run_explore(*arguments, bug, directory=tmp_path)
-    assert (result.returncode, f"Error 1: {title[2:]}" in result.stdout) == (1, True), result.stdout + result.stderr
+    assert (result.returncode, f" 1: {title[2:]}" in result.stdout) == (1, True), result.stdout + result.stderr
     assert run_explore(*arguments, directory=tmp_path).returncode == 0
 
 
-@pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.findings])
+@pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.findings and case.only])
 def test_the_suggested_entries_accept_the_findings(name: str) -> None:
     entries = [entry for finding in recorded(name).findings for entry in finding.accepting_entries]
     report = recorded(name, *entries)
@@ -76,9 +90,9 @@ def test_an_ignored_field_hides_no_other() -> None:
     assert finding.title == "An edit of spec.lines has no effect on StatefulSet default/a"
 
 
-def test_a_declined_edit_is_listed_with_the_status_and_the_differences() -> None:
+def test_a_declined_edit_is_a_warning_with_the_status_and_the_differences() -> None:
     (result,) = recorded("refuses").results
-    assert result.reason == 'declined-in-status: status.error is "the number of lines cannot be changed"'
+    assert result.step.evidence.detail.endswith('"the number of lines cannot be changed" in status.error')
     assert 'ConfigMap default/a: data.lines: "1", expected "2"' in map(str, result.differences)
 
 

@@ -105,11 +105,17 @@ def test_a_hot_loop_is_a_finding_without_a_fault(scenario: Path) -> None:
     Path("a.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: '${NAME}', labels: {copy: 'yes'}}}")
     scenario.write_text("steps: [{apply: a.yaml}]")
     options = "--substitute NAME=given --no-render --no-config"
-    result = explore("hot-loop", *options.split(), "--time-limit=1us")
+    result = explore("hot-loop", *options.split(), "--only=reference")
     assert result.returncode == 1
     assert "Error 1: The operator never stops writing ConfigMap default/given." in result.stdout
     assert f"Replay: crdkit explore scenario.yaml --recovery-timeout 1s {options} --only reference:1 " in result.stdout
-    assert result.stderr.endswith("but less than half of the faults could be checked: raise --time-limit\n")
+
+
+@pytest.mark.slow
+def test_the_time_limit_ends_a_run_that_is_waiting(scenario: Path) -> None:
+    scenario.write_text(SCENARIO + WAIT.replace("yes", "never"))
+    result = explore("none", "--recovery-timeout=1h", "--time-limit=1us")
+    assert (result.returncode, result.stderr) == (2, "crdkit: the reference runs did not end within the --time-limit\n")
 
 
 @pytest.mark.slow
@@ -140,15 +146,15 @@ def test_the_reference_waits_for_a_slow_finalizer(scenario: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("bug", "message"),
+    ("bug", "status", "message"),
     [
-        ("failing", "the operator keeps failing: ERROR: no database"),
-        ("rejected", 'the server keeps rejecting "create secrets default/Invalid": Secret "Invalid" is invalid'),
+        ("failing", 2, "the operator keeps failing: ERROR: no database"),
+        ("rejected", 1, '"create secrets default/Invalid" gets 422: Secret "Invalid" is invalid'),
     ],
 )
-def test_a_repeated_failure_stops_the_reference(bug: str, message: str) -> None:
+def test_a_repeated_failure_stops_the_reference(bug: str, status: int, message: str) -> None:
     result = explore(bug, "--recovery-timeout=30s")
-    assert result.returncode == 2
+    assert result.returncode == status
     assert message in result.stderr
 
 

@@ -42,11 +42,15 @@ def load(name: str, *options: str) -> Result:
 
 def test_text() -> None:
     result = load("leftover")
-    assert result.stdout.splitlines()[1:7] == [
+    assert result.stdout.splitlines()[1:8] == [
         "Error 1: After an edit of spec.color, Service default/a is left behind.",
         "  An edit of Kite a: remove spec.color.",
         "  After the edit:",
         "    Service default/a: should not exist",
+        (
+            "  Evidence: An edit is accepted and silently not carried out, although the operator does carry out edits "
+            "(edits:Kite/a:set:spec.annotations changes a child)."
+        ),
         "  The operator did not write Service default/a.",
         "  Recurred in 1 of 1 rerun.",
     ]
@@ -111,11 +115,13 @@ def test_each_exemption_that_was_used_is_named() -> None:
         ("leftover", ["--fail-on=error"], 1),
         ("leftover", ["--ignore=Service"], 0),
         ("leftover", ["--ignore=edits:Kite/a:remove:*"], 0),
-        ("no-drift", [], 1),
-        ("no-drift", ["--fail-on=error"], 0),
+        ("no-drift", [], 0),
+        ("no-drift", ["--fail-on=warning"], 1),
+        ("throws", [], 1),
+        ("throws", ["--ignore=Log: *labels*"], 2),
         ("correct", [], 0),
         ("correct", ["--fail-on=unchecked"], 1),
-        ("refuses", [], 2),
+        ("no-updates", [], 2),
         ("correct", ["--no-exemption=unknown"], 2),
         ("correct", ["scenario.yaml"], 2),
         ("correct", ["--recovery-timeout=5s"], 2),
@@ -191,7 +197,7 @@ def test_the_json_report_serves_as_a_baseline(tmp_path: Path) -> None:
     (tmp_path / "known.json").write_text(report)
     result = load("ignores", "--baseline", str(tmp_path / "known.json"))
     assert result.exit_code == 0
-    assert result.stderr.endswith("edits: 2 passed, 3 accepted\n0 errors, 0 warnings\n")
+    assert result.stderr.endswith("edits: 3 passed, 2 accepted\n0 errors, 0 warnings\n")
 
 
 @pytest.mark.parametrize(("severity", "failures"), [("warning", "2"), ("error", "0")])
@@ -226,8 +232,8 @@ def test_a_baseline_accepts_what_was_not_checked(tmp_path: Path) -> None:
 
 
 def test_an_inconclusive_history_is_a_skipped_junit_case() -> None:
-    (skipped,) = ET.fromstring(load("refuses", "-o", "junit").stdout).iter("skipped")
-    assert "declined-in-status" in skipped.attrib["message"]
+    (skipped,) = ET.fromstring(load("no-updates", "-o", "junit").stdout).iter("skipped")
+    assert "an update that changes nothing" in skipped.attrib["message"]
 
 
 def test_the_page_has_an_index_and_escapes_its_content(tmp_path: Path) -> None:
@@ -290,3 +296,20 @@ def test_a_scenario_ends_with_the_step_of_its_finding(name: str, verbs: list[str
     (path,) = tmp_path.iterdir()
     content = yaml.safe_load(path.read_text())
     assert ([min(entry) for entry in content["steps"]], content["only"]) == (verbs, [only])
+
+
+def test_a_scenario_has_all_histories_of_its_finding_and_fails_on_a_warning(tmp_path: Path) -> None:
+    load("no-drift", f"--write-scenarios={tmp_path}")
+    (path,) = tmp_path.iterdir()
+    assert "--fail-on warning" in path.read_text().splitlines()[1]
+    assert yaml.safe_load(path.read_text())["only"] == [
+        f"drift:delete:{kind}:default/a" for kind in ("ConfigMap", "StatefulSet")
+    ]
+
+
+def test_the_summary_mentions_an_error_that_there_was_no_time_to_confirm() -> None:
+    source = evaluator([kite(), config("1")])
+    source.exploration.plan = [fault([], name).history for name in ("kill", "error")]
+    source.add(fault([kite()]))
+    last_line = summary(ExplorationReport(source, lambda entries: [False] * len(entries))).splitlines()[-1]
+    assert last_line.endswith("raise --time-limit. Signs of an error in 1 history were not confirmed: see Inconclusive")

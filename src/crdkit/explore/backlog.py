@@ -9,10 +9,8 @@ from typing import Final
 from crdkit.explore.runs.worker import Job
 from crdkit.explore.traces.histories import Edit, PlannedHistory
 
-_TURNS: Final = ("upgrade", "edits", "neighbors", "names", "drift", "edits", "faults")
-"""The order in which the checks start jobs. Edits get two turns, since they find the most."""
-_BEFORE_FAULTS: Final = frozenset({"neighbors", "names", "drift"})
-"""These checks have few histories, each of which is far more likely to fail than a fault."""
+_TURNS: Final = ("upgrade", "edits", "faults", "drift", "edits", "names", "faults", "neighbors")
+"""The order in which the checks start jobs. Edits and faults get two turns, since they have the most histories."""
 
 
 class Backlog:
@@ -30,8 +28,6 @@ class Backlog:
         """Remove and return the next job. Histories with one of the ``known_topics``, which have failed, come last."""
         candidates = [history for history in self._histories if history.topic not in known_topics] or self._histories
         checks = {history.check for history in candidates}
-        if checks & _BEFORE_FAULTS:
-            checks.discard("faults")
         check = next(check for check in self._turns if check in checks)
         first = next(history for history in candidates if history.check == check)
         chosen = [first]

@@ -16,9 +16,12 @@ from crdkit.explore.plans import plan
 from crdkit.explore.pool import Pool, WorkerProcess
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message, Question
+from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import History, PlannedHistory, ReferenceRun, TimeoutReference
 from crdkit.explore.traces.trace import Trace
+from crdkit.explore.verdicts import controls
 from crdkit.explore.verdicts.evaluator import MAX_ATTEMPTS, Candidate, Evaluator
+from crdkit.explore.verdicts.harms import Harm
 from crdkit.explore.verdicts.waiting import Waiting
 
 logger = logging.getLogger(__name__)
@@ -31,6 +34,11 @@ _MAX_LOAD_PERCENT: Final = 80
 _MIN_FREE_BYTES: Final = 1024**3
 _MAX_RERUN_HISTORIES: Final = 3
 """The number of histories with one cause that are rerun in order to confirm it."""
+_MAX_CONTROLS: Final = 13
+"""The number of histories that are run for one sample only in order to find a control that holds."""
+_REST_SECONDS: Final = 15.0
+_OVERTIME_SECONDS: Final = 15.0
+"""How long the runs that are under way at the time limit may go on."""
 
 
 class Jobs(NamedTuple):
@@ -43,7 +51,7 @@ class Jobs(NamedTuple):
 class Explorer:
     """Makes the runs of an exploration, and adds their traces to an evaluator.
 
-    ``on_finding`` is called for each finding as soon as it is confirmed. Call `close` afterwards.
+    ``on_finding`` is called for each error as soon as it is confirmed. Call `close` afterwards.
     """
 
     def __init__(
@@ -64,6 +72,8 @@ class Explorer:
         self._urgent: deque[Job] = deque()
         """The references, the reruns and the jobs that were split. They start before any new history."""
         self._backlog = Backlog([], 1)
+        self._controls: dict[str, Backlog] = {}
+        """The histories that are run only if a verdict lacks a control, by `controls.group_of`."""
         self._deadline = float("inf")
         self._next_load_check = 0.0
         self._timeout_references: set[int] = set()
@@ -75,15 +85,23 @@ class Explorer:
         """Stop all runs, their processes and the clusters."""
         self._pool.close()
 
-    def make_references(self) -> None:
-        """Make the reference runs. Raises `ExploreError` if they cannot be trusted."""
+    def make_references(self, deadline: float) -> None:
+        """Make the reference runs. Raises `ExploreError` if they cannot be trusted, or do not end in time.
+
+        ``deadline`` is the `time.monotonic` of the time limit, which also applies to `explore`.
+        """
+        self._deadline = deadline
         self._progress.begin("Reference runs", REFERENCE_RUNS)
         self._urgent.extend(Job([ReferenceRun(number)]) for number in range(REFERENCE_RUNS))
         self._work()
+        if self._under_way():
+            raise ExploreError("the reference runs did not end within the --time-limit")
 
-    def explore(self, only: Sequence[str], time_limit: float) -> None:
-        """Plan and try the histories. No new one is started after ``time_limit`` seconds. Raises `ExploreError`."""
-        self._deadline = time.monotonic() + time_limit
+    def explore(self, only: Sequence[str]) -> None:
+        """Plan and try the histories, unless the references are broken. Raises `ExploreError`."""
+        self._announce()
+        if self._evaluator.reference.is_broken:
+            return
         planned = plan.plan(self._setup, self._evaluator.reference, only)
         self._evaluator.exploration.plan = planned.histories
         self._evaluator.exploration.unedited = planned.unedited
@@ -91,12 +109,19 @@ class Explorer:
         ignore = self._evaluator.policy.ignore
         wanted = [history for history in planned.histories if not ignore.matches_history(history.id)]
         self._backlog = Backlog(wanted, planned.batch_size)
+        self._waiting.controls = {history.id for history in planned.unselected}
+        for group in set(map(controls.group_of, wanted)):
+            spare = [history for history in planned.unselected if controls.group_of(history) == group]
+            spare = [history for history in spare if not ignore.matches_history(history.id)]
+            self._controls[group] = Backlog(spare[:_MAX_CONTROLS], planned.batch_size)
         self._progress.begin("Exploring", len(wanted))
         self._follow_up()
         self._work()
+        for trace in self._waiting.stalled_failures():
+            self._evaluator.add(trace)
 
     def _work(self) -> None:
-        while self._has_work():
+        while time.monotonic() < self._deadline + _OVERTIME_SECONDS and self._has_work():
             while self._has_room() and (job := self._next_job()):
                 self._pool.start(job)
             for process, message in self._pool.receive(timeout=1):
@@ -198,7 +223,7 @@ class Explorer:
             self._evaluator.check_reference(trace)
             self._progress.advance()
             return
-        if isinstance(history, PlannedHistory):
+        if isinstance(history, PlannedHistory) and history.id not in self._waiting.controls:
             verdicts = self._evaluator.verdicts(history.id)
             self._waiting.note_timeouts(verdicts[-1])
             if verdicts[-1].failure:
@@ -215,17 +240,26 @@ class Explorer:
         for candidate in self._evaluator.candidates():
             if not (candidate.is_lasting and candidate.has_recurred) and under_way.isdisjoint(candidate.attempts):
                 self._rerun(candidate)
+        for group in self._evaluator.lacking_controls() - set(map(controls.group_of, self._under_way())):
+            if self._controls[group]:
+                self._urgent.append(self._controls[group].take(()))
+        self._announce()
+
+    def _announce(self) -> None:
         for finding in self._evaluator.findings():
-            if self._announced.isdisjoint(finding.failure.roots):
+            if finding.failure.evidence.harm and self._announced.isdisjoint(finding.failure.roots):
                 self._on_finding(finding)
             self._announced |= finding.failure.roots
 
     def _rerun(self, candidate: Candidate) -> None:
+        """Try a history again. If the operator has left something undone, it gets more time before the change."""
+        is_undone = candidate.cause.can_recover and candidate.failure.evidence.harm is not Harm.REJECTED_WRITE
+        rest = min(_REST_SECONDS, self._setup.timing.recovery) if is_undone else 0
         for attempts in list(candidate.attempts.values())[:_MAX_RERUN_HISTORIES]:
             if len(attempts) < MAX_ATTEMPTS:
                 first = attempts[0].trace
                 # A rerun in another namespace would make every hash of the namespace look random.
-                self._urgent.append(Job([first.history], in_copies=first.is_copy))
+                self._urgent.append(Job([first.history], in_copies=first.is_copy, rest=rest))
                 return
 
     def _start_timeout_references(self, steps: set[int]) -> None:

@@ -14,7 +14,7 @@ from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message
 
 _PRELOADED: Final = ["crdkit.explore.runs.worker", "crdkit.simulation.components", "crdkit.testing.simulation"]
-_STOP_SECONDS: Final = 15.0
+_STOP_SECONDS: Final = 8.0
 
 
 class WorkerProcess:

@@ -26,14 +26,16 @@ def killed_at(*runs: list[StepTrace]) -> list[str]:
     return [fault.removeprefix("kill:1:") for fault in planned(*runs) if fault.startswith("kill")]
 
 
-def test_the_types_take_turns_and_only_informers_get_stale_lists() -> None:
+def test_failed_requests_come_first_and_only_informers_get_stale_lists() -> None:
     steps = [*with_requests(PATCH, CREATE), step(index=2, requests=[])]
     steps[0].requests = [request("list", secret())._replace(allows_stale=True), request("watch", secret())]
     assert planned(steps) == [
-        *(f"{name}:1:create:secrets:1" for name in ("kill", "error", "lost")),
+        "error:1:create:secrets:1",
+        "error:1:patch:configmaps:1",
+        *(f"{name}:1:create:secrets:1" for name in ("kill", "lost")),
         "lag:1:watch:secrets:1",
         *(f"{name}:1:create:secrets:1" for name in ("down", "stale")),
-        *(f"{name}:1:patch:configmaps:1" for name in ("kill", "error", "lost", "down")),
+        *(f"{name}:1:patch:configmaps:1" for name in ("kill", "lost", "down")),
     ]
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from crdkit.explore.plans import copies, names
+from crdkit.explore.plans import copies, drift, names
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import Apply, Release, Scenario, Step
@@ -25,22 +25,22 @@ def planned(applied: Objects, watched: str = "") -> tuple[Samples, Reference]:
 
 
 def test_a_neighbor_gets_its_own_names_and_shares_the_other_objects() -> None:
-    _, neighbor, _ = names.neighbors(*planned(APPLIED))
+    neighbor, *_ = names.neighbors(*planned(APPLIED))
     (objects,) = neighbor.manifests
     assert [obj["metadata"]["name"] for obj in objects] == ["web2-login", "license", "web2"]
     assert objects[-1]["spec"] == {"license": "license", "login": "web2-login", "tlsSecret": "tls2", "image": "web"}
 
 
 def test_another_namespace_is_tried_only_if_the_operator_watches_it() -> None:
-    *_, neighbor = names.neighbors(*planned(APPLIED))
+    _, neighbor, _ = names.neighbors(*planned(APPLIED))
     assert [(obj["kind"], obj["metadata"].get("namespace")) for obj in neighbor.manifests[0]] == [
         ("Namespace", None),
         *[("Secret", "other-team")] * 2,
         ("Kite", "other-team"),
     ]
     assert [history.id for history in names.neighbors(*planned(APPLIED, "default"))] == [
-        "neighbors:existing:Secret:default/tls",
         "neighbors:name",
+        "neighbors:existing:Secret:default/tls",
     ]
 
 
@@ -55,7 +55,7 @@ def test_a_dependency_may_be_in_another_namespace() -> None:
 
 
 def test_a_neighbor_never_has_the_name_of_a_sample() -> None:
-    _, neighbor, _ = names.neighbors(*planned([make("Kite", "a"), make("Kite", "a2")]))
+    neighbor, *_ = names.neighbors(*planned([make("Kite", "a"), make("Kite", "a2")]))
     assert [obj["metadata"]["name"] for obj in neighbor.manifests[0]] == ["a3", "a23"]
 
 
@@ -73,7 +73,7 @@ def test_wherever_the_long_names_are_cut_one_ends_in_a_hyphen() -> None:
 
 
 def test_a_copy_gets_another_node_port() -> None:
-    _, *neighbors = names.neighbors(*planned([make("Kite", spec={"nodePort": 30000})]))
+    *neighbors, _ = names.neighbors(*planned([make("Kite", spec={"nodePort": 30000})]))
     assert [history.manifests[0][-1]["spec"] for history in neighbors] == [{"nodePort": 30037}] * 2
 
 
@@ -82,3 +82,15 @@ def test_a_renamed_sample_keeps_its_spec_and_others_follow_it() -> None:
     samples, _ = planned([first, make("Kite", "backup", spec={"of": "web"})])
     *_, renamed, other = next(history for history in names.renamings(samples) if history.name == "1st").manifests[0]
     assert (renamed["metadata"]["name"], renamed["spec"], other["spec"]) == ("1st", first["spec"], {"of": "1st"})
+
+
+def test_a_custom_resource_that_a_sample_names_can_arrive_late() -> None:
+    pools = [make("Pool", name) | {"apiVersion": "example.com/v1"} for name in ("main", "unused")]
+    histories = drift.plan(*planned([*pools, make("Kite", spec={"pool": "main"})]))
+    late = [history.id for history in histories if history.topic == "late"]
+    assert late == ["drift:late:Pool.example.com:default/main"]
+
+
+def test_the_copy_of_a_namespace_has_its_annotations() -> None:
+    samples, _ = planned([make("Namespace", "default", {"annotations": {"team": "a"}}), SAMPLE])
+    assert copies.in_other_namespace(samples)[0][0]["metadata"]["annotations"] == {"team": "a"}

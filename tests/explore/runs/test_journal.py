@@ -133,5 +133,5 @@ def test_a_panic_is_kept_with_its_origin_however_much_output_follows(journal: Jo
     journal.add_output(b"ale()\n\t/src/main.go:9 +0x1d\n")
     for _ in range(3):
         journal.add_output(b"INFO reconciling\n" * 15_000)
-    assert journal.output[0][1:] == ("panic: nil map", "main.scale")
+    assert journal.output[0][1:3] == ("panic: nil map", "main.scale")
     assert len(journal.output) == 20_001

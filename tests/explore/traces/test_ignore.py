@@ -7,6 +7,7 @@ import pytest
 from crdkit.apimachinery.meta.paths import METADATA, parse
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.traces.ignore import Ignore, entry_for
+from crdkit.explore.traces.trace import Line
 
 KEY = ObjectKey(GroupKind("example.com", "Kite"), "default", "a")
 PATH = parse("status.conditions[A].status")
@@ -48,7 +49,7 @@ def test_histories(entry: str, matches: bool) -> None:
 
 @pytest.mark.parametrize(("entry", "matches"), [("Log: *license*", True), ("Log: license", False), ("*", False)])
 def test_lines_of_output(entry: str, matches: bool) -> None:
-    assert Ignore([entry]).matches_line("ERROR no license") is matches
+    assert Ignore([entry]).matches_line(Line(0, "ERROR no license")) is matches
 
 
 @pytest.mark.parametrize("key", ["example.com/tier", "a: b", "0", "a]"])

@@ -46,12 +46,12 @@ def test_each_sort_of_difference_with_the_likely_cause_first() -> None:
     terminating = make("Service", "d", {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": ["x"]})
     expected = [kite(phase="Up"), make("Service", "b"), config("1")]
     assert after_fault([expected], [kite(), make("Service", "c"), terminating, config("2")], deleted=[config("2")]) == [
-        "ConfigMap default/a: was deleted and created again",
         'Service default/d: stays terminating, with the finalizers ["x"]',
         "Service default/b: is missing",
         "Service default/c: should not exist",
         'ConfigMap default/a: data.value: "2", expected "1"',
         'Kite.example.com default/a: status.phase: unset, expected "Up"',
+        "ConfigMap default/a: was deleted and created again",
     ]
 
 
@@ -166,7 +166,8 @@ def test_an_unfinished_kopf_handler_is_no_change_marker() -> None:
     ],
 )
 def test_severity_after_an_edit(before: JsonObject, after: JsonObject, severity: str) -> None:
-    assert edit_verdict([before], [before], [after]).failure.severity == severity
+    verdict = edit_verdict([before, secret(size="1")], [before, secret(size="2")], [after, secret(size="2")])
+    assert verdict.failure.severity == severity
 
 
 @pytest.mark.parametrize(("obj", "severity"), [(claim("1Gi"), "error"), (config("1"), "warning")])

@@ -97,7 +97,7 @@ def test_ignored_edits_of_different_fields_have_different_causes() -> None:
         )
         for key in "ab"
     ]
-    assert [candidate.failure.title.inputs for candidate in explored(*traces).candidates()] == [("a",), ("b",)]
+    assert [candidate.first.trace.history.inputs for candidate in explored(*traces).candidates()] == [("a",), ("b",)]
 
 
 def test_a_further_difference_is_not_buried_in_a_known_cause() -> None:

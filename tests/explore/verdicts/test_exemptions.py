@@ -14,7 +14,6 @@ from crdkit.explore.traces.histories import Deletion, InjectedFault, ReferenceRu
 from crdkit.explore.traces.keys import JOB_NAME_LABEL, key_of
 from crdkit.explore.traces.requests import Target
 from crdkit.explore.traces.trace import Failure, Line, Phase, Trace
-from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.exemptions.table import NAMES, STEP_EXEMPTIONS
 from scripts import exemptions_page
@@ -31,7 +30,6 @@ from tests.support.explore.builders import (
     fault,
     kite,
     make,
-    pod,
     repeated,
     request,
     secret,
@@ -73,11 +71,6 @@ def job(image: str, *, is_complete: bool) -> JsonObject:
 
 def database(size: str) -> JsonObject:
     return make("StatefulSet", spec={"volumeClaimTemplates": [{"spec": claim(size)["spec"]}]})
-
-
-def workload(image: str, strategy: str = "RollingUpdate") -> JsonObject:
-    spec = {"template": {"image": image}, "updateStrategy": {"type": strategy}, "replicas": 1}
-    return make("StatefulSet", spec=spec, status={"replicas": 1, "updateRevision": image})
 
 
 def annotated(**annotations: str) -> JsonObject:
@@ -141,14 +134,6 @@ def upgraded(*requests: Any) -> Case:
     return result, trace(Upgrade(1), *steps)
 
 
-def leftover(**fresh_details: Any) -> Case:
-    """Return an edit after which a ConfigMap stays that the fresh create lacks."""
-    objects = [kite(), config("1")]
-    return with_timeout_reference(
-        edited(objects, step([kite()], **fresh_details), objects), objects, output=repeated("usual")
-    )
-
-
 def ignored_edit(status: JsonObject, undone: JsonObject, fresh: JsonObject, **details: Any) -> Case:
     before = [kite(), config("1")]
     return edited(before, [fresh, config("2")], [status, config("1")], [undone, config("1")], **details)
@@ -179,10 +164,6 @@ def with_spec(**spec: Any) -> JsonObject:
 
 
 JOB = job("1", is_complete=False)
-READY_POD = pod("Running", conditions=[{"type": "Ready", "status": "True"}])
-RUNNING = [workload("1"), READY_POD]
-PENDING = [workload("2"), pod("Pending")]
-GATED = [workload("2"), pod("Running")]
 LOG = ("Starting True", "Error True", "Starting True")
 CASES: dict[str, tuple[Callable[[], Case], ...]] = {
     # Each key begins with the name of an exemption. Its first trace is exempted, and the others fail.
@@ -282,7 +263,7 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
     ),
     "kept-data": (
         lambda: edited([kite(), claim("1Gi")], [kite()], [kite(), claim("1Gi")]),
-        leftover,
+        lambda: edited([kite(), config("1")], [kite()], [kite(), config("1")]),
         lambda: (evaluator([kite()]), fault([kite(), secret()])),
     ),
     "record-of-work: a Job": (
@@ -342,20 +323,6 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: down({"ownerReferences": [{"uid": "Kite-b"}]}, make("Kite", "b")),
     ),
     "installed-manifest": (upgraded, lambda: upgraded(request("update", config("old")))),
-    "fresh-create-fails": (
-        lambda: leftover(output=repeated("the size is invalid")),
-        lambda: leftover(output=repeated("cannot report metrics", 1)),
-        lambda: leftover(output=repeated("usual")),
-    ),
-    "blocked-rollout": (
-        lambda: edited([*RUNNING, config("1")], [*PENDING, config("2")], [*PENDING, config("1")]),
-        lambda: edited(RUNNING, PENDING, RUNNING),
-        lambda: edited(RUNNING, PENDING, PENDING, PENDING),
-    ),
-    "blocked-rollout: a readiness gate": (
-        lambda: edited([*RUNNING, config("1")], [*GATED, config("2")], [*GATED, config("1")]),
-        lambda: edited(RUNNING, GATED, RUNNING),
-    ),
     "needs-application": (lambda: unreachable("usual"), lambda: unreachable("dial tcp 10.0.0.2:5432")),
     "pending-retry": (
         lambda: retrying(1, "2027-01-15T08:01:00+00:00"),
@@ -363,12 +330,6 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: retrying(1, "2027-01-15T08:00:10"),
         lambda: retrying(1, None),
         lambda: retrying(1, "2027-01-15T08:01:00+00:00", secret(), secret()),
-    ),
-    "declined-in-status": (
-        lambda: ignored_edit(kite(note="cannot shrink"), kite(), kite()),
-        lambda: ignored_edit(kite(level="error"), kite(), kite(level="error")),
-        lambda: ignored_edit(kite(last="update"), kite(last="update"), kite()),
-        lambda: ignored_edit(kite(note="failed"), kite(), kite(), requests=[request("update", config("2"), 422)]),
     ),
     "rewritten-spec": (
         lambda: changed(with_spec(size=1), with_spec(size=2, limit=4), with_spec(size=2, limit=2)),
@@ -383,7 +344,9 @@ def evaluate(case: Case, disabled: str = "") -> tuple[set[str], bool]:
     source.policy = source.policy._replace(disabled=frozenset([disabled]))
     source.learn_from(evaluated)
     verdict = source.evaluate(evaluated)
-    names = {name for own in verdict.steps for name, _ in own.exempted} | {own.exemption for own in verdict.steps}
+    names = {name for own in verdict.steps for name, _ in own.exempted} | {
+        own.inconclusive.partition(":")[0] for own in verdict.steps
+    }
     assert bool(verdict.inconclusive_step) == any(exemption.name in names for exemption in STEP_EXEMPTIONS)
     return names, verdict.failure is not None
 
@@ -414,24 +377,6 @@ def test_each_exemption_has_a_trace_to_which_it_does_not_apply() -> None:
     assert {case.partition(":")[0] for case, traces in CASES.items() if len(traces) > 1} == set(NAMES)
 
 
-@pytest.mark.parametrize(
-    ("details", "evidence"),
-    [
-        ({"requests": [request("create", config("1"), 422)]}, 'the server rejects "create configmaps default/a": no'),
-        ({"requests": []}, "it creates nothing"),
-    ],
-)
-def test_other_evidence_that_a_fresh_create_fails(details: dict, evidence: str) -> None:
-    source, evaluated = leftover(**details)
-    assert source.evaluate(evaluated).inconclusive_step.inconclusive == f"fresh-create-fails: {evidence}"
-
-
-def test_a_repeated_error_is_no_evidence_without_a_reference_of_equal_length() -> None:
-    objects = [kite(), config("1")]
-    _, has_failed = evaluate(edited(objects, step([kite()], output=repeated("anything")), objects))
-    assert has_failed
-
-
 @pytest.mark.parametrize("is_retrying", [True, False])
 def test_one_failure_to_connect_is_evidence_only_while_a_kopf_handler_is_unfinished(is_retrying: bool) -> None:
     annotations = {"kopf/update": '{"success":false,"failure":false}'} if is_retrying else {}
@@ -439,23 +384,6 @@ def test_one_failure_to_connect_is_evidence_only_while_a_kopf_handler_is_unfinis
     case = ignored_edit(after, kite(), kite(), output=repeated("Cannot connect to host scheduler", 1))
     names, has_failed = evaluate(with_timeout_reference(case, [kite(), config("1")]))
     assert ("needs-application" in names, has_failed) == (is_retrying, not is_retrying)
-
-
-def test_an_operator_must_recover_from_an_edit_that_it_cannot_create() -> None:
-    source, evaluated = leftover(requests=[])
-    evaluated.steps[-1] = replace(evaluated.steps[-1], snapshot=step([kite()]).snapshot)
-    assert source.evaluate(evaluated).failure.differences[0].place == (Rule.MISSING, key_of(config("")), ())
-
-
-@pytest.mark.parametrize(("strategy", "is_exempt"), [("RollingUpdate", True), ("OnDelete", False)])
-def test_only_a_rolling_update_may_be_stuck_on_an_old_pod(strategy: str, is_exempt: bool) -> None:
-    ready = workload("1", strategy)
-    ready["status"]["readyReplicas"] = 1
-    pending = [workload("2", strategy), pod("Pending")]
-    names, has_failed = evaluate(
-        edited([ready, READY_POD], pending, pending, [workload("1", strategy), pod("Pending")])
-    )
-    assert ("blocked-rollout" in names, has_failed) == (is_exempt, not is_exempt)
 
 
 @pytest.mark.parametrize(("code", "severity"), [(409, "warning"), (422, "error")])

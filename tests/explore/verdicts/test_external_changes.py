@@ -36,6 +36,8 @@ def renamed(objects: Objects, **details: Any) -> Verdict:
     """Evaluate a run with another name. The reference has a Service, and says that it is waiting for it."""
     waiting = Message(1, key_of(kite()), "waiting for default/a to start")
     source = evaluator_of([trace(ReferenceRun(0), step([kite(), make("Service")], messages=[waiting]))])
+    plain = Renaming("names:Kite/a:plain", 1, key_of(kite()), "b", "only letters", [])
+    source.add(trace(plain, step([make("Kite", "b"), make("Service", "b")], Phase.EXTERNAL_CHANGE)))
     history = Renaming("names:Kite/a:dot", 1, key_of(kite()), "a.b", "a dot", [])
     return source.evaluate(trace(history, step(objects, Phase.EXTERNAL_CHANGE, **details)))
 
@@ -95,7 +97,7 @@ def test_a_rejection_of_the_spec_says_nothing_about_the_name() -> None:
 def with_neighbor(*values: str, has_acted: bool = True) -> Verdict:
     """Evaluate a run in which a ConfigMap, which is ``a=1`` in the reference, has some values step by step."""
     other = make("Kite", "a2")
-    requests = [request("create", make("Service", "a2"), 201)] if has_acted else []
+    requests = [request("create", other, 201)] if has_acted else []
     steps = [step([kite(), other, config(value)], Phase.EXTERNAL_CHANGE) for value in values]
     history = Neighbor(1, "name", [[other]])
     evaluated = trace(history, step([other], Phase.PREPARATION, requests=requests), *steps)
@@ -121,7 +123,7 @@ def test_only_the_neighbors_own_object_may_be_replaced_after_it_is_gone(owner: s
     first, second = (make("ConfigMap", "shared", {"uid": uid}) for uid in ("old", "new"))
     complaint = Message(1, key_of(kite()), "only one Kite is allowed", is_event=True)
     steps = [
-        step([other], Phase.PREPARATION, requests=[request("create", first, 201)]),
+        step([other], Phase.PREPARATION, requests=[request("create", other, 201)]),
         step([kite(), other, owned(first, make("Kite", owner))], Phase.EXTERNAL_CHANGE, messages=[complaint]),
         step([kite(), owned(second, kite())], Phase.EXTERNAL_CHANGE, deleted=[first]),
     ]

@@ -9,8 +9,8 @@ import pytest
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Failure, Line
-from crdkit.explore.verdicts.soundness import explain
 from tests.support.explore.builders import (
+    RETRYING,
     Objects,
     config,
     evaluator,
@@ -21,6 +21,7 @@ from tests.support.explore.builders import (
     repeated,
     request,
     step,
+    thrown,
     trace,
 )
 
@@ -32,7 +33,7 @@ UNSCHEDULABLE = pod(
     "Pending", conditions=[{"type": "PodScheduled", "reason": "Unschedulable", "message": "0/1 nodes."}]
 )
 TERMINATING = make("ConfigMap", metadata={"deletionTimestamp": "2027-01-15T08:00:00Z", "finalizers": ["slow"]})
-REJECTED = [request("create", config("1"), 403, second) for second in range(3)]
+REJECTED = [request("get", config("1"), 403, second) for second in range(3)]
 
 
 def problem(objects: Objects, *ignore: str, **details: Any) -> str:
@@ -51,7 +52,7 @@ def problem(objects: Objects, *ignore: str, **details: Any) -> str:
         ([CRASHING], {}, "Pod default/a-0 crashes in the container init", "Pod default/a-0"),
         ([UNSCHEDULABLE], {}, "Pod default/a-0 is unschedulable: 0/1 nodes. Add Nodes", "Pod default/a-0"),
         ([TERMINATING], {}, "ConfigMap default/a is still terminating (finalizers: slow)", "ConfigMap"),
-        ([], {"requests": REJECTED}, 'keeps rejecting "create configmaps default/a"', "ConfigMap default/a"),
+        ([], {"requests": REJECTED}, 'keeps rejecting "get configmaps default/a"', "ConfigMap default/a"),
         ([], {"output": repeated("no database")}, "the operator keeps failing: 5 ERROR no database", "Log: *database"),
     ],
 )
@@ -85,6 +86,14 @@ def test_an_operator_that_changes_nothing_is_no_reference() -> None:
         assert evaluator_of([trace(ReferenceRun(0), step([kite()], requests=[]))]).reference
 
 
-def test_an_error_about_the_namespace_file_suggests_in_cluster() -> None:
-    output = [Line(0, "open /var/run/secrets/kubernetes.io/serviceaccount/namespace: no such file or directory")]
-    assert "set inCluster: true" in explain("the operator exited with status 1", [step(output=output)])
+def test_more_time_is_advised_only_if_no_error_explains_an_unfinished_handler() -> None:
+    assert "--recovery-timeout" in problem([RETRYING])
+    message = problem([RETRYING], output=[thrown('OperationalError: could not translate host name "db"')])
+    assert "--recovery-timeout" not in message
+    assert 'host name "db"\nIt cannot reach a host.' in message
+
+
+def test_a_pod_that_waits_for_a_claim_needs_no_nodes() -> None:
+    text = "pod has unbound immediate PersistentVolumeClaims."
+    waiting = pod("Pending", conditions=[{"type": "PodScheduled", "reason": "Unschedulable", "message": text}])
+    assert "Add the claim or its StorageClass" in problem([waiting])

@@ -11,6 +11,7 @@ from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Phase, Trace
 from crdkit.explore.verdicts.waiting import Waiting
 from tests.support.explore.builders import (
+    RETRYING,
     config,
     edit,
     evaluator,
@@ -19,6 +20,7 @@ from tests.support.explore.builders import (
     request,
     secret,
     step,
+    thrown,
     timeout_reference,
     trace,
 )
@@ -82,8 +84,20 @@ def test_a_reference_waits_to_see_whether_a_rejection_is_repeated(waiting: Waiti
 
     assert not may_end(waiting, reference(1, 2))
     assert may_end(waiting, reference(1, 20))
-    with pytest.raises(ExploreError, match="keeps rejecting"):
-        may_end(waiting, reference(3, 4))
+    assert may_end(waiting, reference(3, 4))
+
+
+def test_a_reference_waits_for_a_retry_only_if_another_has_not_failed(waiting: Waiting) -> None:
+    failed = trace(ReferenceRun(0), step([RETRYING], output=[thrown()]))
+    assert may_end(waiting, failed)
+    assert may_end(waiting, trace(ReferenceRun(1), step(RIGHT)))
+    assert not may_end(waiting, failed)
+
+
+def test_a_control_is_not_waited_for(waiting: Waiting) -> None:
+    control = fault(WRONG)
+    waiting.controls.add(control.history.id)
+    assert may_end(waiting, control)
 
 
 def test_a_reference_waits_for_an_operator_that_is_computing(waiting: Waiting) -> None:

@@ -72,6 +72,14 @@ def repeated(text: str, times: int = 6) -> list[Line]:
     return [Line(2 * number, f"{number} ERROR {text}") for number in range(times)]
 
 
+def thrown(exception: str = "KeyError: 'size'", seconds: float = 1) -> Line:
+    return Line(seconds, "ERROR the handler failed", "create (main.py:7)", exception)
+
+
+RETRYING = kite(kopf={"progress": {"create": {"failure": False, "retries": 1, "success": False}}})
+"""A Kite whose kopf handler has failed."""
+
+
 def step(objects: Objects = (), phase: Phase = Phase.SCENARIO, index: int = 1, **details: Any) -> StepTrace:
     snapshot = Snapshot(
         objects=list(objects),
@@ -133,7 +141,10 @@ def edit(
 
 
 def edit_verdict(before: Objects, *arguments: Any, **details: Any) -> Verdict:
-    return evaluator(before).evaluate(edit(before, *arguments, **details))
+    source = evaluator(before)
+    edited = edit(before, *arguments, **details)
+    source.add(edited)
+    return source.evaluate(edited)
 
 
 def remaining(verdict: Verdict) -> list[str]:

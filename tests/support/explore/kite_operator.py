@@ -8,6 +8,7 @@ import socket
 import sys
 import threading
 import time
+import traceback
 import urllib.error
 import urllib.request
 
@@ -100,10 +101,13 @@ def watch(resource):
 def write(kite, resource, obj):
     namespace, name, uid = (kite["metadata"][key] for key in ("namespace", "name", "uid"))
     owner = {"apiVersion": "example.com/v1", "kind": "Kite", "name": name, "uid": uid, "controller": True}
+    owner["blockOwnerDeletion"] = True
     annotations = kite["spec"].get("annotations", {})
     if current := CACHE[resource].get((namespace, name)):
-        if "ignores" in BUGS or "cache" in BUGS:
+        if "only-creates" in BUGS or "cache" in BUGS:
             return
+        if "ignores" in BUGS:  # Only the annotations are updated.
+            obj |= {field: current[field] for field in ("data", "spec") if field in current}
         if "merges" in BUGS:
             annotations = current["metadata"].get("annotations", {}) | annotations
     obj["metadata"] = {"labels": {"kite": name}, "annotations": annotations, "ownerReferences": [owner]}
@@ -121,6 +125,13 @@ def reconcile(kite):
     status = {"observedGeneration": kite["metadata"]["generation"], "error": None}
     if "informer" in BUGS and not keep_claim(kite):
         return
+    if "deletionTimestamp" in kite["metadata"] and "undead" not in BUGS:
+        return
+    if "throws" in BUGS:
+        status["team"] = kite["metadata"]["labels"]["team"]
+    if "scales" in BUGS and once(name):
+        with contextlib.suppress(urllib.error.HTTPError):
+            send("PATCH", "kites", namespace, f"/{name}/scale", {"spec": {"replicas": 1}}, "merge-patch+json")
     write_extras(kite, status)
     if "crashes" in BUGS and spec["lines"] == 2:
         os._exit(3)
@@ -174,6 +185,8 @@ def main():
         if (kite := CACHE["kites"].get(key := WORK.get())) and "idle" not in BUGS:
             try:
                 reconcile(kite)
+            except KeyError:
+                traceback.print_exc()
             except OSError as error:
                 print("ERROR", key, error)
                 threading.Timer(0.3, WORK.put, [key]).start()

@@ -150,8 +150,32 @@ CASES = {
     "ignores": Case(
         "ignores",
         "edits",
-        [f"error: An edit of spec.annotations, spec.nodeSelector or spec.lines has no effect on {_BOTH}"],
+        [
+            "error: An edit of spec.nodeSelector or spec.lines has no effect on StatefulSet default/a and ConfigMap default/a"
+        ],
+        "edits: 2 failed, 3 passed",
+    ),
+    "only-creates": Case(
+        "only-creates",
+        "edits",
+        [f"warning: The operator does not update {_BOTH} after an edit"],
         "edits: 3 failed, 2 passed",
+    ),
+    "throws": Case(
+        "throws", "", ["error: A handler of the operator fails in every fresh install"], "reference: 1 failed"
+    ),
+    "scales": Case(
+        "scales",
+        LINES,
+        ["error: A write to Kite.example.com default/a fails in every fresh install"],
+        "reference: 1 failed; edits: 1 passed",
+    ),
+    "cascades": Case("", "drift:foreground drift:orphan", [], "drift: 2 passed"),
+    "undead": Case(
+        "undead",
+        "drift:foreground",
+        ["error: During a foreground deletion, the operator keeps creating ConfigMap default/a again"],
+        "drift: 1 failed",
     ),
     "echoes": Case(
         "ignores echoes", LINES, [f"error: An edit of spec.lines has no effect on {_BOTH}"], "edits: 1 failed"
@@ -209,7 +233,7 @@ CASES = {
         ["error: After an edit of spec.lines, the operator never stops writing ConfigMap default/a"],
         "edits: 1 failed",
     ),
-    "refuses": Case("refuses", LINES, [], "edits: 1 inconclusive"),
+    "refuses": Case("refuses", LINES, [f"warning: An edit of spec.lines has no effect on {_BOTH}"], "edits: 1 failed"),
     "destroys": Case(
         "destroys", LINES, ["error: After an edit of spec.lines, StatefulSet default/a is missing"], "edits: 1 failed"
     ),
@@ -228,7 +252,7 @@ CASES = {
     "no-drift": Case(
         "no-drift",
         "drift:delete",
-        [f"warning: The operator does not restore a deleted {_BOTH}"],
+        [f"warning: The operator does not repair a deletion of {_BOTH}"],
         "drift: 2 failed",
     ),
     "cache": Case(
@@ -267,7 +291,7 @@ CASES = {
     "lamp-correct": lamp(
         "",
         "edits drift neighbors names",
-        "edits: 2 passed, 1 inconclusive; drift: 15 passed; neighbors: 7 passed; names: 4 passed",
+        "edits: 2 passed, 1 inconclusive; drift: 16 passed; neighbors: 7 passed; names: 5 passed",
     ),
     "lamp-leftover": lamp(
         "leftover",
@@ -285,7 +309,7 @@ CASES = {
         "stale",
         "edits:Lamp/desk:set:spec.color",
         "edits: 1 failed",
-        "error: The pods of Deployment default/desk keep running with their old configuration",
+        "warning: The pods of Deployment default/desk keep running with their old configuration",
     ),
     "lamp-shared-role": lamp(
         "shared-role",
@@ -346,7 +370,7 @@ CASES = {
         "no-repair",
         "drift:change:ClusterRole",
         "drift: 1 failed",
-        "warning: The operator does not repair a manual change to ClusterRole lamp-default-desk",
+        "warning: The operator does not repair a manual change of ClusterRole lamp-default-desk",
     ),
     # Its Lease never expires and its port is fixed. The new release changes the template of the Kite's pods.
     "in-pod": Case(

@@ -49,6 +49,7 @@ _OPAQUE: Final = ("affinity", "securitycontext", "lifecycle", "selector", "value
 """The ends of the names of large embedded types. Their fields are passed on together, so none is added."""
 _POD_FIELDS: Final = frozenset({"terminationMessagePath", "enableServiceLinks", "containerPort"})
 """A field of each of the types Container, PodSpec and ContainerPort."""
+_MAX_ENUM_VALUES: Final = 3
 _USUAL, _CHANGED, _REMOVED, _ADDED, _GUESSED = range(5)
 
 
@@ -58,6 +59,7 @@ class Variation(NamedTuple):
     path: FieldPath
     value: Json
     rank: int = 0
+    is_enum: bool = False
 
     @property
     def field(self) -> str:
@@ -185,6 +187,8 @@ def _vary(sampler: Sampler, node: Node, value: Json, path: FieldPath) -> Iterato
             yield Variation(path / (len(value) - 1), ABSENT, _REMOVED)
         for index, item in enumerate(value[:_MAX_ITEMS]):
             yield from _vary(sampler, node.items or Node(ANY, node.kube), item, path / index)
+    elif node.schema.enum:
+        yield from _enum_values(node, value, path)
     else:
         step = -1 if path[-2:] in _REQUESTS else 1
         changed = _changed(node, value, step)
@@ -231,11 +235,20 @@ def _add(sampler: Sampler, node: Node, path: FieldPath, parents: int) -> Iterato
         yield from _add_fields(sampler, node, alone, path, parents + 1)
     elif parents > _NEAR:
         return
-    elif schema.type in ("boolean", "integer") or schema.enum or (schema.type == "string" and schema.has_default):
+    elif schema.enum:
+        yield from _enum_values(node, schema.default, path)
+    elif schema.type in ("boolean", "integer") or (schema.type == "string" and schema.has_default):
         if (value := _changed(node, _implied(sampler, node))) is not None:
             yield Variation(path, value, _ADDED)
     elif schema.type in ("string", "array") or schema.values or schema.int_or_string:
         yield Variation(path, _new_value(sampler, node), _GUESSED)
+
+
+def _enum_values(node: Node, current: Json, path: FieldPath) -> Iterator[Variation]:
+    """Yield some other values of an enum. Each usually selects another branch of the operator."""
+    others = [value for value in node.schema.enum if value not in (current, None, "")]
+    for value in others[:_MAX_ENUM_VALUES]:
+        yield Variation(path, value, _USUAL, is_enum=True)
 
 
 class _EditChoices(Choices):

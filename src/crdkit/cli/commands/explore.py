@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import signal
 import sys
+import time
 from collections.abc import Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass
@@ -112,7 +113,11 @@ class _Outcome:
     help="The program of the release to upgrade from: IMAGE=COMMAND with --exec, and otherwise a command.",
 )
 @click.option(
-    "--time-limit", type=options.Duration(), default="10m", show_default=True, help="Start no new runs after this time."
+    "--time-limit",
+    type=options.Duration(),
+    default="10m",
+    show_default=True,
+    help="Stop within 30 seconds after this time.",
 )
 @click.option(
     "--recovery-timeout",
@@ -133,7 +138,7 @@ class _Outcome:
 )
 @click.option("--save", type=options.FILE, help="Also write the traces of all runs to this file.")
 @click.option("--load", type=options.FILE, help="Evaluate the traces in a file from --save, and run nothing.")
-@reporting.report_options(fail_on=Severity.WARNING)
+@reporting.report_options(fail_on=Severity.ERROR)
 @options.section(options.CLUSTER, options.kube_version, options.gates, options.simulation_rules)
 @inputs.read_options_without_jobs
 def explore(  # noqa: PLR0913 (one parameter per option)
@@ -225,6 +230,7 @@ def _explore(run_options: _RunOptions, ignore: list[str], disabled: frozenset[st
     from crdkit.explore.report import text
     from crdkit.explore.verdicts.evaluator import Evaluator
 
+    deadline = time.monotonic() + run_options.time_limit
     _check_usage(run_options)
     for number in forwarded_signals():
         signal.signal(number, signal.default_int_handler)
@@ -235,10 +241,10 @@ def _explore(run_options: _RunOptions, ignore: list[str], disabled: frozenset[st
             setup, outcome.evaluator, jobs, progress, lambda found: reporting.write(text.announcement(found), err=True)
         )
         with closing(explorer):
-            explorer.make_references()
+            explorer.make_references(deadline)
             reporting.write(text.describe_reference(outcome.evaluator.reference), err=True)
             try:
-                explorer.explore(outcome.evaluator.exploration.only, run_options.time_limit)
+                explorer.explore(outcome.evaluator.exploration.only)
             except KeyboardInterrupt:
                 outcome.is_interrupted = True
     return outcome
@@ -396,5 +402,6 @@ def _exit_if_incomplete(report: ExplorationReport, outcome: _Outcome) -> None:
         sys.exit(_INTERRUPTED)
     if errors := outcome.evaluator.internal_errors:
         reporting.fail(f"the results are incomplete because of an internal error: {errors[0]}")
-    if not report.findings and (reason := report.why_unchecked()):
+    has_errors = any(finding.severity is Severity.ERROR for finding in report.findings)
+    if not has_errors and (reason := report.why_unchecked()):
         reporting.fail(reason)

@@ -9,7 +9,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.traces.keys import is_custom, key_of
-from crdkit.simulation.objects import labels_of, name_of, with_metadata
+from crdkit.simulation.objects import annotations_of, labels_of, name_of, with_metadata
 
 OTHER_NAMESPACE: Final = "other-team"
 _REFERENCE_ENDINGS: Final = ("name", "ref", "secret", "configmap")
@@ -53,12 +53,13 @@ def in_other_namespace(samples: Samples, created: Collection[ObjectKey] = ()) ->
     names = {key.name: f"{key.name}2" for key in created if key.namespace != home}
     declared = [obj for obj in samples.declared() if obj["kind"] == "Namespace" and name_of(obj) == home]
     labels = {name: value for obj in declared for name, value in labels_of(obj).items()}
+    annotations = {name: value for obj in declared for name, value in annotations_of(obj).items()}
     first, *later = samples.manifests
     copies = []
     for step in (samples.referable() + first, *later):
         namespaced = [obj for obj in step if samples.stored_key(obj).namespace]
         copies.append([_adjusted(with_metadata(obj, namespace=OTHER_NAMESPACE), names) for obj in namespaced])
-    metadata = {"name": OTHER_NAMESPACE, "labels": labels}
+    metadata = {"name": OTHER_NAMESPACE, "labels": labels, "annotations": annotations}
     copies[0].insert(0, {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
     return copies
 

@@ -10,12 +10,15 @@ from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at
+from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.samples.scalars import changed_text, similar
 from crdkit.explore.plans import copies
 from crdkit.explore.plans.samples import Samples, children
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import (
     Addition,
+    CascadingDeletion,
     Deletion,
     Injection,
     LateDependency,
@@ -26,6 +29,7 @@ from crdkit.explore.traces.histories import (
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.secrets import BINARY
 from crdkit.explore.verdicts.reference import Reference
+from crdkit.simulation.objects import uid_of
 
 _NOT_RESTORED: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE, keys.CRD, keys.JOB, keys.REVISION)
 """Data and a record of history cannot be restored, and a Job need not run twice."""
@@ -39,7 +43,7 @@ _PREFERRED_FIELDS: Final = (
 
 
 def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
-    """Return the histories of the check ``drift``: one change and one deletion, which fail most often, and the rest."""
+    """Return the histories of the check ``drift``. Changes and deletions come last, since they mostly find warnings."""
     step = reference.fullest_step()
     restorable = [key for key in children(reference, step) if key.group_kind not in _NOT_RESTORED]
     named = [key for key in restorable if not key.name.endswith("*") and key.group_kind != keys.POD]
@@ -51,22 +55,39 @@ def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
             changes.append(ManualChange(step, key, *change))
         if change := _changed_setting(reference.states[step].first(key)):
             changes.append(ManualChange(step, key, *change))
-    planned: list[PlannedHistory] = [*changes[:1], *deletions[:1]]
     custom = frozenset(map(samples.stored_key, samples.custom))
+    planned: list[PlannedHistory] = []
+    if samples.can_be_repeated:
+        planned += _before_the_samples(samples, reference)
+    planned += _cascading_deletions(custom, reference, step)
     if named:
         planned.append(Addition(step, "annotation", frozenset(named), custom))
     if workloads := [key for key in named if keys.has_rollouts(reference.states[step].first(key))]:
         planned.append(Addition(step, "container", frozenset(workloads), custom))
-    if samples.can_be_repeated:
-        planned += _before_the_samples(samples, reference)
-    return planned + [history for row in zip_longest(changes[1:], deletions[1:]) for history in row if history]
+    return planned + [history for row in zip_longest(changes, deletions) for history in row if history]
+
+
+def _cascading_deletions(samples: frozenset[ObjectKey], reference: Reference, step: int) -> Iterator[CascadingDeletion]:
+    """Yield a foreground deletion if a child can prolong it, and an orphan deletion if the samples own any."""
+    state = reference.states[step]
+    uids = {uid_of(state.first(key)) for key in samples & state.keys}
+    owners = {}
+    for key in children(reference, step):
+        for owner in items_at(state.first(key), "metadata", "ownerReferences"):
+            if owner["uid"] in uids:
+                owners[key] = owner
+    blocking = [key for key, owner in owners.items() if owner.get("blockOwnerDeletion") and not key.name.endswith("*")]
+    if blocking:
+        yield CascadingDeletion(step, samples, held=blocking[-1])
+    if owners:
+        yield CascadingDeletion(step, samples)
 
 
 def _before_the_samples(samples: Samples, reference: Reference) -> Iterator[PlannedHistory]:
     """Yield the histories that create the samples in their own way."""
     step = samples.last_step
-    for dependency in samples.dependencies():
-        yield LateDependency(step, key_of(dependency), dependency)
+    for dependency in (*samples.dependencies(), *samples.referenced()):
+        yield LateDependency(step, samples.stored_key(dependency), dependency)
     if manifests := copies.in_other_namespace(samples):
         yield NamespaceDeletion(step, copies.OTHER_NAMESPACE, manifests)
     state = reference.states[step]

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import islice, zip_longest
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.paths import ROOT
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind
@@ -21,9 +23,23 @@ from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Edit
 from crdkit.explore.traces.secrets import BINARY, decoded, to_manifest
 from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.state import State
 
 _BATCH_SIZE: Final = 13
 _MAX_KEYS: Final = 4
+_IMMUTABLE: Final = {
+    "PersistentVolumeClaim": ("spec",),
+    "Deployment": ("spec.selector",),
+    "DaemonSet": ("spec.selector",),
+    "StatefulSet": ("spec.selector", "spec.serviceName", "spec.podManagementPolicy", "spec.volumeClaimTemplates"),
+    "Job": ("spec.template",),
+    "Service": ("spec.clusterIP",),
+    "RoleBinding": ("roleRef",),
+    "ClusterRoleBinding": ("roleRef",),
+}
+"""The fields whose updates the server rejects or limits, by kind. They only decide the order of the edits."""
+_MIN_NAME_LENGTH: Final = 8
+"""Shorter names of fields, such as ``name``, are too common to link a sample's field to a child's."""
 
 
 class EditPlan(NamedTuple):
@@ -40,6 +56,7 @@ def plan(samples: Samples, reference: Reference, kube: KubeVersion) -> EditPlan:
     """
     crds = {defined_kind(crd): crd for crd in reference.traces[0].crds}
     objects = [obj for obj in samples.custom if group_kind(obj) in crds] + samples.dependencies()
+    immutable = list(_immutable_fields(reference.states[samples.last_step]))
     groups = []
     schemas: dict[GroupKind, Node] = {}
     varied: dict[GroupKind, list[Variation]] = {}
@@ -47,12 +64,12 @@ def plan(samples: Samples, reference: Reference, kube: KubeVersion) -> EditPlan:
         kind = group_kind(obj)
         if kind in crds:
             sampler = Sampler(_in_one_version(crds[kind], obj["apiVersion"], kube), obj["apiVersion"])
-            found = variations(obj, sampler)
+            found = _likeliest_first(variations(obj, sampler), obj, immutable)
             schemas.setdefault(kind, sampler.root)
             varied.setdefault(kind, []).extend(variation for variation, _ in found)
         else:
             found = list(islice(_data_variations(obj), _MAX_KEYS))
-        groups.append([_edit(samples, name, variation, edited) for variation, edited in found])
+        groups.append(list(_numbered(_edit(samples, name, variation, edited) for variation, edited in found)))
     unedited = {str(kind): unvaried_fields(schema, varied[kind]) for kind, schema in schemas.items()}
     edits = [edit for row in zip_longest(*groups) for edit in row if edit]
     if jobs := reference.transient_jobs(samples.last_step):
@@ -66,6 +83,47 @@ def batch_size(samples: Samples, reference: Reference) -> int:
     steps = reference.traces[0].steps[1 : samples.last_step + 1]
     written = {request.target.namespace for step in steps for request in step.requests if request.changed}
     return _BATCH_SIZE if namespace and written <= {namespace} else 1
+
+
+def _immutable_fields(state: State) -> Iterator[tuple[FieldPath, Json]]:
+    """Yield the path and the value of each scalar in the objects that cannot be updated freely."""
+    for key in state.keys:
+        for path in map(paths.parse, _IMMUTABLE.get(key.group_kind.kind, ())):
+            yield from paths.scalars(paths.get(state.first(key), path), path)
+
+
+def _likeliest_first(
+    found: list[tuple[Variation, JsonObject]], sample: JsonObject, immutable: list[tuple[FieldPath, Json]]
+) -> list[tuple[Variation, JsonObject]]:
+    """Return some variations in turn: one that probably reaches an ``immutable`` field, one of an enum, and another.
+
+    A field probably reaches one that has its value, or whose name begins with its own.
+    """
+    values = {value for _, value in immutable if isinstance(value, str)}
+    names = {str(step) for path, _ in immutable for step in path}
+    reaching = []
+    enums = []
+    others = []
+    for variation, edited in found:
+        name = str(variation.path[-1])
+        value = paths.get(sample, variation.path)
+        has_name = len(name) >= _MIN_NAME_LENGTH and any(other.startswith(name) for other in names)
+        has_value = isinstance(value, str) and value in values
+        if (has_name or has_value) and isinstance(variation.value, str | list):
+            reaching.append((variation, edited))
+        elif variation.is_enum:
+            enums.append((variation, edited))
+        else:
+            others.append((variation, edited))
+    return [entry for row in zip_longest(reaching, enums, others) for entry in row if entry]
+
+
+def _numbered(edits: Iterable[Edit]) -> Iterator[Edit]:
+    """Yield some edits with different IDs. The second value for a field gets the suffix ``:2``."""
+    counts: Counter[str] = Counter()
+    for edit in edits:
+        counts[edit.id] += 1
+        yield edit if counts[edit.id] == 1 else replace(edit, id=f"{edit.id}:{counts[edit.id]}")
 
 
 def _edit(samples: Samples, name: str, variation: Variation, edited: JsonObject) -> Edit:

@@ -21,20 +21,26 @@ _UPDATES: Final = ("update", "patch")
 
 
 def plan(reference: Reference) -> list[InjectedFault]:
-    """Return the faults, with their types in turn. Within a type, creates and deletes come first."""
+    """Return the faults: first a failed request for each write, then the other types in turn.
+
+    Within a type, creates and deletes come first.
+    """
     traces = reference.traces
     counts = Counter(write for trace in traces for write in _writes(trace, reference.masks))
     # An update that only some runs made depends on timing, so that a fault would rarely meet it.
     writes = [write for write, count in counts.items() if count == len(traces) or write.target.verb not in _UPDATES]
     distinct = {write for trace in traces for write in _without_middles(list(_writes(trace, reference.masks)))}
     writes = [write for write in writes if write in distinct]
-    writes.sort(key=lambda write: (write.target.verb in _UPDATES, write.step == 0, write.number))
     requests = [request for trace in traces for step in trace.steps for request in step.requests]
+    creates = {request.target for request in requests if request.is_create}  # An apply is a patch.
+    writes.sort(
+        key=lambda write: (write.step == 0, write.target.verb in _UPDATES and write.target not in creates, write.number)
+    )
     watched = {request.target.group_resource for request in requests if request.target.verb == "watch"}
     stale_lists = {request.target.group_resource: request for request in requests if request.allows_stale}
     last_step = len(reference.states) - 1
 
-    planned = [replace(write, type=name) for name in ("kill", "error", "lost") for write in writes]
+    planned = [replace(write, type=name) for name in ("kill", "lost") for write in writes]
     planned += [replace(write, type="down") for write in writes if write.step < last_step]
     for (step, resource), write in {(write.step, write.target.group_resource): write for write in writes}.items():
         if resource in stale_lists:
@@ -44,7 +50,8 @@ def plan(reference: Reference) -> list[InjectedFault]:
     planned += _rewinds(reference, list(stale_lists.values()))
     planned += _discovery(traces[0].steps[0], requests)
     by_type = [[fault for fault in planned if fault.type == name] for name in FAULT_TYPES]
-    return [fault for row in zip_longest(*by_type) for fault in row if fault]
+    errors = [replace(write, type="error") for write in writes]
+    return errors + [fault for row in zip_longest(*by_type) for fault in row if fault]
 
 
 def _writes(trace: Trace, masks: Masks) -> Iterator[InjectedFault]:

@@ -17,7 +17,8 @@ from crdkit.explore.traces.histories import ExistingObject, Neighbor, PlannedHis
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import name_of, with_labels
 
-_UNUSUAL_NAMES: Final = {
+_NAMES: Final = {
+    "plain": ("only letters", "other"),
     "long": ("63 characters", "-".join("long" * 8)),
     "dot": ("a dot", "with.dot"),
     "digit": ("a leading digit", "1st"),
@@ -26,6 +27,7 @@ _UNUSUAL_NAMES: Final = {
 """The name of a custom resource is any DNS subdomain. Many other names and all label values are more limited.
 
 Wherever an operator cuts the long names, one of them ends in a hyphen, which no name or label value may.
+The plain name is the control.
 """
 _NOT_MADE_BY_USERS: Final = (keys.POD, keys.JOB, keys.REVISION, keys.VOLUME, keys.CRD)
 _LABEL: Final = "made-by"
@@ -33,20 +35,18 @@ _ALLOCATED: Final = ("clusterIP", "clusterIPs", "volumeName")
 
 
 def neighbors(samples: Samples, reference: Reference) -> Iterator[PlannedHistory]:
-    """Yield the histories of the check ``neighbors``. One existing object comes first, since that fails most often."""
+    """Yield the histories of the check ``neighbors``. Existing objects come last, since they mostly find warnings."""
     if not samples.can_be_repeated:
         return
     step = samples.last_step
     created = children(reference, step)
-    existing = list(_existing_objects(created, reference, step))
-    yield from existing[:1]
     taken = set(map(name_of, samples.custom))
     number = next(number for number in count(2) if taken.isdisjoint(f"{name}{number}" for name in taken))
     new_names = {name: f"{name}{number}" for name in taken}
     yield Neighbor(step, "name", copies.renamed(samples, new_names, created))
     if manifests := copies.in_other_namespace(samples, created):
         yield Neighbor(step, "namespace", manifests)
-    yield from existing[1:]
+    yield from _existing_objects(created, reference, step)
 
 
 def _existing_objects(created: Sequence[ObjectKey], reference: Reference, step: int) -> Iterator[ExistingObject]:
@@ -71,7 +71,7 @@ def renamings(samples: Samples) -> Iterator[Renaming]:
     for obj in samples.custom:
         by_kind.setdefault(group_kind(obj), obj)
     firsts = list(by_kind.values())
-    for label, (description, name) in _UNUSUAL_NAMES.items():
+    for label, (description, name) in _NAMES.items():
         for sample, name_in_id in zip(firsts, samples.names_in_ids(firsts), strict=True):
             manifests = copies.renamed(samples, {name_of(sample): name})
             key = samples.stored_key(sample)

@@ -17,6 +17,8 @@ class Plan(NamedTuple):
     """The histories to try, and how many edits can share a run."""
 
     histories: list[PlannedHistory]
+    unselected: list[PlannedHistory]
+    """The histories that ``--only`` leaves out. They can still serve as controls."""
     batch_size: int
     unedited: dict[str, list[str]]
     """The fields without an edit by kind, unless ``--only`` has left out edits."""
@@ -45,9 +47,10 @@ def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
         is_history = ":" in selector and not selector.startswith("reference")
         if is_history and not any(_selects(selector, history) for history in planned):
             raise ExploreError(f"no history matches --only {selector}")
-    if only:
-        planned = [history for history in planned if any(_selects(selector, history) for selector in only)]
-    return Plan(planned, edits.batch_size(samples, reference), unedited, list(_omissions(samples, reference, only)))
+    selected = [history for history in planned if not only or any(_selects(selector, history) for selector in only)]
+    unselected = [history for history in planned if history not in selected]
+    omissions = list(_omissions(samples, reference, only))
+    return Plan(selected, unselected, edits.batch_size(samples, reference), unedited, omissions)
 
 
 def _omissions(samples: Samples, reference: Reference, only: Sequence[str]) -> Iterator[str]:

@@ -77,6 +77,16 @@ class Samples:
                 found[key] = with_metadata(obj, namespace=key.namespace)
         return list(found.values())
 
+    def referenced(self) -> list[JsonObject]:
+        """Return the user's custom resources whose name is in the spec of a sample of another kind."""
+        found = []
+        for obj in self.declared():
+            specs = [sample.get("spec") for sample in self.custom if group_kind(sample) != group_kind(obj)]
+            is_named = any(value == name_of(obj) for _, value in paths.scalars(specs))
+            if is_named and needs_operator(obj, self._setup.kube):
+                found.append(with_metadata(obj, namespace=object_key(obj).namespace))
+        return found
+
     def namespace_to_copy(self) -> str:
         """Return the one namespace of the samples if the operator would see a copy of it, and otherwise ""."""
         namespaces = {key_of(obj).namespace for obj in self._applied if group_kind(obj) != keys.NAMESPACE}

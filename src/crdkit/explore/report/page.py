@@ -71,6 +71,7 @@ def _finding(finding: FailureGroup, report: ExplorationReport) -> str:
     parts = [
         f"<p>{escape(str(first.history))}</p><h3>After {escape(finding.step.title)}</h3>",
         _lines(map(str, first.differences)),
+        f"<p>{escape(str(finding.evidence))} {escape(finding.advice)}</p>",
         f"<p>{escape(finding.explanation)}</p>",
     ]
     if others:

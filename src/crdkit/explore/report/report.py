@@ -14,15 +14,18 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.explore.report import timeline
 from crdkit.explore.traces.ignore import entry_for
 from crdkit.explore.traces.keys import describe
-from crdkit.explore.traces.output import is_panic, logged_errors, signature_of, summarize
+from crdkit.explore.traces.output import describe_line, is_panic, logged_errors, signature_of
 from crdkit.explore.traces.trace import Exploration, Phase, StepTrace, Trace
 from crdkit.explore.verdicts import invariants
-from crdkit.explore.verdicts.differences import Difference
+from crdkit.explore.verdicts.advice import advice_for
+from crdkit.explore.verdicts.differences import FAILURES_OF_REFERENCE, Difference
 from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
+from crdkit.explore.verdicts.harms import Evidence
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.verdict import StepVerdict
 
 _MAX_ACCEPTING_ENTRIES: Final = 4
+_MAX_PATTERN_LENGTH: Final = 60
 _LAST_LINES: Final = 4
 _WHY: Final = "An operator should bring its objects into the desired state, whatever has happened before."
 _FIX: Final = "Replay the history and correct the operator, or accept the finding with --ignore."
@@ -39,6 +42,9 @@ class FailureGroup:
     """Such as ``Error 1``."""
     severity: Severity
     title: str
+    evidence: Evidence
+    advice: str
+    """For a failure of the references, its likely cause, if that is known."""
     results: list[Result]
     trace: Trace
     step: StepTrace
@@ -57,6 +63,8 @@ class FailureGroup:
         """
         steps = [step for result in self.results if result.verdict for step in result.verdict.steps]
         differences = [difference for step in steps if step.has_failed for difference in step.differences]
+        if all(found.rule in FAILURES_OF_REFERENCE for found in differences):
+            return list(dict.fromkeys(map(_entry_for_failure, differences)))
         if all(found.path or found.rule in invariants.RULES for found in differences):
             entries = dict.fromkeys(entry_for(found.key, found.ignored_as) for found in differences if found.key)
             if len(entries) <= _MAX_ACCEPTING_ENTRIES or self.results[0].history.check == "reference":
@@ -81,6 +89,8 @@ class ExplorationReport:
         """The objects with data that the references leave after the deletion of the samples."""
         self.omissions = [*self.exploration.omissions, *_late_objects(self.reference)]
         """A description of each thing that could not be checked, with the reason."""
+        if self.reference.is_broken:
+            self.omissions.append("All histories, since there is no working fresh install to compare them with")
         self.unchecked_errors = self._coverage().unchecked_errors() if fail_on_unchecked else []
         self._apply_baseline(accepts)
         self.findings: list[FailureGroup] = []
@@ -114,14 +124,17 @@ class ExplorationReport:
         return uses
 
     def why_unchecked(self) -> str:
-        """Return why an exploration without findings is no pass, or an empty string."""
+        """Return why an exploration without errors is no pass, or an empty string."""
+        if self.reference.is_broken:
+            return "nothing was checked, since the fresh install fails"
+        planned = [result for result in self.results if result.history.check != "reference"]
         asked = [selector for selector in self.exploration.only if not selector.startswith("reference")]
-        if asked and not self.results:
+        if asked and not planned:
             return f"there is no history to try for --only {asked[0]}"
         unchecked = self.with_status(Status.INCONCLUSIVE, Status.NOT_TRIED)
         if any(result.history.check == "upgrade" for result in unchecked):
             return "the upgrade was not checked"
-        if self.results and len(unchecked) == len(self.results):
+        if self.results and all(result in unchecked for result in planned or self.results):
             return "nothing was checked"
         return ""
 
@@ -145,6 +158,8 @@ class ExplorationReport:
                 text = message
                 if is_panic(difference.detail):  # An entry for one panic must not accept another.
                     text = f"{message}: {signature_of(difference.detail)}"
+                elif difference.rule in FAILURES_OF_REFERENCE:
+                    text = f"{message}: {signature_of(difference.detail.partition(' (')[0])}"
                 entries[Finding(subject, outline.line, severity, field, text, difference.rule.value)] = None
         return list(entries)
 
@@ -180,6 +195,7 @@ class ExplorationReport:
         rule = group.results[0].differences[0].rule.value
         details = {
             "history": str(result.history),
+            "evidence": str(_failure(result).evidence),
             "differences": list(map(str, result.differences)),
             "replay": self._replay(result),
             "accept": group.accepting_options,
@@ -197,27 +213,40 @@ class ExplorationReport:
         assert first.step is not None
         assert candidate is not None
         attempts = candidate.attempts[first.history.id]
+        is_reference = first.history.check == "reference"
         return FailureGroup(
             label=label,
             severity=first.step.severity,
             title=str(first.step.title.merged(_failure(result).title for result in results)),
+            evidence=first.step.evidence,
+            advice=advice_for(first.differences[0].detail, self.exploration) if is_reference else "",
             results=list(results),
             trace=first.verdict.trace,
             step=first.step.step,
             reruns=len(attempts) - 1,
             recurrences=candidate.recurrences(attempts),
             explanation=timeline.decisive_write(first.verdict.trace, first.step, self.reference.traces[0]),
-            last_output=self._last_output(first.step.step),
+            last_output=_last_output(first.step.step, set() if is_reference else self.reference.errors),
             replay=self._replay(first),
         )
 
-    def _last_output(self, step: StepTrace) -> list[str]:
-        """Return the last errors in a step that no reference has, or after a crash its last lines."""
-        errors = logged_errors(step.output)
-        lines = sorted(errors[signature][-1] for signature in errors.keys() - self.reference.errors)
-        if step.failure and step.failure.is_crash:
-            lines = step.output
-        return [summarize(line.text) for line in lines[-_LAST_LINES:]]
+
+def _last_output(step: StepTrace, usual: set[str]) -> list[str]:
+    """Return the last errors in a step whose signatures are not ``usual``, or after a crash its last lines."""
+    errors = logged_errors(step.output)
+    lines = sorted(errors[signature][-1] for signature in errors.keys() - usual)
+    if step.failure and step.failure.is_crash:
+        lines = step.output
+    return list(map(describe_line, lines[-_LAST_LINES:]))
+
+
+def _entry_for_failure(difference: Difference) -> str:
+    """Return the value of ``--ignore`` that accepts an exception or a failed write in a fresh install."""
+    if difference.key:
+        return entry_for(difference.key, difference.ignored_as)
+    place, _, message = difference.detail.partition(": ")
+    text = message[:_MAX_PATTERN_LENGTH].replace("'", "?")  # Quotes would make the option hard to read.
+    return f"Log: *{text or place.split()[0]}*"
 
 
 def command_line(exploration: Exploration, arguments: Sequence[str]) -> str:
@@ -240,7 +269,7 @@ def _by_root(failed: Sequence[Result]) -> list[list[Result]]:
         failed, key=lambda result: not result.candidate or result.candidate.first is not result.verdict
     ):
         assert result.candidate is not None
-        roots = {*_failure(result).roots, (_failure(result).severity, result.candidate.cause)}
+        roots = {*_failure(result).roots, (_failure(result).evidence, result.candidate.cause)}
         related = [group for group in groups if not roots.isdisjoint(group[0])]
         if not related:
             groups.append((roots, [result]))
@@ -252,7 +281,13 @@ def _by_root(failed: Sequence[Result]) -> list[list[Result]]:
             members += other[1]
         first_roots |= roots
         members.append(result)
-    return sorted((members for _, members in groups), key=lambda members: _failure(members[0]).severity)
+    return sorted((members for _, members in groups), key=lambda members: _importance(members[0]))
+
+
+def _importance(result: Result) -> tuple[Severity, bool, bool, bool]:
+    """Return a sort key that puts what every user meets first, and unusual names and conventions last."""
+    check = result.history.check
+    return _failure(result).severity, _failure(result).is_convention, check != "reference", check == "names"
 
 
 def _late_objects(reference: Reference) -> Iterator[str]:

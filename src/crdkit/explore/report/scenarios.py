@@ -10,9 +10,11 @@ from typing import Final
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.report import escaping
+from crdkit.checkers.report.findings import Severity
 from crdkit.explore.report.report import ExplorationReport, FailureGroup, command_line
 from crdkit.explore.traces.histories import History, InjectedFault
 from crdkit.explore.verdicts import invariants
+from crdkit.explore.verdicts.differences import FAILURES_OF_REFERENCE
 
 _MAX_NAME_LENGTH: Final = 200
 
@@ -38,28 +40,36 @@ def _file_name(finding: FailureGroup) -> str:
 
 
 def render(finding: FailureGroup, report: ExplorationReport, path: Path) -> str:
-    """Return a scenario, to be saved at ``path``, that ends with the step of a finding and tries only its history."""
+    """Return a scenario, to be saved at ``path``, that has the steps and all the histories of a finding."""
     exploration = report.exploration
     # A scenario in which the operator does nothing cannot be explored.
-    active = next(step.index for step in report.reference.traces[0].steps[1:] if step.has_writes)
-    steps = exploration.steps[: max(finding.step.index, active) + 1]
+    active = next((step.index for step in report.reference.traces[0].steps[1:] if step.has_writes), 1)
+    failed = [result.step.step.index for result in finding.results if result.step]
+    steps = exploration.steps[: max(active, *failed) + 1]
     content = exploration.settings | {
         "setup": _relative(exploration.settings.get("setup", []), path.parent),
         "steps": [entry for step in steps for entry in step.entries],
-        "only": [_selector(finding.results[0].history)],
+        "only": list(dict.fromkeys(_selector(result.history) for result in finding.results)),
     }
     if finding.results[0].history.check != "reference" and (entries := _violations_of_references(report)):
         content["ignore"] = [*content.get("ignore", ()), *entries]
-    comments = [f"{finding.title}.", command_line(exploration, [str(path), *exploration.options])]
+    arguments = [str(path), *exploration.options]
+    if finding.severity is Severity.WARNING:
+        arguments += ["--fail-on", "warning"]
+    comments = [f"{finding.title}.", command_line(exploration, arguments)]
     return "".join(f"# {escaping.terminal(line, whole=True)}\n" for line in comments) + yaml.encode(content).decode()
 
 
 def _violations_of_references(report: ExplorationReport) -> list[str]:
-    """Return entries of ``ignore`` for the invariants that a fresh install violates, which have tests of their own."""
+    """Return entries of ``ignore`` for the findings in a fresh install, which have tests of their own."""
     results = [result for finding in report.findings for result in finding.results]
     differences = [found for result in results if result.history.check == "reference" for found in result.differences]
     violations = [found for found in differences if found.rule in invariants.RULES]
-    return sorted({f"{found.key.group_kind.kind}: {found.rule.value}" for found in violations if found.key})
+    entries = {f"{found.key.group_kind.kind}: {found.rule.value}" for found in violations if found.key}
+    for finding in report.findings:
+        if finding.results[0].differences[0].rule in FAILURES_OF_REFERENCE:
+            entries.update(finding.accepting_entries)
+    return sorted(entries)
 
 
 def _selector(history: History) -> str:

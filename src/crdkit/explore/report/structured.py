@@ -30,6 +30,8 @@ def _finding_json(finding: FailureGroup) -> JsonObject:
     return {
         "severity": finding.severity.value,
         "title": finding.title,
+        "evidence": str(finding.evidence),
+        "advice": finding.advice,
         "history": str(first.history),
         "step": finding.step.title,
         "differences": list(map(str, first.differences)),

@@ -16,7 +16,7 @@ from crdkit.explore.report.report import ExplorationReport, FailureGroup
 from crdkit.explore.traces.fields import sorted_fields, without_times
 from crdkit.explore.traces.histories import CHECKS
 from crdkit.explore.traces.keys import JOB, describe, key_of
-from crdkit.explore.traces.output import logged_errors, summarize
+from crdkit.explore.traces.output import describe_line, logged_errors
 from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.evaluator import Candidate, Result, Status
 from crdkit.explore.verdicts.reference import Reference
@@ -61,7 +61,7 @@ def describe_reference(reference: Reference) -> str:
     errors = logged_errors(line for step in trace.steps for line in step.output).values()
     if errors:
         total = counted(sum(map(len, errors)), "error")
-        lines.append(f"  The operator logged {total}. The most frequent: {summarize(max(errors, key=len)[-1].text)}")
+        lines.append(f"  The operator logged {total}. The most frequent: {describe_line(max(errors, key=len)[-1])}")
     lines += [f"  Not simulated: {gap}" for gap in trace.gaps]
     return _joined(lines)
 
@@ -78,10 +78,10 @@ def varying_fields(reference: Reference) -> dict[str, list[str]]:
 
 
 def announcement(finding: Candidate) -> str:
-    """Return the lines that are printed when a finding is confirmed."""
-    failure = finding.failure
-    article = "an" if failure.severity is Severity.ERROR else "a"
-    return _joined([f"Found {article} {failure.severity}: {failure.title}.", f"  {finding.first.trace.history}"])
+    """Return the lines that are printed when an error is confirmed."""
+    history = finding.first.trace.history
+    detail = finding.failure.differences[0] if history.check == "reference" else history
+    return _joined([f"Found an error: {finding.failure.title}.", f"  {detail}"])
 
 
 def render(report: ExplorationReport) -> str:
@@ -115,8 +115,7 @@ def describe_finding(finding: FailureGroup) -> str:
     first, *others = finding.results
     lines = [f"{finding.label}: {finding.title}.", f"  {first.history}", f"  After {finding.step.title}:"]
     lines += _indented(_shortened(list(map(str, first.differences))))
-    if finding.explanation:
-        lines.append(f"  {finding.explanation}")
+    lines += [f"  {text}" for text in (str(finding.evidence), finding.advice, finding.explanation) if text]
     if finding.reruns:
         lines.append(f"  Recurred in {finding.recurrences} of {counted(finding.reruns, 'rerun')}.")
     same_cause = []
@@ -131,6 +130,9 @@ def describe_finding(finding: FailureGroup) -> str:
         "Last output": finding.last_output,
         "Same cause": same_cause,
     }
+    if first.step and first.step.is_convention:
+        objects = sorted({difference.subject for result in others for difference in result.differences})
+        sections = {f"Also in {counted(len(others), 'other history')}, with": _shortened(objects)}
     for title, content in sections.items():
         if content:
             lines += [f"  {title}:", *_indented(content)]
@@ -148,7 +150,7 @@ def summary(report: ExplorationReport) -> str:
         if counts:
             outcomes = ", ".join(f"{counts[status]} {status}" for status in Status if counts[status])
             lines.append(f"{check}: {outcomes}{_rejections(report, check)}")
-        elif check in _NOTHING_TO_TRY and (check in only or not only):
+        elif check in _NOTHING_TO_TRY and (check in only or not only) and not report.reference.is_broken:
             lines.append(f"{check}: none, since {_NOTHING_TO_TRY[check]}")
         if 2 * (counts[Status.NOT_TRIED] + counts[Status.INCONCLUSIVE]) > counts.total():
             mostly_unchecked.append(check)
@@ -157,6 +159,9 @@ def summary(report: ExplorationReport) -> str:
         verdict += f", but less than half of the {' and '.join(mostly_unchecked)} could be checked"
         if report.with_status(Status.NOT_TRIED):
             verdict += ": raise --time-limit"
+    leads = [result for result in report.results if result.is_cut_short and result.step and result.step.evidence.harm]
+    if leads:
+        verdict += f". Signs of an error in {counted(len(leads), 'history')} were not confirmed: see Inconclusive"
     return _joined([*lines, verdict])
 
 

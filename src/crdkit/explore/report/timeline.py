@@ -11,7 +11,7 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.keys import describe, fits
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
-from crdkit.explore.verdicts.differences import Rule
+from crdkit.explore.verdicts.differences import FAILURES_OF_REFERENCE, Rule
 from crdkit.explore.verdicts.verdict import StepVerdict
 
 _LAST_WRITES: Final = 8
@@ -40,7 +40,7 @@ def decisive_write(trace: Trace, failure: StepVerdict, reference: Trace) -> str:
     """Describe the write that best explains the first difference of a step, or say that there was none."""
     key = failure.differences[0].key
     step = failure.step
-    if key is None:
+    if key is None or failure.differences[0].rule in FAILURES_OF_REFERENCE:
         return ""
     if failure.differences[0].rule in (Rule.LEFTOVER, Rule.TAKEN_OVER):
         return _last_write(key, [own for own in trace.steps if own.began <= step.began])

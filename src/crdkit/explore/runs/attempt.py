@@ -146,6 +146,9 @@ class SoleAttempt(Attempt):
         """Perform the steps of the scenario up to ``last``. The attempt fails if one of them times out."""
         for index in range(last + 1):
             self.perform(index)
+            if 0 < index == last:
+                with self.recording_failure():
+                    self.run.watch(self.run.rest)
             self.wait()
             if self.recorder.steps[-1].timed_out:
                 raise StepFailed

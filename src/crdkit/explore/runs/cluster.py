@@ -6,7 +6,7 @@ import secrets
 from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Final
+from typing import Final, Literal
 from urllib.parse import urlsplit
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -55,13 +55,20 @@ class Cluster:
             """The environment of a command that acts as the administrator."""
             self.close = cleanup.pop_all().close
 
-    def delete(self, objects: Sequence[JsonObject], namespace: str = "default") -> None:
+    def delete(
+        self,
+        objects: Sequence[JsonObject],
+        namespace: str = "default",
+        propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
+    ) -> None:
         """Delete the objects that still exist, last first. ``namespace`` is the default. Raises `Rejected`."""
         for obj in reversed(objects):
             metadata = obj["metadata"]
             own_namespace = metadata.get("namespace") or namespace
             try:
-                self.server.delete(str(group_kind(obj)), metadata.get("name", ""), namespace=own_namespace)
+                self.server.delete(
+                    str(group_kind(obj)), metadata.get("name", ""), namespace=own_namespace, propagation=propagation
+                )
             except Rejected as error:
                 if error.code != 404:  # The operator or the garbage collector may have been faster.
                     raise

@@ -24,6 +24,7 @@ from crdkit.explore.traces.histories import Edit
 from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX
 from crdkit.explore.traces.output import is_panic, is_webhook_failure
 from crdkit.explore.traces.trace import Line, Phase
+from crdkit.simulation.objects import annotations_of, labels_of
 from crdkit.testing import Rejected
 
 _LOG_DELAY_SECONDS: Final = 0.25
@@ -67,6 +68,8 @@ class _EditAttempt(Attempt):
         if recorder is self.fresh:
             objects = [self.edit.edited if self._is_sample(obj) else obj for obj in objects]
         self._apply(run, objects)
+        if index == self.edit.step:
+            run.watch(run.rest)
 
     def advance(self) -> bool:
         """Begin the next step of the run with the edit. Return False if there is none. Raises as `create` does."""
@@ -120,8 +123,8 @@ class _EditAttempt(Attempt):
         objects = run.setup.release.objects_for_samples(self._home)
         if not self.namespace:
             return list(filter(self._is_sample, objects))
-        labels = run.server.get("Namespace", self._home)["metadata"]["labels"]
-        metadata = {"name": self.namespace, "labels": labels}
+        home = run.server.get("Namespace", self._home)
+        metadata = {"name": self.namespace, "labels": labels_of(home), "annotations": annotations_of(home)}
         return [{"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}, *objects]
 
     def _apply(self, run: Run, objects: Sequence[JsonObject]) -> None:

@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import value_at
-from crdkit.checkers.manifests.identity import needs_operator, object_key
+from crdkit.checkers.manifests.identity import ObjectKey, needs_operator, object_key
 from crdkit.explore.runs.attempt import SoleAttempt
 from crdkit.explore.runs.run import Run
 from crdkit.explore.traces import histories, keys
@@ -19,6 +19,9 @@ from crdkit.explore.traces.trace import Phase
 from crdkit.testing import AdmissionRequest, Rejected
 
 _SIDECAR: Final = {"name": histories.Addition.name, "image": "example.com/proxy"}
+_FINALIZER: Final = "example.com/hold"
+_HOLD_SECONDS: Final = 4.0
+"""How long a foreground deletion lasts. On a real cluster, pods take at least as long to stop."""
 
 
 def perform(attempt: SoleAttempt, history: histories.ExternalChange) -> None:
@@ -32,6 +35,8 @@ def perform(attempt: SoleAttempt, history: histories.ExternalChange) -> None:
             _inject(attempt, history)
         case histories.NamespaceDeletion():
             _delete_namespace(attempt, history)
+        case histories.CascadingDeletion():
+            _delete_with_cascade(attempt, history)
         case histories.LateDependency():
             _withhold(attempt, history)
         case histories.ExistingObject():
@@ -124,6 +129,32 @@ def _delete_namespace(attempt: SoleAttempt, history: histories.NamespaceDeletion
     _apply(attempt, "creating the samples", history.manifests, Phase.PREPARATION)
     with _step(attempt, "the deletion of the namespace", Phase.EXTERNAL_CHANGE, history.step) as run:
         run.server.delete("Namespace", history.namespace)
+
+
+def _delete_with_cascade(attempt: SoleAttempt, history: histories.CascadingDeletion) -> None:
+    attempt.follow(history.step)
+    with _step(attempt, "the deletion", Phase.EXTERNAL_CHANGE, history.step) as run:
+        samples = [obj for obj in run.journal.objects.values() if key_of(obj) in history.samples]
+        if history.held is None:
+            run.cluster.delete(samples, propagation="Orphan")
+            return
+        _set_finalizer(run, history.held, is_present=True)
+        run.cluster.delete(samples, propagation="Foreground")
+        run.watch(_HOLD_SECONDS)
+        _set_finalizer(run, history.held, is_present=False)
+
+
+def _set_finalizer(run: Run, key: ObjectKey, *, is_present: bool) -> None:
+    """Add or remove `_FINALIZER` in an object, unless the object is gone."""
+    for stored in [obj for obj in run.journal.objects.values() if key_of(obj) == key]:
+        finalizers = [name for name in stored["metadata"].get("finalizers", ()) if name != _FINALIZER]
+        if is_present:
+            finalizers.append(_FINALIZER)
+        try:
+            _patch(run, stored, {"metadata": {"finalizers": finalizers}})
+        except Rejected as error:
+            if error.code != 404:
+                raise
 
 
 def _withhold(attempt: SoleAttempt, history: histories.LateDependency) -> None:

@@ -21,6 +21,7 @@ from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.output import is_panic, last_lines, panic_origin
 from crdkit.explore.traces.requests import Request, Target
 from crdkit.explore.traces.secrets import decoded
+from crdkit.explore.traces.stack_traces import logged_exceptions
 from crdkit.explore.traces.trace import Line, Message, Snapshot
 from crdkit.simulation.objects import digest, is_ready
 from crdkit.testing import Rejected, Server
@@ -114,16 +115,19 @@ class Journal:
         if not lines:
             return
         seconds = self.seconds
-        # The stack trace of a recent panic may continue in the new lines.
+        # The stack trace of a recent panic or exception may continue in the new lines.
         recent = self.output[-_MAX_STACK_LINES:]
         del self.output[-_MAX_STACK_LINES:]
         pending = recent + [Line(seconds, line.decode(errors="replace")) for line in lines]
+        for found in logged_exceptions([line.text for line in pending]):
+            if found.end >= len(recent):  # An older one is known, and its log line may no longer be in view.
+                pending[found.line] = pending[found.line]._replace(origin=found.origin, exception=found.text)
         for index, line in enumerate(pending):
             origin = line.origin
             is_shortened = len(line.text) == _MAX_LINE_LENGTH
             if is_panic(line.text) and not is_shortened:
                 origin = panic_origin([later.text for later in pending[index : index + _MAX_STACK_LINES]])
-            self.output.append(Line(line.seconds, line.text[:_MAX_LINE_LENGTH], origin))
+            self.output.append(line._replace(text=line.text[:_MAX_LINE_LENGTH], origin=origin))
         self.output = last_lines(self.output, _MAX_LINES)
 
     def snapshot(self, namespace: str = "") -> Snapshot:

@@ -65,7 +65,10 @@ class Recorder:
             last_change=changes[-1].seconds if changes else step.began,
             snapshot=self._moved_snapshot(journal.snapshot(self.namespace)),
             requests=[self._moved_request(request) for request in _both_ends(requests)],
-            output=[line._replace(text=self._moved(line.text)) for line in last_lines(output, _MAX_LINES)],
+            output=[
+                line._replace(text=self._moved(line.text), exception=self._moved(line.exception))
+                for line in last_lines(output, _MAX_LINES)
+            ],
             messages=[
                 message._replace(key=self._moved_key(message.key), text=self._moved(message.text))
                 for message in journal.messages.values()

@@ -28,7 +28,9 @@ class Run:
     The methods raise `Crashed` if the operator exits, and `ExploreError` if it does not start.
     """
 
-    def __init__(self, setup: Setup, cluster: Cluster, sleep: Callable[[float], None]) -> None:
+    def __init__(self, setup: Setup, cluster: Cluster, sleep: Callable[[float], None], rest: float) -> None:
+        self.rest = rest
+        """The seconds by which the last step before a change is extended."""
         self.setup = setup
         self.cluster = cluster
         self.server = cluster.server
@@ -86,6 +88,12 @@ class Run:
         if was_starting or self.operator.is_starting:
             return Activity(is_active=True, has_changed=True)
         return activity
+
+    def watch(self, seconds: float) -> None:
+        """Follow the operator for some time, whatever it does."""
+        deadline = time.monotonic() + seconds
+        while time.monotonic() < deadline:
+            self.poll(_POLL_SECONDS)
 
     def settle(self, quiet: float) -> None:
         """Wait until the operator has been idle for ``quiet`` seconds, or is unlikely ever to be."""

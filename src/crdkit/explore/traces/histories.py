@@ -11,6 +11,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import ClassVar, Final
 
+from typing_extensions import override
+
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
@@ -30,13 +32,34 @@ FAULT_TYPES: Final = {
     "discovery": "The server responds with 503 to {request}.",
 }
 _FIELDS_IN_IDS: Final = (
-    re.compile(r"edits:[^:]+:[^:]+:(.+?)(?::[\w*]+)?"),
+    re.compile(r"edits:[^:]+:[^:]+:(.+?)(?::[\w*]+){0,2}"),
     re.compile(r"drift:change:[^:]+:[^\[]+:(.+)", re.DOTALL),
 )
 
 
+class _History:
+    """The properties by which verdicts distinguish histories, with the values that most have."""
+
+    ends_as_reference: ClassVar[bool] = False
+    """Whether an external change must end with the objects of the reference."""
+    obstructs: ClassVar[bool] = False
+    """Whether something may be in the operator's way for good, so that it is right to keep trying."""
+    renames: ClassVar[bool] = False
+    """Whether the samples get other names or another namespace, which the operator may decline."""
+
+    @property
+    def inputs(self) -> tuple[str, ...]:
+        """The field, the sort of name or the action that a title names."""
+        return ()
+
+    @property
+    def keeps_children(self) -> bool:
+        """Whether the user asks for the children to outlive the samples."""
+        return False
+
+
 @dataclass(frozen=True)
-class ReferenceRun:
+class ReferenceRun(_History):
     """One of the runs that follow the scenario and nothing else."""
 
     check: ClassVar[str] = "reference"
@@ -52,7 +75,7 @@ class ReferenceRun:
 
 
 @dataclass(frozen=True)
-class TimeoutReference:
+class TimeoutReference(_History):
     """A reference that waits for the whole recovery timeout after a step. It shows what changes by itself."""
 
     check: ClassVar[str] = "reference"
@@ -68,7 +91,7 @@ class TimeoutReference:
 
 
 @dataclass(frozen=True)
-class Edit:
+class Edit(_History):
     """A change to one field of a sample or of a dependency, which is then undone. ``step`` creates the last sample."""
 
     check: ClassVar[str] = "edits"
@@ -90,15 +113,15 @@ class Edit:
         length = 2 if isinstance(self.path[-1], int) else 1
         return self.sample, self.path[-length:]
 
-    @property
-    def subject(self) -> str:
-        """The field of a sample, or the Secret or ConfigMap."""
-        return format_path(self.path) if is_custom(self.sample) else describe(self.sample)
-
     def lacks_running_job(self, existing: Iterable[ObjectKey]) -> bool:
         """Return whether the edit needs a running Job, although none of its Jobs is among some objects."""
         has_job = any(fits(key, job) for key in existing for job in self.running_jobs)
         return bool(self.running_jobs) and not has_job
+
+    @property
+    @override
+    def inputs(self) -> tuple[str, ...]:
+        return (format_path(self.path) if is_custom(self.sample) else describe(self.sample),)
 
     def __str__(self) -> str:
         moment = " while its Jobs are running" if self.running_jobs else ""
@@ -106,7 +129,7 @@ class Edit:
 
 
 @dataclass(frozen=True)
-class Deletion:
+class Deletion(_History):
     """The deletion of one of the operator's objects after a step. The name in ``key`` ends in ``*`` if it is random."""
 
     check: ClassVar[str] = "drift"
@@ -123,17 +146,23 @@ class Deletion:
         """The kind of the object."""
         return self.key.group_kind
 
+    @property
+    @override
+    def inputs(self) -> tuple[str, ...]:
+        return ("deletion",)
+
     def __str__(self) -> str:
         return f"Someone deletes {describe(self.key)}."
 
 
 @dataclass(frozen=True)
-class ManualChange:
+class ManualChange(_History):
     """A change by hand to one field of one of the operator's objects, after a step."""
 
     check: ClassVar[str] = "drift"
     topic: ClassVar[object] = "change"
     occasion: ClassVar[str] = "After a manual change is repaired"
+    ends_as_reference: ClassVar[bool] = True
     step: int
     key: ObjectKey
     path: FieldPath
@@ -145,12 +174,17 @@ class ManualChange:
         """Such as ``drift:change:ConfigMap:default/web:data.title``."""
         return f"drift:change:{_name_in_id(self.key)}:{format_path(self.path)}"
 
+    @property
+    @override
+    def inputs(self) -> tuple[str, ...]:
+        return ("manual change",)
+
     def __str__(self) -> str:
         return f"Someone changes {format_path(self.path)} in {describe(self.key)}."
 
 
 @dataclass(frozen=True)
-class Addition:
+class Addition(_History):
     """Another client adds an ``annotation`` or a ``container`` to some of the operator's objects, after a step."""
 
     check: ClassVar[str] = "drift"
@@ -177,6 +211,11 @@ class Addition:
         """The beginning of a title."""
         return f"After the addition of another client's {self.added}"
 
+    @property
+    @override
+    def inputs(self) -> tuple[str, ...]:
+        return (self.added,)
+
     def __str__(self) -> str:
         if self.added == "container":
             return "Another client adds a container to the operator's pod templates."
@@ -184,7 +223,7 @@ class Addition:
 
 
 @dataclass(frozen=True)
-class Injection:
+class Injection(_History):
     """A webhook adds a container to each object of some ``kinds``, while the steps up to ``step`` are performed."""
 
     check: ClassVar[str] = "drift"
@@ -199,7 +238,7 @@ class Injection:
 
 
 @dataclass(frozen=True)
-class NamespaceDeletion:
+class NamespaceDeletion(_History):
     """The deletion of a ``namespace`` in which the ``manifests`` of each step up to ``step`` have been applied."""
 
     check: ClassVar[str] = "drift"
@@ -215,12 +254,48 @@ class NamespaceDeletion:
 
 
 @dataclass(frozen=True)
-class LateDependency:
-    """A Secret or ConfigMap that a sample refers to is created only after the steps up to ``step``."""
+class CascadingDeletion(_History):
+    """The deletion of the ``samples`` after a step, in the foreground or with their children left as orphans."""
+
+    check: ClassVar[str] = "drift"
+    step: int
+    samples: frozenset[ObjectKey]
+    held: ObjectKey | None = None
+    """The child whose finalizer prolongs a foreground deletion. Without one, the children are orphaned."""
+
+    @property
+    def id(self) -> str:
+        """``drift:foreground`` or ``drift:orphan``."""
+        return f"drift:{self.topic}"
+
+    @property
+    def topic(self) -> object:
+        """The value of kubectl's ``--cascade``."""
+        return "foreground" if self.held else "orphan"
+
+    @property
+    def occasion(self) -> str:
+        """The beginning of a title."""
+        return f"In a deletion with --cascade={self.topic}"
+
+    @property
+    @override
+    def keeps_children(self) -> bool:
+        return self.held is None
+
+    def __str__(self) -> str:
+        delay = f", while a finalizer holds {describe(self.held)} for some seconds" if self.held else ""
+        return f"The samples are deleted with --cascade={self.topic}{delay}."
+
+
+@dataclass(frozen=True)
+class LateDependency(_History):
+    """A Secret, ConfigMap or custom resource that a sample refers to is created only after the steps up to ``step``."""
 
     check: ClassVar[str] = "drift"
     topic: ClassVar[object] = "late"
     occasion: ClassVar[str] = "If a dependency is created after the custom resource"
+    ends_as_reference: ClassVar[bool] = True
     step: int
     key: ObjectKey
     manifest: JsonObject = field(compare=False)
@@ -235,12 +310,13 @@ class LateDependency:
 
 
 @dataclass(frozen=True)
-class ExistingObject:
+class ExistingObject(_History):
     """A user's object already has the name of one that the operator creates in the steps up to ``step``."""
 
     check: ClassVar[str] = "neighbors"
     topic: ClassVar[object] = "existing"
     occasion: ClassVar[str] = "If the name of a child is taken"
+    obstructs: ClassVar[bool] = True
     step: int
     key: ObjectKey
     path: FieldPath
@@ -258,12 +334,13 @@ class ExistingObject:
 
 
 @dataclass(frozen=True)
-class Neighbor:
+class Neighbor(_History):
     """A copy of the samples, which differs in its ``name`` or its ``namespace``, comes and goes beside them."""
 
     check: ClassVar[str] = "neighbors"
     topic: ClassVar[object] = "neighbor"
     occasion: ClassVar[str] = "With a second custom resource"
+    renames: ClassVar[bool] = True
     step: int
     differs_in: str
     manifests: list[list[JsonObject]] = field(compare=False)
@@ -274,18 +351,25 @@ class Neighbor:
         """``neighbors:name`` or ``neighbors:namespace``."""
         return f"neighbors:{self.differs_in}"
 
+    @property
+    def custom_resources(self) -> list[JsonObject]:
+        """The copies of the samples."""
+        return [obj for objects in self.manifests for obj in objects if is_custom(key_of(obj))]
+
     def __str__(self) -> str:
-        first = next(key for objects in self.manifests for key in map(key_of, objects) if is_custom(key))
+        first = key_of(self.custom_resources[0])
         copy = f"A copy of the samples, with {describe(first)}, is created and deleted twice"
         return f"{copy}: first it is older than the samples, and then younger."
 
 
 @dataclass(frozen=True)
-class Renaming:
+class Renaming(_History):
     """The steps up to ``step``, with a valid but unusual ``name`` for one ``sample``."""
 
     check: ClassVar[str] = "names"
     occasion: ClassVar[str] = "With an unusual name"
+    obstructs: ClassVar[bool] = True
+    renames: ClassVar[bool] = True
     id: str
     step: int
     sample: ObjectKey
@@ -299,12 +383,17 @@ class Renaming:
         """The kind of the sample."""
         return "name", self.sample.group_kind
 
+    @property
+    @override
+    def inputs(self) -> tuple[str, ...]:
+        return (self.description,)
+
     def __str__(self) -> str:
         return f"{self.sample.group_kind.kind} {self.sample.name} is created under a name with {self.description}."
 
 
 @dataclass(frozen=True)
-class InjectedFault:
+class InjectedFault(_History):
     """One of the `FAULT_TYPES` at one request in a step."""
 
     check: ClassVar[str] = "faults"
@@ -335,7 +424,7 @@ class InjectedFault:
 
 
 @dataclass(frozen=True)
-class Upgrade:
+class Upgrade(_History):
     """The switch from the previous release to the current one, after a step."""
 
     check: ClassVar[str] = "upgrade"
@@ -362,7 +451,15 @@ def _name_in_id(key: ObjectKey) -> str:
 
 
 ExternalChange = (
-    ManualChange | Addition | Injection | NamespaceDeletion | LateDependency | ExistingObject | Neighbor | Renaming
+    ManualChange
+    | Addition
+    | Injection
+    | NamespaceDeletion
+    | CascadingDeletion
+    | LateDependency
+    | ExistingObject
+    | Neighbor
+    | Renaming
 )
 """The histories that change the names or surroundings of the samples. Each has its own rule for what must hold."""
 PlannedHistory = Edit | Deletion | ExternalChange | InjectedFault | Upgrade

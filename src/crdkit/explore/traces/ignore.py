@@ -11,6 +11,7 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath, format_path
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.histories import CHECKS, normalized_id
 from crdkit.explore.traces.keys import describe, place_of
+from crdkit.explore.traces.trace import Line
 
 _LOG_PREFIX: Final = "Log: "
 
@@ -50,9 +51,9 @@ class Ignore:
                 return True
         return False
 
-    def matches_line(self, line: str) -> bool:
-        """Return whether a line of the operator's output is ignored."""
-        return self._matches_any(line, self._lines)
+    def matches_line(self, line: Line) -> bool:
+        """Return whether a line of the operator's output is ignored, or the exception that it reports."""
+        return self._matches_any(line.text, self._lines) or self._matches_any(line.exception, self._lines)
 
     def matches_history(self, history_id: str) -> bool:
         """Return whether the history with an ID is ignored."""

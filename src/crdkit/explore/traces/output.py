@@ -1,4 +1,4 @@
-"""Reads the log formats of common operator frameworks: zap, klog, logrus and Python's ``logging``."""
+"""Reads the log formats of common operator frameworks: zap, klog, logrus, pino and Python's ``logging``."""
 
 from __future__ import annotations
 
@@ -11,12 +11,31 @@ from typing import Final
 from crdkit.explore.traces.keys import has_name
 from crdkit.explore.traces.trace import Failure, Line, Message
 
-_ERROR_LEVEL: Final = re.compile(r'\bERROR\b|^E\d{4} |level"?[=:] ?"?error')
+_ERROR_LEVEL: Final = re.compile(r'\bERROR\b|^E\d{4} |(?:level|severity)"?[=:] ?"?(?:error|50\b)')
 _CONFLICT: Final = "the object has been modified"
 _DUPLICATE: Final = "already exists"
 """How the API server reports the conflicts that every operator retries."""
+_API_RACE: Final = re.compile(r'\b40[49]\b|" not found')
 _PANICS: Final = ("Observed a panic", "panic: ", "panic serving")
 """How Go's runtime, net/http and controller-runtime report a panic."""
+_NETWORK_ERRORS: Final = (
+    "dial tcp",
+    "dial udp",
+    "failure in name resolution",
+    "Name or service not known",
+    "could not translate host name",
+    "Cannot connect to",
+    "Connection refused",
+    "Network is unreachable",
+    "Server disconnected",
+    "ConnectionError",
+    "ConnectError",
+    "MaxRetryError",
+    "ECONNREFUSED",
+    "getaddrinfo",
+    "java.net.",
+)
+"""How Go, the C library, libpq, Python's clients, Node.js and Java say that a connection could not be made."""
 _UNREACHABLE_WEBHOOK: Final = "failed calling webhook"
 _VARYING: Final = re.compile(r"\b(?:[a-f]*+|[EFIW])\d\w*+")
 """A number, a hexadecimal ID, or the level and the date with which klog begins a line."""
@@ -35,6 +54,22 @@ def is_panic(text: str) -> bool:
 def is_conflict(text: str) -> bool:
     """Return whether a text reports an update that was based on an old resourceVersion."""
     return _CONFLICT in text
+
+
+def is_api_race(text: str) -> bool:
+    """Return whether an exception may only say that an object was already gone, created or changed."""
+    return _API_RACE.search(text) is not None or is_conflict(text) or _DUPLICATE in text
+
+
+def is_network_error(text: str) -> bool:
+    """Return whether a text reports that a host could not be reached."""
+    return any(marker in text for marker in _NETWORK_ERRORS)
+
+
+def describe_line(line: Line) -> str:
+    """Return the summary of a line of output, followed by the exception that it reports."""
+    summary = summarize(line.text)
+    return summary if line.exception in summary else f"{summary} {line.exception}"
 
 
 def is_webhook_failure(failure: Failure) -> bool:
@@ -69,11 +104,12 @@ def signature_of_message(message: Message) -> str:
 
 
 def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:
-    """Return the lines with the level of an error, apart from conflicts, by their `signature_of`."""
+    """Return the lines with an exception or the level of an error, apart from conflicts, by their `signature_of`."""
     errors: dict[str, list[Line]] = {}
     for line in lines:
-        if _ERROR_LEVEL.search(line.text) and not (is_conflict(line.text) or _DUPLICATE in line.text):
-            errors.setdefault(signature_of(line.text), []).append(line)
+        text = line.text + line.exception
+        if (line.exception or _ERROR_LEVEL.search(text)) and not (is_conflict(text) or _DUPLICATE in text):
+            errors.setdefault(signature_of(line.text) + signature_of(line.exception), []).append(line)
     return errors
 
 
@@ -98,8 +134,8 @@ def panic_origin(texts: Sequence[str]) -> str:
 
 
 def last_lines(lines: list[Line], limit: int) -> list[Line]:
-    """Return the last ``limit`` lines of some output. Earlier lines that report a panic are kept too, up to 100."""
-    panics = [line for line in lines[:-limit] if is_panic(line.text)]
+    """Return the last ``limit`` lines of some output. Up to 100 earlier panics and exceptions are kept too."""
+    panics = [line for line in lines[:-limit] if line.exception or is_panic(line.text)]
     return panics[-_MAX_EARLIER_PANICS:] + lines[-limit:]
 
 

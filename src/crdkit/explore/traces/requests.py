@@ -10,6 +10,8 @@ from crdkit.checkers.manifests.identity import ObjectKey
 
 REPEATS: Final = 3
 """The number of different seconds in which something must fail to count as persistent."""
+STREAMS: Final = ("exec", "portforward", "proxy")
+"""The subresources that reach the application in a pod."""
 _HARMLESS_CODES: Final = (404, 409, 410, 429)
 
 
@@ -71,6 +73,11 @@ class Request(NamedTuple):
         if self.code < 400 or self.fault or not self.target.resource:
             return False
         return self.code not in _HARMLESS_CODES or (self.code == 404 and self.target.verb == "create")
+
+    @property
+    def is_for_unknown_kind(self) -> bool:
+        """Whether the cluster has no such resource in any version, so that the key has its name in place of a kind."""
+        return bool(self.target.resource) and self.key.group_kind.kind == self.target.resource
 
     def __str__(self) -> str:
         text = f"{self.seconds:5.1f}s {self.code} {self.target}"

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces.histories import History, PlannedHistory
+from crdkit.explore.traces.histories import History, InjectedFault, PlannedHistory
 from crdkit.explore.traces.requests import Request
 
 
@@ -30,6 +30,11 @@ class Phase(enum.Enum):
     PREVIOUS_RELEASE = "previous release"
     UPGRADE = "upgrade"
 
+    @property
+    def is_external(self) -> bool:
+        """Whether the step prepares or makes an external change."""
+        return self in (Phase.PREPARATION, Phase.EXTERNAL_CHANGE)
+
 
 class Line(NamedTuple):
     """A line of the operator's output, ``seconds`` after the start of the run."""
@@ -37,7 +42,9 @@ class Line(NamedTuple):
     seconds: float
     text: str
     origin: str = ""
-    """If the line reports a Go panic with a stack trace, the function that has caused it."""
+    """If the line reports a Go panic or an exception with a stack trace, the function that has caused it."""
+    exception: str = ""
+    """The type and the message of that exception."""
 
 
 class Message(NamedTuple):
@@ -143,6 +150,11 @@ class Trace:
     """For a reference, what the operator relies on although it is not simulated."""
     crds: list[JsonObject] = field(default_factory=list)
     """For a reference, the CRDs of the samples. Snapshots have only a hash of each schema."""
+
+    @property
+    def lacks_fault(self) -> bool:
+        """Whether the history has a fault that no request has met."""
+        return isinstance(self.history, InjectedFault) and not self.has_fired
 
 
 class StepOutline(NamedTuple):

@@ -9,7 +9,7 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.output import is_panic, logged_errors, signature_of, summarize
 from crdkit.explore.traces.requests import REPEATS, Target
-from crdkit.explore.traces.trace import StepTrace
+from crdkit.explore.traces.trace import Line, StepTrace
 from crdkit.explore.verdicts.differences import Difference, Rule
 
 _HOT_LOOP_RATE: Final = 1.5
@@ -45,13 +45,13 @@ def is_computing(step: StepTrace) -> bool:
     return not step.is_idle and not any(request.is_write for request in recent)
 
 
-def persistent_errors(step: StepTrace, usual: Collection[str] = ()) -> list[str]:
+def persistent_errors(step: StepTrace, usual: Collection[str] = ()) -> list[Line]:
     """Return the errors that the operator logs again and again, even at rest. ``usual`` ones are left out."""
     errors = []
     for signature, lines in logged_errors(step.output).items():
         is_repeated = len({int(line.seconds) for line in lines}) >= REPEATS
         if is_repeated and lines[-1].seconds > step.last_change + _REST_SECONDS and signature not in usual:
-            errors.append(lines[-1].text)
+            errors.append(lines[-1])
     return errors
 
 
@@ -60,8 +60,24 @@ def panics(steps: Iterable[StepTrace], ignore: Ignore) -> dict[str, Difference]:
     found: dict[str, Difference] = {}
     output = [line for step in steps for line in step.output]
     for line in output:
-        if is_panic(line.text) and not ignore.matches_line(line.text):
+        if is_panic(line.text) and not ignore.matches_line(line):
             place = f" in {line.origin}" if line.origin else ""
             detail = f"the operator panics{place}: {summarize(line.text)}"
             found.setdefault(signature_of(detail), Difference(Rule.CRASH, None, detail))
     return found
+
+
+def exceptions(steps: Iterable[StepTrace], ignore: Ignore) -> dict[str, Line]:
+    """Return the last line for each exception in some steps that is not ignored, by its type and origin."""
+    found = {}
+    for step in steps:
+        for line in step.output:
+            if line.exception and not ignore.matches_line(line):
+                found[describe_exception(line).partition(": ")[0]] = line
+    return found
+
+
+def describe_exception(line: Line) -> str:
+    """Return the exception in a line as ``TYPE in FUNCTION: MESSAGE``."""
+    name, separator, message = line.exception.partition(": ")
+    return f"{name} in {line.origin}{separator}{message}"

@@ -1,4 +1,4 @@
-"""Says how serious a difference is, and which failures have the same cause."""
+"""Says which failures have the same cause."""
 
 from __future__ import annotations
 
@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.paths import FieldPath
-from crdkit.checkers.report.findings import Severity
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import without_items
 from crdkit.explore.traces.histories import Edit, History, Neighbor, Renaming
@@ -14,15 +13,17 @@ from crdkit.explore.traces.output import signature_of
 from crdkit.explore.traces.trace import Phase, StepTrace
 from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import Difference, Rule
-from crdkit.explore.verdicts.exemptions.declines import is_explained
-from crdkit.explore.verdicts.exemptions.objects import WITH_DATA
-from crdkit.explore.verdicts.exemptions.status import condition_status_path
+from crdkit.explore.verdicts.differences import CONVENTIONS, FAILURES_OF_REFERENCE, Difference, Rule
+from crdkit.explore.verdicts.harms import Evidence, Harm
 
 _RULES: Final = list(Rule)
 _FAILURES: Final = (Rule.CRASH, Rule.EXITED, Rule.WEBHOOK_FAILED, Rule.STEP_FAILED, Rule.STEP_REJECTED)
 _IRREVERSIBLE: Final = (
     *_FAILURES,
+    *FAILURES_OF_REFERENCE,
+    Rule.FIGHTS_DELETION,
+    Rule.ADOPTED,
+    Rule.NOT_ORPHANED,
     Rule.TAKEN_OVER,
     Rule.ADDITION_REMOVED,
     Rule.RECREATED,
@@ -30,11 +31,9 @@ _IRREVERSIBLE: Final = (
     Rule.RESTARTED,
 )
 _CONSEQUENCES: Final = (Rule.NOT_READY, Rule.UNFINISHED, Rule.WAIT)
-_SUMMARY_CONDITIONS: Final = ("Ready", "Available")
 _MAPS: Final = ("labels", "annotations", "matchLabels", "nodeSelector", "resources")
 """The fields that an operator copies as a whole, whatever is in them."""
-_WARNINGS: Final = (Rule.TAKEN_OVER, Rule.NOT_RESTORED, Rule.NOT_REPAIRED, Rule.ADDITION_REMOVED, Rule.RESTARTED)
-_ONE_REMEDY: Final = (*_WARNINGS, *invariants.RULES)
+_ONE_REMEDY: Final = (*CONVENTIONS, *invariants.RULES, Rule.FIGHTS_DELETION, Rule.ADOPTED)
 """The rules for which an operator has the same fix, whatever the object."""
 
 
@@ -70,71 +69,58 @@ def cause_of(history: History, step: StepTrace, differences: Sequence[Difference
     return Cause(history.check, step.phase, symptoms, can_recover)
 
 
-def severity_of(difference: Difference, comparison: Comparison) -> Severity:
-    """Return how serious a difference is. It is only a warning if the behavior may be a design choice."""
-    if difference.rule in _WARNINGS or _may_be_intended(difference, comparison):
-        return Severity.WARNING
-    if difference.key in comparison.running_jobs and difference.rule in (Rule.DIFFERENT, Rule.MISSING):
-        return Severity.WARNING  # The operator may let a Job finish with the spec that it has started with.
-    is_by_neighbor = isinstance(comparison.trace.history, Neighbor)
-    if difference.rule is Rule.RECREATED and not (difference.is_about(*WITH_DATA) or is_by_neighbor):
-        return Severity.WARNING
-    if difference.rule is Rule.REGENERATED and comparison.step.phase is Phase.DELETION:
-        return Severity.WARNING  # It may have been derived from what was deleted.
-    if difference.is_in_status and not _is_wrong_by_convention(difference, comparison):
-        return Severity.WARNING
-    return Severity.ERROR
+def roots_of(differences: Sequence[Difference], evidence: Evidence, comparison: Comparison) -> frozenset[object]:
+    """Return where the fix for a step's differences probably is. Failures with a root in common make one finding.
+
+    Failures with different sorts of harm have no root in common.
+    """
+    return frozenset((evidence.harm, root) for root in _roots(differences, evidence, comparison))
 
 
-def roots_of(differences: Sequence[Difference], comparison: Comparison) -> frozenset[object]:
-    """Return where the fix for a step's differences probably is. Failures with a root in common make one finding."""
+def _roots(differences: Sequence[Difference], evidence: Evidence, comparison: Comparison) -> list[object]:
     history = comparison.trace.history
     first = differences[0]
     if first.rule in _ONE_REMEDY:
-        return frozenset([first.rule])
+        return [Rule.NOT_REPAIRED if first.rule is Rule.NOT_RESTORED else first.rule]
     if isinstance(history, Neighbor | Renaming) and first.key:
-        return frozenset([history.topic])
-    if first.key is None:
-        return frozenset([_symptom(first, history)])
+        return [history.topic]
+    if evidence.harm is Harm.EXCEPTION and evidence.detail:
+        return [_place_of_exception(evidence.detail)]
+    if evidence.harm is None and evidence.detail:
+        return [signature_of(evidence.detail)]
+    if first.key is None or first.rule is Rule.REJECTED_WRITE:
+        return [_symptom(first, history)]
     alike = [
         other for other in differences if other.rule is first.rule and _is_consequence(other) == _is_consequence(first)
     ]
-    if comparison.is_ignored_edit(first):
-        # The code that updates an object is usually in one place, whichever of its fields it leaves out.
-        return frozenset(("ignored edit", other.key, other.is_in_status) for other in alike)
-    return frozenset((history.check, _symptom(other, history)) for other in alike)
+    if comparison.step.phase is Phase.FAULT:
+        return _roots_of_fault(alike, comparison)
+    if not comparison.is_ignored_edit(first):
+        return [(history.check, _symptom(other, history)) for other in alike]
+    if comparison.is_ignored_removal(first):
+        return ["ignored removal"]
+    # The code that updates an object is usually in one place, whichever of its fields it leaves out.
+    return [("ignored edit", other.key, other.is_in_status) for other in alike]
 
 
-def _may_be_intended(difference: Difference, comparison: Comparison) -> bool:
-    """Return whether a difference has a harmless explanation that traces cannot rule out."""
-    sample = comparison.sample
-    if sample and not keys.is_custom(sample) and difference.rule not in _FAILURES:
-        return True  # The operator may be meant to read a dependency only once.
-    if difference.rule is Rule.LEFTOVER:
-        obj = comparison.actual.first(difference.key)
-        deleted = invariants.samples_in(comparison.previous, comparison.trace.steps, comparison.states.steps[0])
-        is_shared = not any(invariants.is_clearly_for(obj, other) for other in deleted.values())
-        deletes = [request for request in comparison.step.requests if request.target.verb == "delete"]
-        has_tried = any(request.key == difference.key and request.is_rejected for request in deletes)
-        is_new = difference.key not in comparison.previous.objects  # Such as a last backup.
-        return not has_tried and (is_shared or is_new or difference.is_about(keys.SECRET, keys.NAMESPACE))
-    if difference.rule is Rule.STALE_PODS:
-        return comparison.step.phase in (Phase.DELETION, Phase.EXTERNAL_CHANGE, Phase.UPGRADE)
-    if is_explained(difference, comparison):
-        return True
-    # The operator may expect other objects that are named after the sample.
-    return isinstance(comparison.trace.history, Renaming) and difference.rule is Rule.MISSING
+def _roots_of_fault(differences: Sequence[Difference], comparison: Comparison) -> list[object]:
+    """Return the roots of a failure after a fault. To give up and to report success are different mistakes."""
+    roots: list[object] = [_symptom(other, comparison.trace.history) for other in differences]
+    failed = {request.key for request in comparison.step.requests if request.fault and request.code >= 500}
+    if any(other.key in failed and not other.is_in_status for other in differences):
+        roots.append("a failed write is not repeated")
+    statuses = [
+        other for other in comparison.differences if other.is_in_status and other.key and keys.is_custom(other.key)
+    ]
+    has_other_status = any(
+        comparison.without_times(other.actual) != comparison.without_times(other.expected) for other in statuses
+    )
+    return [(has_other_status, root) for root in roots]
 
 
-def _is_wrong_by_convention(difference: Difference, comparison: Comparison) -> bool:
-    """Return whether a difference in a status is wrong whatever the operator means by that field."""
-    if difference.actual is None:
-        return not comparison.is_change
-    if difference.expected is None:
-        return False
-    if difference.path[-1] == "observedGeneration" and condition_status_path(difference):
-        return difference.path[-2] in _SUMMARY_CONDITIONS  # Others may be set once, on purpose.
-    return difference.path == condition_status_path(difference) or difference.is_outdated
+def _place_of_exception(description: str) -> str:
+    """Return the type and the origin of an exception, without its message, which may name the object."""
+    return description.partition(": ")[0]
 
 
 def _is_consequence(difference: Difference) -> bool:
@@ -147,13 +133,18 @@ def _is_consequence(difference: Difference) -> bool:
 
 def _symptom(difference: Difference, history: History) -> tuple[object, ...]:
     """Return the properties of a difference that other histories with the same bug have too."""
+    if difference.key is None and difference.rule in FAILURES_OF_REFERENCE:
+        return ("exception", _place_of_exception(difference.detail))
     if difference.key is None:
         # An exit says nothing about its cause, so only edits of the same field are taken to share it.
         topic = history.topic if isinstance(history, Edit) and "panic" not in difference.detail else None
         return difference.rule, signature_of(difference.detail), topic
     if isinstance(history, Renaming):
         return difference.rule, history.topic
-    if difference.path or difference.rule is Rule.REJECTED_WRITE:
+    if difference.rule in (Rule.REJECTED_WRITE, *FAILURES_OF_REFERENCE):
+        invalid_field = difference.detail.partition(" is invalid: ")[2].lstrip("[").partition(":")[0]
+        return Rule.REJECTED_WRITE, difference.key.group_kind, signature_of(invalid_field)
+    if difference.path:
         return difference.rule, difference.key.group_kind, _general_path(difference.path)
     return difference.rule, difference.key
 

@@ -6,14 +6,14 @@ from collections.abc import Iterator
 from functools import cached_property
 from typing import Final
 
-from crdkit.apimachinery.meta.paths import METADATA, ROOT, format_path
+from crdkit.apimachinery.meta.paths import ROOT, format_path
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import without_times
-from crdkit.explore.traces.histories import Deletion, Edit, LateDependency, ManualChange
-from crdkit.explore.traces.output import is_webhook_failure
-from crdkit.explore.traces.requests import REPEATS, rejections
+from crdkit.explore.traces.histories import Deletion, Edit
+from crdkit.explore.traces.output import is_api_race, is_network_error, is_webhook_failure
+from crdkit.explore.traces.requests import REPEATS, STREAMS, rejections
 from crdkit.explore.traces.trace import Failure, Phase, Snapshot, StepTrace, Trace
 from crdkit.explore.verdicts import activity, differences, invariants
 from crdkit.explore.verdicts.differences import Difference, Rule
@@ -60,7 +60,7 @@ class Comparison:
                 self.counterpart = self.expected
             case Phase.UPGRADE:
                 self.counterpart = self.previous
-            case Phase.EXTERNAL_CHANGE if isinstance(self.trace.history, ManualChange | LateDependency):
+            case Phase.EXTERNAL_CHANGE if self.trace.history.ends_as_reference:
                 self.counterpart = self.previous
 
     @property
@@ -87,6 +87,23 @@ class Comparison:
         if difference.rule is not Rule.DIFFERENT or self.step.phase not in (Phase.EDIT, Phase.UNDO):
             return False
         return self.previous.value(difference.key, difference.path) == difference.actual
+
+    def is_ignored_removal(self, difference: Difference) -> bool:
+        """Return whether a field has stayed although the operator updates its object, as with a merge patch."""
+        if difference.expected is not None or difference.is_in_status or not self.is_ignored_edit(difference):
+            return False
+        is_written = any(request.is_write and request.key == difference.key for request in self.step.requests)
+        return is_written or self.step.phase is Phase.UNDO
+
+    @cached_property
+    def new_exception(self) -> str:
+        """An exception in the step that no fresh install has, and that is not due to the simulation, or ""."""
+        ignore = self.reference.ignore
+        usual = self.reference.exceptions | activity.exceptions(self.trace.fresh, ignore).keys()
+        for place, line in activity.exceptions([self.step], ignore).items():
+            if place not in usual and not is_network_error(line.exception) and not is_api_race(line.exception):
+                return activity.describe_exception(line)
+        return ""
 
     def is_new_value(self, difference: Difference) -> bool:
         """Return whether a change has given a field a value that no fresh install has, before or after the change."""
@@ -124,7 +141,7 @@ class Comparison:
         """The violations of invariants at the end of the step."""
         found = invariants.violations(self.trace.steps[: self.position + 1], self.states.steps[: self.position + 1])
         # After a fault, the operator may make in a later step what it usually makes for itself at its start.
-        own = self.reference.states[0].keys
+        own = self.actual.keys if self.trace.history.keeps_children else self.reference.states[0].keys
         return [violation for violation in found if violation.rule is not Rule.LEFTOVER or violation.key not in own]
 
     def state_differences(self) -> list[Difference]:
@@ -139,8 +156,7 @@ class Comparison:
     def object_differences(self) -> list[Difference]:
         """Return the differences between the objects and those of a fresh install."""
         history = self.trace.history
-        is_deletion = isinstance(history, Deletion) and self.step.phase is Phase.DELETION
-        deleted = history.key if isinstance(history, Deletion) and is_deletion else None
+        deleted = history.key if isinstance(history, Deletion) and self.step.phase is Phase.DELETION else None
         found = list(differences.object_differences(self.expected, self.actual))
         if self.step.phase is Phase.UNDO:  # The edit may have begun before the operator had finished.
             found = [difference for difference in found if not self._is_as_in_reference(difference)]
@@ -180,9 +196,10 @@ class Comparison:
 
     def _unfinished_handlers(self) -> Iterator[Difference]:
         """Yield the kopf handlers that have failed in this step. kopf keeps the record of one for an undone edit."""
-        for key, handler in sorted(set(self.actual.unfinished_handlers()) - set(self.expected.unfinished_handlers())):
-            path = METADATA / "annotations" / handler
-            if self.actual.value(key, path) != self.previous.value(key, path):
+        usual = self.expected.unfinished_handlers()
+        earlier = self.previous.unfinished_handlers()
+        for (key, handler), record in self.actual.unfinished_handlers().items():
+            if (key, handler) not in usual and earlier.get((key, handler)) != record:
                 yield Difference(Rule.UNFINISHED, key, f"the kopf handler {handler} has not finished")
 
     def _regenerated(self) -> list[Difference]:
@@ -228,7 +245,7 @@ class Comparison:
             is_lasting = seconds >= REPEATS or (key in wrong and not is_replaced)
             if request.is_write and is_lasting and request.target not in self.reference.rejected:
                 detail = f'the server rejects "{request.target}": {request.message}'
-                if request.target.subresource not in ("exec", "portforward", "proxy"):
+                if request.target.subresource not in STREAMS:
                     rejected.append(Difference(Rule.REJECTED_WRITE, key, detail))
         return rejected
 

@@ -31,8 +31,14 @@ class Rule(enum.Enum):
     WEBHOOK_FAILED = "webhook-failed"
     STEP_FAILED = "step-failed"
     STEP_REJECTED = "step-rejected"
+    EXCEPTION = "exception"
+    FAILED_WRITE = "failed-write"
+    TOLERATED = "tolerated-failure"
     REJECTED_WRITE = "rejected"
     UNUSABLE = "unusable"
+    FIGHTS_DELETION = "fights-deletion"
+    ADOPTED = "adopted"
+    NOT_ORPHANED = "not-orphaned"
     TAKEN_OVER = "taken-over"
     NOT_RESTORED = "not-restored"
     NOT_REPAIRED = "not-repaired"
@@ -52,6 +58,20 @@ class Rule(enum.Enum):
     NOT_READY = "not-ready"
     UNFINISHED = "unfinished"
     WAIT = "wait"
+
+
+FAILURES_OF_REFERENCE: Final = (Rule.EXCEPTION, Rule.FAILED_WRITE, Rule.TOLERATED)
+"""These make a finding only if every reference has them."""
+CONVENTIONS: Final = (
+    Rule.NOT_ORPHANED,
+    Rule.TAKEN_OVER,
+    Rule.NOT_RESTORED,
+    Rule.NOT_REPAIRED,
+    Rule.ADDITION_REMOVED,
+    Rule.STALE_PODS,
+    Rule.RESTARTED,
+)
+"""Many good operators depart from these on purpose."""
 
 
 class Difference(NamedTuple):

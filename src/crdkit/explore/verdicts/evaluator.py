@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import enum
 import logging
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -11,11 +13,11 @@ from crdkit.checkers.report.findings import Severity
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import Edit, History, InjectedFault, ReferenceRun, TimeoutReference
 from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.trace import Exploration, Trace
-from crdkit.explore.verdicts import soundness
+from crdkit.explore.traces.trace import Exploration, Phase, Trace
+from crdkit.explore.verdicts import advice, controls, soundness
 from crdkit.explore.verdicts.causes import Cause
-from crdkit.explore.verdicts.differences import Difference
-from crdkit.explore.verdicts.reference import Reference, learn_masks
+from crdkit.explore.verdicts.differences import FAILURES_OF_REFERENCE, Difference
+from crdkit.explore.verdicts.reference import Reference, is_broken, learn_masks
 from crdkit.explore.verdicts.state import Masks
 from crdkit.explore.verdicts.verdict import Policy, StepVerdict, Verdict, evaluate, evaluate_reference
 
@@ -49,6 +51,8 @@ class Result:
     """Why the history is inconclusive."""
     candidate: Candidate | None = None
     """The cause for which it has failed."""
+    is_cut_short: bool = False
+    """Whether it has failed, but the exploration has ended before that was confirmed."""
 
     @property
     def differences(self) -> list[Difference]:
@@ -137,18 +141,27 @@ class Evaluator:
                 raise ExploreError("there is no reference run")
             for trace in traces:
                 self.check_reference(trace)
-            self._reference = Reference(sorted(traces, key=lambda trace: trace.history.id), self.policy.ignore)
+            with self._explaining():
+                self._reference = Reference(sorted(traces, key=lambda trace: trace.history.id), self.policy.ignore)
             for trace in self.exploration.traces:
                 self.learn_from(trace)
         return self._reference
 
     def check_reference(self, trace: Trace) -> None:
-        """Raise `ExploreError` if the finished trace of a reference run is unsound."""
+        """Raise `ExploreError` if the finished trace of a reference run is unsound, and no finding explains that."""
         if trace.error:
             raise ExploreError(trace.error)
-        for step in trace.steps:
-            if problem := soundness.problem_of(trace, step, self.policy.ignore):
-                raise ExploreError(soundness.explain(problem.description, trace.steps))
+        if not is_broken(trace, self.policy.ignore):
+            with self._explaining():
+                soundness.check(trace, self.policy.ignore)
+
+    @contextmanager
+    def _explaining(self) -> Iterator[None]:
+        """Add advice and the operator's output to the error if the block finds a reference to be unsound."""
+        try:
+            yield
+        except soundness.Unsound as error:
+            raise ExploreError(advice.explain(str(error), error.trace.steps, self.exploration)) from error
 
     def add(self, trace: Trace) -> None:
         """Add a finished trace."""
@@ -166,12 +179,17 @@ class Evaluator:
             has_learned = True
         elif self.reference.note_races(trace):
             has_learned = True
+        group = controls.group_of(trace.history)
+        if group and group not in self.reference.controls and controls.holds(trace, self.reference):
+            self.reference.controls[group] = trace.history.id
+            has_learned = True
         if has_learned:
             self.revision += 1
             self._verdicts = {
                 history_id: verdicts
                 for history_id, verdicts in self._verdicts.items()
                 if not any(step.differences for verdict in verdicts for step in verdict.steps)
+                and not any(verdict.lacks_control for verdict in verdicts)
             }
 
     def evaluate(self, trace: Trace) -> Verdict:
@@ -205,11 +223,9 @@ class Evaluator:
             candidate.attempts[history.id] = [first, *(verdict for verdict in verdicts if verdict is not first)]
             if first.failure.step.index in self.reference.timeout_steps:
                 candidate.has_timeout_reference = True
-        known = {
-            root for candidate in candidates.values() if candidate.has_recurred for root in candidate.failure.roots
-        }
+        known = {root for candidate in candidates.values() if candidate.has_recurred for root in _roots(candidate)}
         for candidate in candidates.values():
-            candidate.has_known_root = not known.isdisjoint(candidate.failure.roots)
+            candidate.has_known_root = not known.isdisjoint(_roots(candidate))
         return list(candidates.values())
 
     def reference_verdicts(self) -> list[Verdict]:
@@ -234,7 +250,21 @@ class Evaluator:
             elif isinstance(history, ReferenceRun):
                 has_waited = step.timed_out or step.index in self.reference.timeout_steps
                 candidates.append(Candidate(verdict.cause, {history.id: [verdict]}, has_waited))
-        return [other for other in candidates if not self.policy.ignore.matches_history(other.first.trace.history.id)]
+        return list(filter(self._counts, candidates))
+
+    def _counts(self, candidate: Candidate) -> bool:
+        """Return whether a failure of the references is neither ignored nor a passing error in only some of them."""
+        if self.policy.ignore.matches_history(candidate.first.trace.history.id):
+            return False
+        if candidate.failure.differences[0].rule not in FAILURES_OF_REFERENCE or self.reference.is_broken:
+            return True
+        failed = {verdict.trace.history for verdicts in candidate.attempts.values() for verdict in verdicts}
+        return all(trace.history in failed for trace in self.reference.traces)
+
+    def lacking_controls(self) -> set[str]:
+        """Return the `controls.group_of` each planned history whose verdict lacks a control."""
+        verdicts = [verdict for history in self.exploration.plan for verdict in self.verdicts(history.id)]
+        return {controls.group_of(verdict.trace.history) for verdict in verdicts if verdict.lacks_control}
 
     def findings(self) -> list[Candidate]:
         """Return the confirmed candidates, the errors first."""
@@ -270,6 +300,11 @@ class Evaluator:
         return learn_masks(self.reference.masks, runs) if len(runs) > 1 else self.reference.masks
 
 
+def _roots(candidate: Candidate) -> set[tuple[Phase, object]]:
+    """Return the roots by which one failure confirms another. A change by hand says nothing about a deletion."""
+    return {(candidate.cause.phase, root) for root in candidate.failure.roots}
+
+
 def _has_timed_out(verdict: Verdict) -> bool:
     return verdict.failure is not None and verdict.failure.step.timed_out
 
@@ -287,10 +322,10 @@ def _result_of_candidate(history: History, candidate: Candidate) -> Result:
     elif candidate.has_recurred:
         reason = "there is no reference that has waited as long"
     elif any(len(attempts) > 1 for attempts in candidate.attempts.values()):
-        reason = "the differences did not recur"
+        return Result(history, Status.INCONCLUSIVE, first, first.failure, "the differences did not recur")
     else:
         reason = "the history was not rerun"
-    return Result(history, Status.INCONCLUSIVE, first, first.failure, reason)
+    return Result(history, Status.INCONCLUSIVE, first, first.failure, reason, is_cut_short=True)
 
 
 def _result_without_failure(history: History, verdicts: list[Verdict]) -> Result:

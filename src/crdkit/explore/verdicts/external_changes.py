@@ -11,19 +11,19 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, value_at
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.traces import histories, keys
 from crdkit.explore.traces.fields import READY_STATUS, has_index, without_items
 from crdkit.explore.traces.keys import describe, key_of
-from crdkit.explore.traces.requests import Request, rejections
+from crdkit.explore.traces.requests import REPEATS, Request, rejections
 from crdkit.explore.traces.trace import Phase, StepTrace
 from crdkit.explore.verdicts import activity
 from crdkit.explore.verdicts.comparison import Comparison, TraceStates
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.invariants import mentions
 from crdkit.explore.verdicts.reference import Reference
-from crdkit.explore.verdicts.state import State, words
+from crdkit.explore.verdicts.state import words
 from crdkit.simulation.objects import annotations_of, is_deleted, name_of, namespace_of, uid_of
 
 
@@ -32,19 +32,17 @@ class ExternalChangeComparison(Comparison):
 
     @override
     def state_differences(self) -> list[Difference]:
-        history = self.trace.history
-        assert isinstance(history, histories.ExternalChange)
         if self.step.phase is Phase.PREPARATION:
             return []
-        return [*self._by_rule_of(history), *self._restless()]
+        return [*self._by_rule_of(self.trace.history), *self._restless()]
 
     @override
     def endless_writes(self) -> list[Difference]:
-        # An operator is right to keep trying while something is in its way.
-        is_blocked = isinstance(self.trace.history, histories.ExistingObject | histories.Renaming)
-        return [] if is_blocked or self.step.phase is Phase.PREPARATION else super().endless_writes()
+        if self.trace.history.obstructs or self.step.phase is Phase.PREPARATION:
+            return []
+        return super().endless_writes()
 
-    def _by_rule_of(self, history: histories.ExternalChange) -> Iterator[Difference]:
+    def _by_rule_of(self, history: histories.History) -> Iterator[Difference]:
         match history:
             case histories.ManualChange():
                 yield from self._unrepaired(history) or super().state_differences()
@@ -56,6 +54,9 @@ class ExternalChangeComparison(Comparison):
                 yield from self._fights()
             case histories.NamespaceDeletion():
                 yield from self._remaining_namespace(history)
+            case histories.CascadingDeletion():
+                yield from self._recreated_children() if history.held else self._deleted_orphans(history)
+                yield from (found for found in self.object_differences() if found.rule is Rule.TERMINATING)
             case histories.LateDependency():
                 if history.key not in self.previous.objects:  # Otherwise it is optional, and the operator has made it.
                     yield from super().state_differences()
@@ -114,6 +115,25 @@ class ExternalChangeComparison(Comparison):
         held = [f"{describe(key_of(obj))} ({', '.join(_finalizers(obj))})" for obj in inside if _finalizers(obj)]
         yield Difference(Rule.TERMINATING, key, f"stays terminating, for the finalizers of {abbreviate(held)}")
 
+    def _recreated_children(self) -> Iterator[Difference]:
+        """Yield the children that the operator has created again and again while their owner was being deleted."""
+        creates = Counter(request.key for request in self.step.requests if request.is_create)
+        for key in sorted(self.previous.keys):
+            count = sum(times for other, times in creates.items() if keys.fits(other, key))
+            if count >= REPEATS * len(self.previous.objects[key]):
+                yield Difference(Rule.FIGHTS_DELETION, key, f"is created {count} times during the deletion")
+
+    def _deleted_orphans(self, history: histories.CascadingDeletion) -> Iterator[Difference]:
+        """Yield the children that are gone although the user has asked to keep them."""
+        for key in sorted(self.previous.keys - self.actual.keys - history.samples):
+            verbs = {request.target.verb for request in _writes([self.step]) if keys.fits(request.key, key)}
+            if not self.previous.owners(self.previous.first(key)):
+                continue
+            if "delete" in verbs:
+                yield Difference(Rule.NOT_ORPHANED, key, "is deleted by the operator")
+            elif verbs:
+                yield Difference(Rule.ADOPTED, key, "is garbage collected, since the operator has set its owner again")
+
     def _taken_over(self, history: histories.ExistingObject) -> Iterator[Difference]:
         original = self.states.steps[1].first(history.key)
         obj = self.actual.first(history.key)
@@ -130,7 +150,7 @@ class ExternalChangeComparison(Comparison):
         key = difference.key
         if key not in self.expected.objects or difference.rule is Rule.EXTRA:
             return difference.rule is Rule.TERMINATING
-        names = list(map(namespace_of if neighbor.differs_in == "namespace" else name_of, _custom_resources(neighbor)))
+        names = list(map(namespace_of if neighbor.differs_in == "namespace" else name_of, neighbor.custom_resources))
         if difference.rule is Rule.RECREATED:  # The samples may take the place of an object that the neighbor had.
             old = self.previous.first(key)
             is_new = bool(old) and uid_of(old) != uid_of(self.actual.first(key))
@@ -157,7 +177,7 @@ class ExternalChangeComparison(Comparison):
 
     def _references_to_samples(self, neighbor: histories.Neighbor) -> Iterator[Difference]:
         """Yield the fields of the neighbor's new objects that name a sample, where they named it while it was alone."""
-        copies = list(map(name_of, _custom_resources(neighbor)))
+        copies = list(map(name_of, neighbor.custom_resources))
         samples = {key.name for key in self.expected.keys if keys.is_custom(key)}
         alone = self.states.steps[neighbor.step]
         own_values = {}
@@ -189,7 +209,7 @@ class ExternalChangeComparison(Comparison):
             for key in self.actual.workloads_without_pods():
                 yield Difference(Rule.NOT_READY, key, "its pods cannot be created")
             return
-        lacking = _counts(self.expected) - _counts(self.actual)
+        lacking = self.expected.counts() - self.actual.counts()
         for key in sorted(self.expected.keys - self.actual.keys):
             if lacking.pop(key.group_kind, 0):
                 yield Difference(Rule.MISSING, key, "has no counterpart in this run")
@@ -215,16 +235,8 @@ def _writes(steps: Iterable[StepTrace]) -> list[Request]:
     return [request for step in steps for request in step.requests if request.changed]
 
 
-def _counts(state: State) -> Counter[GroupKind]:
-    return Counter(key.group_kind for key in state.keys for _ in state.objects[key])
-
-
 def _has_change(obj: JsonObject, history: histories.ManualChange | histories.ExistingObject) -> bool:
     return bool(paths.get(obj, history.path) == paths.get(history.changed, history.path))
-
-
-def _custom_resources(neighbor: histories.Neighbor) -> list[JsonObject]:
-    return [obj for objects in neighbor.manifests for obj in objects if keys.is_custom(key_of(obj))]
 
 
 def _finalizers(obj: JsonObject) -> list[str]:

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.values import items_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
-from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import TimeoutReference
 from crdkit.explore.traces.ignore import Ignore
@@ -15,25 +14,34 @@ from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.output import logged_errors, signature_of_message
 from crdkit.explore.traces.requests import Target, rejections
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
-from crdkit.explore.verdicts import activity, invariants, soundness
+from crdkit.explore.verdicts import activity, fresh_install, invariants, soundness
 from crdkit.explore.verdicts.differences import Difference, Rule, object_differences
 from crdkit.explore.verdicts.state import Masks, State
 
 
 class Reference:
-    """The states after each step, and what is usual for the operator. Raises `ExploreError` if the runs are unsound."""
+    """The states after each step, and what is usual for the operator. Raises `soundness.Unsound`."""
 
     def __init__(self, traces: Sequence[Trace], ignore: Ignore) -> None:
         self.traces = traces
         self.ignore = ignore
+        self.is_broken = all(is_broken(trace, ignore) for trace in traces)
+        """Whether the operator fails so badly in every fresh install that nothing can be compared with one."""
+        if not self.is_broken or len({len(trace.steps) for trace in traces}) > 1:
+            for trace in traces:
+                soundness.check(trace, ignore)
         self.masks = learn_masks(Masks(), [trace.steps for trace in traces])
         self.states = [self._agreed_state(index) for index in range(len(traces[0].steps))]
         """The state after each step of the scenario."""
-        if not any(step.has_writes for step in traces[0].steps[1:]):
+        if not self.is_broken and not any(step.has_writes for step in traces[0].steps[1:]):
             message = "the operator changed nothing in response to the steps"
-            raise ExploreError(soundness.explain(message, traces[0].steps))
+            raise soundness.Unsound(message, traces[0])
         self.errors: set[str] = set()
         """The signatures of the errors that the operator logs."""
+        self.exceptions: set[str] = set()
+        """The type and the origin of each exception that it logs."""
+        self.controls: dict[str, str] = {}
+        """The ID of an edit that has changed a child, or of a name that has worked, by `controls.group_of`."""
         self.panics: set[str] = set()
         """The signatures of the panics that it recovers from. Those make a finding of their own."""
         self.violations: set[tuple[Rule, GroupKind]] = set()
@@ -132,6 +140,7 @@ class Reference:
 
     def _note_usual(self, trace: Trace) -> None:
         self.note_condition_logs(trace)
+        self.exceptions.update(activity.exceptions(trace.steps, self.ignore))
         for step in trace.steps:
             self.errors.update(logged_errors(step.output))
             self.messages.update(signature_of_message(message) for message in step.messages)
@@ -145,17 +154,26 @@ class Reference:
         for key in sorted({key for state in states for key in state.keys} - originals):
             if len({len(state.objects.get(key, ())) for state in states}) > 1 and not self.ignore.matches(key):
                 disputed.append(describe(key))
-        if disputed:
+        if disputed and not self.is_broken:
             title = self.traces[0].steps[index].title
             advice = (
                 "If the operator is slow, raise --recovery-timeout, or add a wait to a scenario. "
                 "If it creates them by chance, ignore them."
             )
             message = f"after {title}, only some reference runs have {', '.join(disputed)}.\n{advice}"
-            raise ExploreError(soundness.explain(message, self.traces[0].steps))
+            raise soundness.Unsound(message, self.traces[0])
         for state in states[1:]:
             states[0].deletions |= state.deletions
         return states[0]
+
+
+def is_broken(trace: Trace, ignore: Ignore) -> bool:
+    """Return whether a failure of the operator has left a step unsound, or the samples without any child."""
+    for step in trace.steps:
+        if soundness.problem_of(trace, step, ignore):
+            return fresh_install.is_at_fault(step, ignore)
+    has_children = any(request.is_create for step in trace.steps[1:] for request in step.requests)
+    return not has_children and any(fresh_install.is_at_fault(step, ignore) for step in trace.steps)
 
 
 def learn_masks(masks: Masks, runs: Sequence[Sequence[StepTrace]]) -> Masks:

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from itertools import groupby
+from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe, key_of
-from crdkit.explore.traces.output import logged_errors, summarize
+from crdkit.explore.traces.output import describe_line, is_network_error, logged_errors
 from crdkit.explore.traces.requests import REPEATS, rejections
-from crdkit.explore.traces.trace import StepTrace, Trace
+from crdkit.explore.traces.trace import Line, StepTrace, Trace
 from crdkit.explore.verdicts.activity import is_computing, persistent_errors
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.simulation.objects import condition_of, is_deleted
@@ -20,18 +20,7 @@ from crdkit.simulation.objects import condition_of, is_deleted
 _REPEAT_SECONDS: Final = 15.0
 """How long to wait for the operator to repeat a failure. It may only have been checking what it can do."""
 _FREQUENT: Final = 5
-_OUTPUT_LINES: Final = 30
 _NO_RULE: Final = "is registered for the"
-_REMEDIES: Final = {
-    "address already in use": "Several copies run at once: turn off its metrics and health ports, or pass --jobs 1.",
-    "kubernetes.io/serviceaccount": "It needs a pod's files: set inCluster: true in a scenario, or use --exec.",
-    "kubernetes.default.svc": "It expects to run in a pod: use --exec, or set inCluster: true in a scenario.",
-    _NO_RULE: "Add a rule with the command's output to rules in a scenario, or to --simulation-rules.",
-    " is forbidden: user ": "Add the permission to the operator's role.",
-    "failed calling webhook": "Look for the webhook's error below. Without --exec, leave its configuration out.",
-    "connection refused": "If it needs a server outside the cluster, allow that with --exec-allow HOST:PORT.",
-}
-"""Advice for some messages. It is only added to an error, and decides nothing."""
 
 
 class Problem(NamedTuple):
@@ -39,6 +28,21 @@ class Problem(NamedTuple):
 
     description: str
     is_final: bool
+
+
+class Unsound(ExploreError):
+    """A reference run, which has the ``trace``, cannot be compared with."""
+
+    def __init__(self, message: str, trace: Trace) -> None:
+        super().__init__(message)
+        self.trace = trace
+
+
+def check(trace: Trace, ignore: Ignore) -> None:
+    """Raise `Unsound` if a step of a finished trace has a problem."""
+    for step in trace.steps:
+        if problem := problem_of(trace, step, ignore):
+            raise Unsound(problem.description, trace)
 
 
 def problem_of(trace: Trace, step: StepTrace, ignore: Ignore) -> Problem | None:
@@ -50,11 +54,8 @@ def problem_of(trace: Trace, step: StepTrace, ignore: Ignore) -> Problem | None:
     problems = [*_failing_requests(trace, step, state, ignore), *_failing_pods(step, state, ignore)]
     for error in persistent_errors(step):
         if _is_frequent(error, step) and not ignore.matches_line(error):
-            remedy = (
-                "If it connects to pods that are ready, add the rule {behavior: unready, container: NAME}. "
-                "If it is harmless, pass --ignore 'Log: *TEXT*'."
-            )
-            description = f"in {step.title}, the operator keeps failing: {summarize(error)}"
+            remedy = "If it is harmless, pass --ignore 'Log: *TEXT*'."
+            description = f"in {step.title}, the operator keeps failing: {describe_line(error)}"
             problems.append(Problem(f"{description}\n{remedy}", is_final=True))
     if not step.is_settled:
         key, _ = max(step.changes, key=lambda change: change[1])
@@ -63,8 +64,7 @@ def problem_of(trace: Trace, step: StepTrace, ignore: Ignore) -> Problem | None:
     unfinished = list(_unfinished_work(step, state, ignore))
     if is_computing(step) and trace.steps[0].is_idle and not step.has_writes:
         unfinished.append("the operator is still using the CPU, and has changed nothing")
-    for description in unfinished:
-        problems.append(Problem(f"after {step.title}, {description}. Try a higher --recovery-timeout.", step.timed_out))
+    problems += [_unfinished(description, step, ignore) for description in unfinished]
     return max(problems, key=lambda problem: problem.is_final, default=None)
 
 
@@ -76,34 +76,41 @@ def may_fail_again(step: StepTrace, ignore: Ignore) -> bool:
         return True
     for lines in logged_errors(step.output).values():
         is_recent = lines[-1].seconds >= step.last_change
-        if len(lines) >= _FREQUENT and is_recent and not ignore.matches_line(lines[-1].text):
+        if len(lines) >= _FREQUENT and is_recent and not ignore.matches_line(lines[-1]):
             return True
     return False
 
 
-def explain(message: str, steps: Sequence[StepTrace]) -> str:
-    """Return an error message with a remedy, if one is known, and the end of the operator's output."""
-    texts = [summarize(line.text) for step in steps for line in step.output]
-    lines = [text for text, _ in groupby(texts)][-_OUTPUT_LINES:]
-    heading = [message]
-    for text in (message.lower(), "\n".join(lines).lower()):
-        heading += [remedy for sign, remedy in _REMEDIES.items() if sign in text]
-    return "\n  ".join(["\n".join([*heading[:2], "The operator's output:"]), *(lines or ["(none)"])])
+def _is_frequent(error: Line, step: StepTrace) -> bool:
+    return any(lines[-1] == error and len(lines) >= _FREQUENT for lines in logged_errors(step.output).values())
 
 
-def _is_frequent(error: str, step: StepTrace) -> bool:
-    return any(lines[-1].text == error and len(lines) >= _FREQUENT for lines in logged_errors(step.output).values())
+def _unfinished(description: str, step: StepTrace, ignore: Ignore) -> Problem:
+    """Return the problem of work that has not finished. More time is advised only if no error explains that."""
+    errors = sorted(lines[-1] for lines in logged_errors(step.output).values())
+    errors = [line for line in errors if not ignore.matches_line(line)]
+    if not errors:
+        return Problem(f"after {step.title}, {description}. Try a higher --recovery-timeout.", step.timed_out)
+    # No retry brings a host within reach, but the operator may go on without it.
+    is_hopeless = is_network_error(errors[-1].exception) and step.ended - step.last_change > _REPEAT_SECONDS
+    message = f"after {step.title}, {description}. The last error: {describe_line(errors[-1])}"
+    return Problem(message, step.timed_out or is_hopeless)
 
 
 def _failing_requests(trace: Trace, step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:
     if any(request.target.subresource in ("exec", "portforward") for request in step.requests):
-        yield from (Problem(f"in {step.title}, {gap}", is_final=True) for gap in trace.gaps if _NO_RULE in gap)
+        remedy = "Add a rule with the command's output to rules in a scenario, or to --simulation-rules."
+        yield from (
+            Problem(f"in {step.title}, {gap}\n{remedy}", is_final=True) for gap in trace.gaps if _NO_RULE in gap
+        )
     earlier = [request for other in trace.steps if other.ended <= step.began for request in other.requests]
     is_waiting_to_retry = bool(state.unfinished_handlers())  # kopf would take a minute to do so.
     for request, seconds in rejections([*earlier, *step.requests]).items():
         if (seconds >= REPEATS or (is_waiting_to_retry and request.is_write)) and not ignore.matches(request.key):
             description = f'in {step.title}, the server keeps rejecting "{request.target}": {request.message}'
             remedy = f"If the operator can do without it, pass --ignore '{describe(request.key)}'."
+            if request.is_for_unknown_kind:
+                remedy = "Add its CRD to the setup."
             yield Problem(f"{description}\n{remedy}", is_final=True)
 
 
@@ -124,7 +131,9 @@ def _trouble_of(pod: JsonObject) -> str:
     """Describe why a pod crashes or cannot start, with a remedy, or return an empty string if it does neither."""
     scheduled = condition_of(pod["status"], "PodScheduled")
     if scheduled.get("reason") == "Unschedulable":
-        return f"is unschedulable: {scheduled.get('message', '')} Add Nodes to the setup."
+        message = scheduled.get("message", "")
+        lacking = "the claim or its StorageClass" if "persistentvolumeclaim" in message.lower() else "Nodes"
+        return f"is unschedulable: {message} Add {lacking} to the setup."
     for status in _container_statuses(pod):
         waiting = status["state"].get("waiting", {})
         has_failed = status["state"].get("terminated", {}).get("exitCode", 0) != 0

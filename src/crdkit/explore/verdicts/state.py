@@ -13,7 +13,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import items_at
+from crdkit.apimachinery.meta.values import items_at, value_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import IDENTIFIER, Fields, flatten, without_bookkeeping
@@ -28,7 +28,7 @@ _TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
 _SEPARATOR: Final = re.compile(r'\\[nt"]|[\s,;&@"]')
 _PEM_CONTENT: Final = re.compile(r"(-----BEGIN [A-Z0-9 ]{1,40}+-----)([0-9A-Za-z+/\\ ]++[=\\nr ]*+)(?=-----END)")
 """The first line of a PEM block, and its base64 content, which may be indented or have escaped line breaks."""
-_KOPF_PROGRESS: Final = '"success":false,"failure":false'
+_KOPF_PROGRESS: Final = ('"success":false', '"failure":false')
 _GENERATED_LENGTH: Final = 5
 
 
@@ -115,6 +115,10 @@ class State:
         """Return all objects of a kind, including those that are not compared."""
         return [obj for key, objects in self.objects.items() if key.group_kind == kind for obj in objects]
 
+    def counts(self) -> Counter[GroupKind]:
+        """Return the number of compared objects of each kind."""
+        return Counter(key.group_kind for key in self.keys for _ in self.objects[key])
+
     def first(self, key: ObjectKey | None) -> JsonObject:
         """Return the first object with a key as it is stored, or an empty one if there is none."""
         if key is None or key not in self.objects:
@@ -170,13 +174,20 @@ class State:
     def _by_uid(self) -> dict[str, JsonObject]:
         return {uid_of(obj): obj for obj in self.snapshot.objects}
 
-    def unfinished_handlers(self) -> list[tuple[ObjectKey, str]]:
-        """Return each object for which a kopf handler has yet to succeed, with the annotation that says so."""
-        handlers = []
+    def unfinished_handlers(self) -> dict[tuple[ObjectKey, str], str]:
+        """Return kopf's record of each handler that has yet to succeed, as JSON, by the object and the record's name.
+
+        kopf keeps these records in annotations or in the status.
+        """
+        handlers = {}
         for key in sorted(self.keys):
-            for name, value in annotations_of(self.first(key)).items():
-                if _KOPF_PROGRESS in value:
-                    handlers.append((key, name))
+            records = dict(annotations_of(self.first(key)))
+            progress = value_at(self.first(key), "status", "kopf", "progress")
+            if isinstance(progress, dict):
+                records |= {name: json.encode(record).decode() for name, record in progress.items()}
+            for name, record in records.items():
+                if all(text in record for text in _KOPF_PROGRESS):
+                    handlers[key, name] = record
         return handlers
 
     def pending_pods(self) -> list[JsonObject]:

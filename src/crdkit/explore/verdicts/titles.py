@@ -11,6 +11,7 @@ from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.status import condition_status_path
+from crdkit.explore.verdicts.harms import NEVER_UPDATES, Evidence
 
 _HARMS: Final = {
     Rule.CRASH: "the operator crashes",
@@ -33,8 +34,14 @@ _HARMS: Final = {
 }
 _WHOLE_TITLES: Final = {
     Rule.TAKEN_OVER: "The operator overwrites or deletes a user's own {subjects}",
-    Rule.NOT_RESTORED: "The operator does not restore a deleted {subjects}",
-    Rule.NOT_REPAIRED: "The operator does not repair a manual change to {subjects}",
+    Rule.NOT_RESTORED: "The operator does not repair a {inputs} of {subjects}",
+    Rule.NOT_REPAIRED: "The operator does not repair a {inputs} of {subjects}",
+    Rule.EXCEPTION: "A handler of the operator fails in every fresh install",
+    Rule.FAILED_WRITE: "A write to {subjects} fails in every fresh install",
+    Rule.TOLERATED: "The operator meets an error in every fresh install",
+    Rule.FIGHTS_DELETION: "During a foreground deletion, the operator keeps creating {subjects} again",
+    Rule.ADOPTED: "A deletion with --cascade=orphan loses {subjects}",
+    Rule.NOT_ORPHANED: "The operator deletes {subjects} in spite of --cascade=orphan",
     Rule.ADDITION_REMOVED: "The operator removes another client's {inputs} from {subjects}",
     Rule.LEFTOVER: "Deleting the custom resource leaves {subjects} behind",
     Rule.OVERLAPPING_SELECTOR: "The pods of another custom resource are selected by {subjects}",
@@ -76,45 +83,45 @@ class Title(NamedTuple):
         )
 
 
-def title_of(differences: Sequence[Difference], comparison: Comparison) -> Title:
+def title_of(differences: Sequence[Difference], evidence: Evidence, comparison: Comparison) -> Title:
     """Return the title for some differences of a step, the most important first."""
     history = comparison.trace.history
     first = differences[0]
     alike = [other for other in differences if (other.rule, other.is_in_status) == (first.rule, first.is_in_status)]
     subjects = tuple(dict.fromkeys(other.subject for other in alike))
-    inputs: tuple[str, ...] = ()
-    if isinstance(history, histories.Edit):
-        inputs = (history.subject,)
-    elif isinstance(history, histories.Renaming):
-        inputs = (history.description,)
-    elif isinstance(history, histories.Addition):
-        inputs = (history.added,)
-    return Title(_template(first, comparison), subjects, inputs)
+    if evidence == NEVER_UPDATES:
+        return Title("The operator does not update {subjects} after an edit", subjects)
+    return Title(_template(first, comparison), subjects, history.inputs)
 
 
 def _template(difference: Difference, comparison: Comparison) -> str:
-    history = comparison.trace.history
-    if difference.rule in _WHOLE_TITLES:
-        return _WHOLE_TITLES[difference.rule]
-    if isinstance(history, histories.Renaming) and difference.key:
-        return f"{history.sample.group_kind.kind} resources do not work if their name has {{inputs}}"
-    if comparison.is_ignored_edit(difference) and not difference.is_in_status:
-        if comparison.step.phase is Phase.UNDO:
-            return "An edit of {inputs} cannot be undone in {subjects}"
-        return "An edit of {inputs} has no effect on {subjects}"
-    if isinstance(history, histories.NamespaceDeletion) and difference.rule is Rule.TERMINATING:
-        return "A namespace with a custom resource in it can never be deleted"
-    is_deleted = difference.rule in (Rule.MISSING, Rule.RECREATED) and difference.key in comparison.previous.objects
-    if isinstance(history, histories.Neighbor) and is_deleted:
-        return "A second custom resource takes {subjects} away from the first"
-    if isinstance(history, histories.Neighbor) and difference.rule is Rule.DIFFERENT and not difference.is_in_status:
-        if difference.key not in comparison.expected.objects:
-            return "The objects of a second custom resource refer to the first"
-        return "Two custom resources share {subjects}, so that one harms the other"
+    if template := _WHOLE_TITLES.get(difference.rule) or _template_of_history(difference, comparison):
+        return template
     harm = _harm(difference, comparison)
     if occasion := _occasion(comparison):
         return f"{occasion}, {harm}"
     return harm[0].upper() + harm[1:]
+
+
+def _template_of_history(difference: Difference, comparison: Comparison) -> str:
+    """Return the title for the failure that a history looks for, or an empty string for another failure."""
+    is_deleted = difference.rule in (Rule.MISSING, Rule.RECREATED) and difference.key in comparison.previous.objects
+    match comparison.trace.history:
+        case histories.Renaming(sample=sample) if difference.key:
+            return f"{sample.group_kind.kind} resources do not work if their name has {{inputs}}"
+        case histories.Edit() if comparison.is_ignored_edit(difference) and not difference.is_in_status:
+            if comparison.step.phase is Phase.UNDO or comparison.is_ignored_removal(difference):
+                return "An edit of {inputs} cannot be undone in {subjects}"
+            return "An edit of {inputs} has no effect on {subjects}"
+        case histories.NamespaceDeletion() if difference.rule is Rule.TERMINATING:
+            return "A namespace with a custom resource in it can never be deleted"
+        case histories.Neighbor() if is_deleted:
+            return "A second custom resource takes {subjects} away from the first"
+        case histories.Neighbor() if difference.rule is Rule.DIFFERENT and not difference.is_in_status:
+            if difference.key not in comparison.expected.objects:
+                return "The objects of a second custom resource refer to the first"
+            return "Two custom resources share {subjects}, so that one harms the other"
+    return ""
 
 
 def _occasion(comparison: Comparison) -> str:

@@ -12,22 +12,24 @@ from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.findings import Severity
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Edit, ExternalChange, InjectedFault
+from crdkit.explore.traces.histories import Edit, Renaming
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
-from crdkit.explore.verdicts import activity, causes, invariants, soundness
+from crdkit.explore.verdicts import activity, causes, controls, fresh_install, invariants, soundness
 from crdkit.explore.verdicts.causes import Cause
 from crdkit.explore.verdicts.comparison import Comparison, TraceStates, failure_difference
-from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.differences import CONVENTIONS, Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
 from crdkit.explore.verdicts.exemptions.declines import is_own_mistake
 from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS, STEP_EXEMPTIONS
 from crdkit.explore.verdicts.external_changes import ExternalChangeComparison, why_untested
+from crdkit.explore.verdicts.harms import NEVER_UPDATES, Evidence, evidence_of
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks
 from crdkit.explore.verdicts.titles import Title, title_of
 
 _PREPARATIONS: Final = (Phase.SCENARIO, Phase.PREPARATION, Phase.PREVIOUS_RELEASE, Phase.DOWN)
+_NO_PLAIN_NAME: Final = "the sample has not worked under any other name, not even a plain one"
 
 
 class Policy(NamedTuple):
@@ -49,14 +51,24 @@ class StepVerdict:
     differences: list[Difference] = field(default_factory=list)
     exempted: list[tuple[str, Difference]] = field(default_factory=list)
     """The other differences, each after the name of its exemption."""
-    exemption: str = ""
-    """The name of the exemption that makes the step inconclusive, if there is one."""
+    is_incomparable: bool = False
+    """Whether a control or an exemption makes the step inconclusive, so that waiting would not help."""
     inconclusive: str = ""
     """Why the differences are no finding although they remain."""
-    severity: Severity = Severity.ERROR
+    evidence: Evidence = field(default_factory=Evidence)
     title: Title = field(default_factory=Title)
     roots: frozenset[object] = frozenset()
     """The failures with one of these in common make one finding."""
+
+    @property
+    def severity(self) -> Severity:
+        """An error if there is evidence of harm, and otherwise a warning."""
+        return Severity.ERROR if self.evidence.harm else Severity.WARNING
+
+    @property
+    def is_convention(self) -> bool:
+        """Whether the step has only failed by a convention from which many good operators depart."""
+        return self.evidence == NEVER_UPDATES or self.differences[0].rule in CONVENTIONS
 
     @property
     def has_failed(self) -> bool:
@@ -74,12 +86,18 @@ class Verdict:
 
     @property
     def failure(self) -> StepVerdict | None:
-        """The first step that has failed."""
-        return next((step for step in self.steps if step.has_failed), None)
+        """The first step with an error, or else the first with a warning."""
+        failed = [step for step in self.steps if step.has_failed]
+        return min(failed, key=lambda step: step.severity is not Severity.ERROR, default=None)
+
+    @property
+    def lacks_control(self) -> bool:
+        """Whether the verdict would change if another history of the same `controls.group_of` held."""
+        return self.incomplete == _NO_PLAIN_NAME or any(step.evidence == NEVER_UPDATES for step in self.steps)
 
     @property
     def cause(self) -> Cause | None:
-        """The cause of the first failure, if there is one."""
+        """The cause of the `failure`, if there is one."""
         failure = self.failure
         if failure is None:
             return None
@@ -105,8 +123,7 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
     states = TraceStates(trace, masks)
     steps = []
     for position, step in enumerate(trace.steps):
-        has_own_rule = step.phase in (Phase.PREPARATION, Phase.EXTERNAL_CHANGE)
-        comparison = (ExternalChangeComparison if has_own_rule else Comparison)(states, position, reference)
+        comparison = (ExternalChangeComparison if step.phase.is_external else Comparison)(states, position, reference)
         steps.append(_evaluate_step(comparison, policy))
     return Verdict(trace, steps, _why_incomplete(states, steps, reference))
 
@@ -114,7 +131,7 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
 def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> list[Verdict]:
     """Return a verdict for each problem that a reference run has by itself, also if it is exempt.
 
-    Those are the new panics of each step, the first endless write, and the violations of each invariant.
+    Those are its panics, exceptions and failed writes, the first endless write, and the violations of invariants.
     """
     states = TraceStates(trace, reference.masks)
     verdicts = []
@@ -125,6 +142,7 @@ def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> li
         panics = activity.panics([step], policy.ignore)
         problems = [[panic for signature, panic in panics.items() if signature not in earlier_panics]]
         earlier_panics.update(panics)
+        problems += [[found] for found in fresh_install.failures(step, policy.ignore)]
         loops = [loop for loop in activity.hot_loop(step) if loop.key and not policy.ignore.matches(loop.key)]
         if loops and step.timed_out and not has_loop:
             problems.append(loops)
@@ -142,20 +160,22 @@ def encoded_scalars(value: Json) -> Iterator[str]:
 
 def _why_incomplete(states: TraceStates, steps: Sequence[StepVerdict], reference: Reference) -> str:
     trace = states.trace
-    if isinstance(trace.history, InjectedFault) and not trace.has_fired:
+    if trace.lacks_fault:
         return "the fault never fired"
-    if steps and steps[-1].step.failure and steps[-1].exempted and isinstance(trace.history, ExternalChange):
+    if steps and steps[-1].step.failure and steps[-1].exempted and steps[-1].step.phase.is_external:
         return ""  # It has been declined.
     if not trace.steps or trace.steps[-1].phase in _PREPARATIONS:
         return "the run ended early"
     history = trace.history
-    if isinstance(history, Edit) and history.lacks_running_job(trace.steps[history.step].snapshot.compared):
+    if not isinstance(history, Edit):
+        return _NO_PLAIN_NAME if _lacks_plain_name(trace, reference) else why_untested(states, reference)
+    if history.lacks_running_job(trace.steps[history.step].snapshot.compared):
         return "no Job could be kept running"
-    if isinstance(history, Edit) and not keys.is_custom(history.sample):
-        return _random_checksum(steps)
-    if isinstance(history, ExternalChange):
-        return why_untested(states, reference)
-    return ""
+    return "" if keys.is_custom(history.sample) else _random_checksum(steps)
+
+
+def _lacks_plain_name(trace: Trace, reference: Reference) -> bool:
+    return isinstance(trace.history, Renaming) and controls.group_of(trace.history) not in reference.controls
 
 
 def _random_checksum(steps: Sequence[StepVerdict]) -> str:
@@ -181,9 +201,8 @@ def _evaluate_step(comparison: Comparison, policy: Policy) -> StepVerdict:
     verdict = _compare(comparison, comparison.differences, policy)
     if not verdict.has_failed:
         return verdict
-    is_unprovoked = isinstance(trace.history, InjectedFault) and not trace.has_fired
     follows_downtime = comparison.position > 0 and trace.steps[comparison.position - 1].phase is Phase.DOWN
-    if step.phase is Phase.SCENARIO or is_unprovoked:
+    if step.phase is Phase.SCENARIO or trace.lacks_fault:
         verdict.inconclusive = "the run differs from the reference before anything has happened to it"
     elif all(map(comparison.reference.is_race, verdict.differences)):
         verdict.inconclusive = "the operator has a race, since these fields also differ without any fault or edit"
@@ -191,11 +210,13 @@ def _evaluate_step(comparison: Comparison, policy: Policy) -> StepVerdict:
         verdict.inconclusive = f"{step.title} failed: {step.failure.message}"
     elif step.failure and follows_downtime and failure_difference(step.failure).rule is not Rule.CRASH:
         verdict.inconclusive = "the next step needs the operator"
+    elif _lacks_plain_name(trace, comparison.reference):
+        verdict.inconclusive = _NO_PLAIN_NAME
     return verdict
 
 
 def _compare(comparison: Comparison, differences: Sequence[Difference], policy: Policy) -> StepVerdict:
-    """Apply the exemptions to some differences of a step."""
+    """Apply the exemptions and the controls to some differences of a step."""
     verdict = StepVerdict(comparison.step)
     context = Context(comparison, policy.ignore, policy.given, policy.installed)
     exemptions = [exemption for exemption in EXEMPTIONS if exemption.name not in policy.disabled]
@@ -209,15 +230,22 @@ def _compare(comparison: Comparison, differences: Sequence[Difference], policy: 
         return verdict
     verdict.differences.sort(key=causes.rank)
     context = replace(context, remaining=verdict.differences)
+    verdict.inconclusive = controls.why_incomparable(context) or _step_exemption(context, policy)
+    if verdict.inconclusive:
+        verdict.is_incomparable = True
+        return verdict
+    evidence = {found: evidence_of(found, comparison) for found in verdict.differences}
+    verdict.differences.sort(key=lambda found: evidence[found].harm is None)
+    verdict.evidence = evidence[verdict.differences[0]]
+    decisive = [found for found in verdict.differences if evidence[found] == verdict.evidence]
+    verdict.title = title_of(decisive, verdict.evidence, comparison)
+    verdict.roots = causes.roots_of(decisive, verdict.evidence, comparison)
+    return verdict
+
+
+def _step_exemption(context: Context, policy: Policy) -> str:
+    """Return the name of an exemption that makes a step inconclusive and what it has found, or ""."""
     for rule in STEP_EXEMPTIONS:
         if rule.name not in policy.disabled and (evidence := rule.evidence(context)):
-            verdict.exemption = rule.name
-            verdict.inconclusive = f"{rule.name}: {evidence}"
-            return verdict
-    errors = [found for found in verdict.differences if causes.severity_of(found, comparison) is Severity.ERROR]
-    verdict.severity = Severity.ERROR if errors else Severity.WARNING
-    verdict.title = title_of(errors or verdict.differences, comparison)
-    verdict.roots = frozenset(
-        (verdict.severity, root) for root in causes.roots_of(errors or verdict.differences, comparison)
-    )
-    return verdict
+            return f"{rule.name}: {evidence}"
+    return ""

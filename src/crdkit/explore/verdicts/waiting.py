@@ -7,10 +7,11 @@ from typing import Final
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import InjectedFault, ReferenceRun, TimeoutReference
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
-from crdkit.explore.verdicts import activity, soundness
+from crdkit.explore.verdicts import activity, advice, soundness
 from crdkit.explore.verdicts.causes import Cause
 from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.evaluator import Evaluator
+from crdkit.explore.verdicts.reference import is_broken
 from crdkit.explore.verdicts.verdict import StepVerdict, Verdict
 
 _GRACE_SECONDS: Final = 3.0
@@ -28,6 +29,10 @@ class Waiting:
         self._lasting: set[Cause] = set()
         self._recoverable: set[Cause] = set()
         """The causes from which the operator has recovered in some run. Those are always waited for."""
+        self._broken: dict[int, dict[str, bool]] = {}
+        """Whether each reference is broken, by its number of steps and its ID."""
+        self.controls: set[str] = set()
+        """The IDs of the histories that only serve as controls, so that their differences need no wait."""
         self.needed_references: set[int] = set()
         """The steps after which a run has differed for a while, so that a `TimeoutReference` is needed."""
 
@@ -58,6 +63,11 @@ class Waiting:
             self.forget(history_id)
         return may_end
 
+    def stalled_failures(self) -> list[Trace]:
+        """Return the unfinished traces of planned histories that have failed so far, and have come to rest."""
+        planned = [trace for trace in self._traces.values() if trace.history in self._evaluator.exploration.plan]
+        return [trace for trace in planned if _is_stalled(trace.steps[-1]) and self._verdict(trace).failure]
+
     def is_stalled(self, history_id: str) -> bool:
         """Return whether the objects of a trace that has to wait have not changed for a while."""
         trace = self._traces.get(history_id)
@@ -80,8 +90,10 @@ class Waiting:
             return not _may_repeat_write(trace, step)
         if not _is_stalled(step):
             return False
+        if trace.history.id in self.controls:
+            return True
         self.needed_references.add(step.index)
-        if current.exemption:
+        if current.is_incomparable:
             return True
         if verdict.cause is None:
             return False
@@ -100,8 +112,11 @@ class Waiting:
     def _is_sound(self, trace: Trace, step: StepTrace) -> bool:
         ignore = self._evaluator.policy.ignore
         problem = soundness.problem_of(trace, step, ignore)
-        if problem and problem.is_final and isinstance(trace.history, ReferenceRun):
-            raise ExploreError(soundness.explain(problem.description, trace.steps))
+        if isinstance(trace.history, ReferenceRun):
+            if self._is_broken_in_all_runs(trace, has_problem=problem is not None):
+                return _is_stalled(step) or bool(problem and problem.is_final)
+            if problem and problem.is_final and not is_broken(trace, ignore):
+                raise ExploreError(advice.explain(problem.description, trace.steps, self._evaluator.exploration))
         if problem:
             return problem.is_final
         if soundness.may_fail_again(step, ignore):
@@ -110,6 +125,12 @@ class Waiting:
             return True  # This operator never rests.
         loops = [loop for loop in activity.hot_loop(step) if loop.key and not ignore.matches(loop.key)]
         return not loops and not activity.is_computing(step)
+
+    def _is_broken_in_all_runs(self, trace: Trace, *, has_problem: bool) -> bool:
+        """Return whether the operator's own failure holds up each reference that has got this far."""
+        runs = self._broken.setdefault(len(trace.steps), {})
+        runs[trace.history.id] = has_problem and is_broken(trace, self._evaluator.policy.ignore)
+        return all(runs.values())
 
 
 def _is_stalled(step: StepTrace) -> bool:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import Difference
+from crdkit.explore.verdicts.differences import Difference, Rule
 
 
 @dataclass(frozen=True)
@@ -22,4 +22,8 @@ class Context:
     installed: frozenset[ObjectKey]
     """The objects in the manifests of the releases, each with an empty namespace."""
     remaining: Sequence[Difference] = ()
-    """For an exemption that makes a step inconclusive, the differences that no other has exempted."""
+    """For a decision about a whole step, the differences that are not exempt."""
+
+    def has(self, *rules: Rule) -> bool:
+        """Return whether one of the remaining differences has one of some rules."""
+        return any(difference.rule in rules for difference in self.remaining)

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apimachinery.meta import paths
-from crdkit.explore.traces.histories import ExternalChange, LateDependency, Neighbor, Renaming
+from crdkit.explore.traces.histories import LateDependency, Neighbor, Renaming
 from crdkit.explore.traces.output import is_conflict, logged_errors, signature_of_message
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import Phase
@@ -37,7 +37,7 @@ def is_declined(difference: Difference, context: Context) -> bool:
 def is_explained(difference: Difference, comparison: Comparison) -> bool:
     """Return whether the operator says why it does not act on an unusual name or a second custom resource."""
     history = comparison.trace.history
-    if difference.rule not in _UNDONE_WORK or not isinstance(history, Neighbor | Renaming):
+    if difference.rule not in _UNDONE_WORK or not history.renames:
         return False
     if comparison.actual.unfinished_handlers():
         return False  # kopf reports each exception in an Event, and then tries again.
@@ -56,12 +56,45 @@ def is_explained(difference: Difference, comparison: Comparison) -> bool:
     return any(_phrases(text) or not has_begun for text in texts)
 
 
+def explanation_of_edit(comparison: Comparison) -> str:
+    """Return what the operator reports to the user about an edit for which it changes no other object, or "".
+
+    That is a Warning Event or a text in the status which no fresh install has, and which does not outlast the edit.
+    """
+    step = comparison.step
+    if any(request.key != comparison.sample and (request.changed or request.is_rejected) for request in step.requests):
+        return ""
+    if all(difference.key == comparison.sample for difference in comparison.differences):
+        return ""  # Nothing is left undone.
+    fresh = [message for other in comparison.trace.fresh for message in other.messages]
+    usual = comparison.reference.messages | set(map(signature_of_message, fresh))
+    for message in step.messages:
+        if message.is_event and signature_of_message(message) not in usual and not is_conflict(message.text):
+            return f'"{message.text}" in an Event'
+    for difference in comparison.differences:
+        if difference.key == comparison.sample and _is_report(difference, comparison):
+            return f"{difference.actual} in {difference.path}"
+    return ""
+
+
+def _is_report(difference: Difference, comparison: Comparison) -> bool:
+    """Return whether a text in the status is unlike any fresh install's, and goes away when the edit is undone."""
+    is_text = (difference.actual or "").startswith('"') and difference.path[-1:] != ("observedGeneration",)
+    is_copy_of_spec = (difference.actual or "").startswith('"{')
+    if is_copy_of_spec or not (difference.is_in_status and is_text and comparison.is_new_value(difference)):
+        return False
+    if comparison.step.phase is Phase.UNDO:  # An operator may only scale up, for example.
+        return len((difference.actual or "").split()) >= _QUOTED_WORDS
+    before = comparison.previous.value(difference.key, difference.path)
+    return comparison.states.steps[-1].value(difference.key, difference.path) == before
+
+
 def is_own_mistake(comparison: Comparison) -> bool:
     """Return whether a step was rejected since its object is gone, or since the schema forbids a renamed reference."""
     failure = comparison.step.failure
-    if failure is None or not isinstance(comparison.trace.history, ExternalChange):
+    if failure is None or not comparison.step.phase.is_external:
         return False
-    is_renamed = isinstance(comparison.trace.history, Neighbor | Renaming)
+    is_renamed = comparison.trace.history.renames
     return failure.code == 404 or (is_renamed and bool(_INVALID_SPEC.match(failure.message)))
 
 

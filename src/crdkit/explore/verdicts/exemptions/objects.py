@@ -33,7 +33,7 @@ _NEVER_DUE_TO_JOBS: Final = (
     Rule.STEP_REJECTED,
     Rule.REJECTED_WRITE,
 )
-_REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
+REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
 _CAPACITIES: Final = (("status", "capacity", "storage"), ("spec", "capacity", "storage"))
 
 
@@ -134,13 +134,13 @@ def is_replaced_object(difference: Difference, context: Context) -> bool:
 
 def is_immutable_claim_template(difference: Difference, context: Context) -> bool:
     """Return whether the size in a claim template differs, while claims exist and none of them is too small."""
-    if "volumeClaimTemplates" not in difference.path or difference.path[-4:] != _REQUESTED_SIZE:
+    if "volumeClaimTemplates" not in difference.path or difference.path[-4:] != REQUESTED_SIZE:
         return False
     comparison = context.comparison
     if not (comparison.is_change and difference.expected and difference.actual):
         return False
     for other in comparison.differences:
-        if other.is_about(keys.CLAIM) and other.path == _REQUESTED_SIZE and not _is_larger(other):
+        if other.is_about(keys.CLAIM) and other.path == REQUESTED_SIZE and not _is_larger(other):
             return False
     return bool(comparison.actual.of_kind(keys.CLAIM))
 
@@ -152,9 +152,9 @@ def is_claim_that_cannot_shrink(difference: Difference, context: Context) -> boo
         return False
     if difference.rule is Rule.REJECTED_WRITE:
         sizes = [other for other in comparison.differences if other.key == difference.key]
-        return any(other.path == _REQUESTED_SIZE and _is_larger(other) for other in sizes)
+        return any(other.path == REQUESTED_SIZE and _is_larger(other) for other in sizes)
     is_kept = comparison.previous.value(difference.key, difference.path) == difference.actual
-    return difference.path in (_REQUESTED_SIZE, *_CAPACITIES) and is_kept and _is_larger(difference)
+    return difference.path in (REQUESTED_SIZE, *_CAPACITIES) and is_kept and _is_larger(difference)
 
 
 def _is_larger(difference: Difference) -> bool:

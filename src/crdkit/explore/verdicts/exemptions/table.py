@@ -157,19 +157,6 @@ EXEMPTIONS: Final = (
 
 STEP_EXEMPTIONS: Final = (
     StepExemption(
-        "fresh-create-fails",
-        inconclusive.failing_fresh_create,
-        "The fresh create of the edited sample fails: a create is rejected, a kopf handler fails, or objects are "
-        "lacking while nothing is created, the condition Ready is False or a new error is logged again and again.",
-        "The edit may be invalid in itself, and there is nothing to compare with.",
-    ),
-    StepExemption(
-        "blocked-rollout",
-        inconclusive.blocked_rollout,
-        "An edit keeps pods from becoming ready, even in a fresh create, and such a pod holds up the run.",
-        "A rolling update stops at a broken pod on purpose.",
-    ),
-    StepExemption(
         "needs-application",
         inconclusive.needed_application,
         "After a change, the operator keeps failing to reach a pod, in a way that no fresh install does.",
@@ -181,13 +168,6 @@ STEP_EXEMPTIONS: Final = (
         "After a fault, a kopf handler has failed once, and its retry is due after the end of the recovery timeout. "
         "Crashes, duplicates and lost data still count.",
         "The operator has not had a chance to recover. Raise `--recovery-timeout`.",
-    ),
-    StepExemption(
-        "declined-in-status",
-        inconclusive.declined_in_status,
-        "The operator changes no other object, and the status has a text that no fresh install has until the edit is "
-        "undone.",
-        "The operator may be declining the edit on purpose, or be stuck. Only its author can say which.",
     ),
     StepExemption(
         "rewritten-spec",

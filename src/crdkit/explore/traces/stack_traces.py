@@ -1,0 +1,105 @@
+"""Finds the exceptions in an operator's output, by the stack traces of Python, Node.js, Java and .NET."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+_TRACEBACK: Final = "Traceback (most recent call last):"
+_CHAINED: Final = ("During handling of the above exception", "The above exception was the direct cause")
+_PYTHON_FRAME: Final = re.compile(r'\s*+File "([^"]++)", line (\d++), in (\S++)')
+_FRAME: Final = re.compile(r"\s++at (\S.*+)")
+_EXCEPTION: Final = re.compile(r"\b[\w.$]{0,200}(?:Error|Exception)\b.*+")
+_JSON_STRING: Final = re.compile(r'"((?>[^"\\]|\\.)*+)"')
+_LEVEL: Final = re.compile(
+    r'\b(DEBUG|INFO|WARN|WARNING|ERROR|SEVERE|CRITICAL|FATAL)\b|(?:level|severity)"?[=:] ?"?(\w++)'
+)
+_LOW_LEVELS: Final = ("debug", "info", "warn", "warning", "20", "30", "40")
+"""pino uses the numbers."""
+_LIBRARIES: Final = ("-packages/", "/lib/python", "<frozen ", "node_modules/", "node:", "java.base/", "System.")
+_MAX_MESSAGE_LINES: Final = 10
+_MAX_LENGTH: Final = 400
+
+
+class LoggedException(NamedTuple):
+    """An exception, the line that reports it, and the innermost function that is not in a library."""
+
+    line: int
+    end: int
+    """The line with which the exception has become recognizable."""
+    text: str
+    origin: str
+
+
+def logged_exceptions(texts: Sequence[str]) -> Iterator[LoggedException]:
+    """Yield the exceptions in some lines of output, apart from those that are logged below the level of an error.
+
+    A stack trace can follow a line, or be a string in a line of JSON.
+    """
+    found = list(_exceptions(texts))
+    for index, text in enumerate(texts):
+        if "\\n" in text:
+            found += [exception._replace(line=index, end=index) for exception in _embedded(text)[-1:]]
+    for exception in found:
+        level = _LEVEL.search(texts[exception.line])
+        if level is None or (level[1] or level[2]).lower() not in _LOW_LEVELS:
+            yield exception._replace(text=exception.text[:_MAX_LENGTH])
+
+
+def _embedded(text: str) -> list[LoggedException]:
+    found: list[LoggedException] = []
+    for string in _JSON_STRING.findall(text):
+        found += _exceptions(string.replace('\\"', '"').replace("\\t", "\t").split("\\n"))
+    return found
+
+
+def _exceptions(texts: Sequence[str]) -> Iterator[LoggedException]:
+    heading = 0
+    for index, text in enumerate(texts):
+        if text.endswith(_TRACEBACK):
+            if not texts[max(0, index - 2)].startswith(_CHAINED):
+                heading = _heading(texts, index)
+            yield from _traceback(texts, index, heading)
+        elif index and _FRAME.match(text) and not _FRAME.match(texts[index - 1]):
+            yield from _stack(texts, index)
+
+
+def _heading(texts: Sequence[str], start: int) -> int:
+    """Return the log line that a stack trace belongs to, or its own first line if it was printed without one."""
+    for index in range(start, max(-1, start - _MAX_MESSAGE_LINES), -1):
+        if level := _LEVEL.search(texts[index]):
+            # An uncaught exception follows whatever was logged last, which is usually of these levels.
+            is_unrelated = (level[1] or level[2]).lower() in ("debug", "info")
+            return start if is_unrelated else index
+    return start
+
+
+def _traceback(texts: Sequence[str], start: int, heading: int) -> Iterator[LoggedException]:
+    """Yield the exception of the Python traceback that begins at a line, unless its end is missing."""
+    frames = []
+    for index in range(start + 1, len(texts)):
+        text = texts[index]
+        if frame := _PYTHON_FRAME.match(text):
+            frames.append(f"{frame[3]} ({frame[1]}:{frame[2]})")
+        elif not text.startswith(" "):
+            yield LoggedException(heading, index, text, _origin(frames[::-1]))
+            return
+
+
+def _stack(texts: Sequence[str], start: int) -> Iterator[LoggedException]:
+    """Yield the exception whose frames, each of the form ``at FUNCTION``, begin at a line."""
+    frames = []
+    for index in range(start, len(texts)):
+        frame = _FRAME.match(texts[index])
+        if frame is None:
+            break
+        frames.append(frame[1])
+    exception = _EXCEPTION.search(texts[start - 1])
+    if exception and not texts[start - 1].lstrip().startswith(("Caused by", "Suppressed")):
+        yield LoggedException(_heading(texts, start - 1), start, exception[0], _origin(frames))
+
+
+def _origin(frames: Sequence[str]) -> str:
+    own = [frame for frame in frames if not any(library in frame for library in _LIBRARIES)]
+    return next(iter(own or frames), "")[:_MAX_LENGTH]

@@ -1,0 +1,26 @@
+"""The order and the IDs of the edits."""
+
+from __future__ import annotations
+
+import yaml
+
+from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.explore.plans import edits
+from crdkit.explore.plans.samples import Samples
+from crdkit.explore.runs.setup import Setup
+from crdkit.explore.scenario import Apply, Release, Scenario, Step
+from crdkit.explore.traces.histories import ReferenceRun
+from tests.support.explore.builders import evaluator_of, make, step, trace
+from tests.support.explore.kites import CRD
+
+
+def test_edits_of_immutable_fields_and_enums_take_turns_with_the_others() -> None:
+    crd = yaml.safe_load(f"{CRD}              mode: {{type: string, enum: [A, B, C]}}")
+    sample = make("Kite", spec={"lines": 1, "color": "gold", "mode": "A"})
+    scenario = Scenario("scenario.yaml", [])
+    scenario.steps.append(Step("apply", Apply([sample])))
+    created = step([sample, make("PersistentVolumeClaim", spec={"storageClassName": "gold"})])
+    reference = evaluator_of([trace(ReferenceRun(0), created, crds=[crd])]).reference
+    planned = edits.plan(Samples(Setup(scenario, Release(scenario.setup)), reference), reference, DEFAULT)
+    fields = [edit.id.removeprefix("edits:Kite/a:set:spec.") for edit in planned.edits]
+    assert fields[:4] == ["color", "mode", "annotations", "mode:2"]

@@ -1,0 +1,57 @@
+"""Exceptions are found in the output of several languages, also within JSON."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from crdkit.explore.traces.stack_traces import logged_exceptions
+
+PYTHON = """\
+Traceback (most recent call last):
+  File "/app/main.py", line 7, in create
+    size = spec["size"]
+  File "/venv/site-packages/kopf/dicts.py", line 3, in __getitem__
+    return self._source[name]
+KeyError: 'size'"""
+NODE = """\
+TypeError: Cannot read properties of undefined
+    at get (/app/node_modules/a/index.js:1:2)
+    at create (/app/main.js:7:1)"""
+JAVA = """\
+java.lang.IllegalStateException: no size
+\tat java.base/java.util.Optional.orElseThrow(Optional.java:1)
+\tat com.example.Kites.reconcile(Kites.java:7)"""
+CASES = [
+    (PYTHON, "KeyError: 'size'", "create (/app/main.py:7)"),
+    (NODE, "TypeError: Cannot read properties of undefined", "create (/app/main.js:7:1)"),
+    (JAVA, "java.lang.IllegalStateException: no size", "com.example.Kites.reconcile(Kites.java:7)"),
+]
+
+
+def found(output: str) -> dict[int, tuple[str, str]]:
+    return {exception.line: (exception.text, exception.origin) for exception in logged_exceptions(output.split("\n"))}
+
+
+@pytest.mark.parametrize(("stack", "text", "origin"), CASES)
+def test_an_exception_belongs_to_the_line_that_logs_it(stack: str, text: str, origin: str) -> None:
+    assert found(f"ERROR the handler failed\n{stack}\nINFO next") == {0: (text, origin)}
+    assert found(json.dumps({"level": "error", "stack": stack})) == {0: (text, origin)}
+    assert found(f"INFO started\n{stack}") == {1: (text, origin)}
+
+
+@pytest.mark.parametrize("stack", [PYTHON, NODE, JAVA])
+def test_an_exception_that_is_logged_as_a_warning_has_been_handled(stack: str) -> None:
+    assert found(f"WARNING using the default\n{stack}") == {}
+    assert found(json.dumps({"level": 40, "stack": stack})) == {}
+
+
+def test_the_last_exception_of_a_chain_counts() -> None:
+    link = "During handling of the above exception, another exception occurred:"
+    output = f"ERROR failed\n{PYTHON}\n\n{link}\n\n{PYTHON.replace('KeyError', 'ValueError')}"
+    assert found(output) == {0: ("ValueError: 'size'", "create (/app/main.py:7)")}
+
+
+def test_other_indented_text_is_no_exception() -> None:
+    assert found("ERROR the pool needs\n  at least one node") == {}

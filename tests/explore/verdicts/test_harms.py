@@ -1,0 +1,122 @@
+"""A failure is an error only with evidence of harm."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from crdkit.explore.traces.histories import CascadingDeletion, LateDependency, Upgrade
+from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.trace import Line, Message, Phase
+from crdkit.explore.verdicts.harms import Harm
+from crdkit.explore.verdicts.verdict import StepVerdict
+from tests.support import ROOT
+from tests.support.explore.builders import (
+    claim,
+    config,
+    edit,
+    edit_verdict,
+    evaluator,
+    fault,
+    kite,
+    make,
+    owned,
+    request,
+    secret,
+    step,
+    thrown,
+    trace,
+)
+
+OLD = [kite(), config("1")]
+NEW = [kite(), config("2")]
+
+
+def failure_of_edit(before: list, *arguments: Any, **details: Any) -> StepVerdict:
+    """Return the failure of an edit, for an operator that carries out another edit."""
+    source = evaluator(before)
+    source.add(edit(OLD, NEW, NEW, field="spec.color"))
+    return source.evaluate(edit(before, *arguments, **details)).failure
+
+
+@pytest.mark.parametrize(
+    ("fresh", "after", "undone", "details", "harm"),
+    [
+        ({}, {"note": "cannot shrink"}, {}, {}, None),
+        ({}, {}, {}, {"messages": [Message(1, key_of(kite()), "cannot shrink", is_event=True)]}, None),
+        ({"level": "error"}, {"level": "error"}, {}, {}, Harm.LOST_EDIT),
+        ({}, {"base": '{"size": 2}'}, {}, {}, Harm.LOST_EDIT),
+        ({}, {"last": "update"}, {"last": "update"}, {}, Harm.LOST_EDIT),
+        ({}, {"note": "failed"}, {}, {"requests": [request("update", config("2"), 422)]}, Harm.REJECTED_WRITE),
+        ({}, {"note": "failed"}, {}, {"output": [thrown()]}, Harm.EXCEPTION),
+    ],
+)
+def test_an_operator_may_decline_an_edit(
+    fresh: dict, after: dict, undone: dict, details: dict, harm: Harm | None
+) -> None:
+    states = [[kite(**status), config(value)] for status, value in ((fresh, "2"), (after, "1"), (undone, "1"))]
+    assert failure_of_edit(OLD, *states, **details).evidence.harm is harm
+
+
+def test_an_update_handler_that_always_throws_is_no_design_choice() -> None:
+    evidence = edit_verdict(OLD, NEW, OLD, output=[thrown()]).failure.evidence
+    assert str(evidence) == "Evidence: A handler fails, and does not recover (KeyError in create (main.py:7): 'size')."
+
+
+def test_of_a_claim_only_the_size_must_follow_an_edit() -> None:
+    assert failure_of_edit([claim("1Gi")], [claim("2Gi")], [claim("1Gi")]).severity == "error"
+    old, new = ([make("PersistentVolumeClaim", spec={"storageClassName": name})] for name in "ab")
+    assert failure_of_edit(old, new, old).severity == "warning"
+
+
+def test_a_warning_does_not_hide_an_error_in_a_later_step() -> None:
+    evaluated = edit(OLD, NEW, OLD)
+    evaluated.steps[-1].output = [Line(1, "panic: nil map")]
+    assert evaluator(OLD).evaluate(evaluated).failure.evidence.harm is Harm.CRASH
+
+
+@pytest.mark.parametrize(("objects", "is_error"), [(NEW, False), ([kite()], True)])
+def test_after_an_upgrade_or_a_late_dependency_only_a_missing_child_is_an_error(objects: list, is_error: bool) -> None:
+    upgrade = trace(Upgrade(1), step(OLD, Phase.PREVIOUS_RELEASE), step(objects, Phase.UPGRADE))
+    late = trace(LateDependency(1, key_of(secret()), secret()), step(objects, Phase.EXTERNAL_CHANGE))
+    harms = [evaluator(OLD).evaluate(evaluated).failure.evidence.harm for evaluated in (upgrade, late)]
+    assert harms == ([Harm.OUTAGE, Harm.ORDER] if is_error else [None, None])
+
+
+@pytest.mark.parametrize(("verb", "severity"), [("update", "error"), ("delete", "warning")])
+def test_an_orphan_may_only_be_deleted_on_purpose(verb: str, severity: str) -> None:
+    objects = [kite(), owned(config("1"), kite())]
+    deletion = step([], Phase.EXTERNAL_CHANGE, requests=[request(verb, config("1"))])
+    evaluated = trace(CascadingDeletion(1, frozenset([key_of(kite())])), step(objects), deletion)
+    assert evaluator(objects).evaluate(evaluated).failure.severity == severity
+
+
+def test_writes_that_are_rejected_for_different_fields_have_different_causes() -> None:
+    def roots(error: str) -> frozenset[object]:
+        rejected = request("update", config("2"), 422)._replace(message=f'ConfigMap "a" is invalid: {error}')
+        return failure_of_edit(OLD, NEW, OLD, requests=[rejected]).roots
+
+    assert roots('spec.selector: Invalid value: "a"') == roots('spec.selector: Invalid value: "b"')
+    assert roots("spec.selector: Forbidden").isdisjoint(roots("spec.strategy: Forbidden"))
+
+
+def test_an_ignored_removal_has_another_cause_than_an_ignored_value() -> None:
+    empty = [kite(), make("ConfigMap")]
+    assert failure_of_edit(empty, OLD, OLD, OLD).roots.isdisjoint(failure_of_edit(OLD, NEW, OLD).roots)
+
+
+def test_swallowed_errors_have_one_cause_and_giving_up_has_another() -> None:
+    def roots(failed: dict, *objects: dict) -> frozenset[object]:
+        requests = [request("patch", failed, 500)._replace(fault="error")]
+        source = evaluator([kite(phase="Ready"), config("1"), secret()])
+        return source.evaluate(fault(objects, "error", requests=requests)).failure.roots
+
+    swallowed = roots(secret(), kite(phase="Ready"), config("1"))
+    assert not swallowed.isdisjoint(roots(config("1"), kite(phase="Ready"), secret()))
+    assert swallowed.isdisjoint(roots(kite(), kite(phase="Failed")))
+
+
+@pytest.mark.parametrize("harm", Harm)
+def test_the_reference_page_lists_each_harm(harm: Harm) -> None:
+    assert f"| {harm.value} |" in (ROOT / "docs/reference/explore.md").read_text()
