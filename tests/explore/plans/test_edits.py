@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 import yaml
 
 from crdkit.apimachinery.meta.version import DEFAULT
@@ -24,3 +25,11 @@ def test_edits_of_immutable_fields_and_enums_take_turns_with_the_others() -> Non
     planned = edits.plan(Samples(Setup(scenario, Release(scenario.setup)), reference), reference, DEFAULT)
     fields = [edit.id.removeprefix("edits:Kite/a:set:spec.") for edit in planned.edits]
     assert fields[:4] == ["color", "mode", "annotations", "mode:2"]
+
+
+@pytest.mark.parametrize(("cpu_seconds", "size"), [(0, 13), (0.5, 8), (10, 4)])
+def test_a_slow_operator_gets_fewer_edits_at_once(cpu_seconds: float, size: int) -> None:
+    scenario = Scenario("scenario.yaml", [])
+    scenario.steps.append(Step("apply", Apply([make("Kite")])))
+    reference = evaluator_of([trace(ReferenceRun(0), step([make("Kite")]), cpu_seconds=cpu_seconds)]).reference
+    assert edits.batch_size(Samples(Setup(scenario, Release(scenario.setup)), reference), reference) == size

@@ -26,6 +26,9 @@ from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import State
 
 _BATCH_SIZE: Final = 13
+_MIN_BATCH_SIZE: Final = 4
+_BATCH_CPU_SECONDS: Final = 4.0
+"""How much work the copies of the samples may give one operator at once. With more, its webhooks can time out."""
 _MAX_KEYS: Final = 4
 _IMMUTABLE: Final = {
     "PersistentVolumeClaim": ("spec",),
@@ -82,7 +85,12 @@ def batch_size(samples: Samples, reference: Reference) -> int:
     namespace = samples.namespace_to_copy()
     steps = reference.traces[0].steps[1 : samples.last_step + 1]
     written = {request.target.namespace for step in steps for request in step.requests if request.changed}
-    return _BATCH_SIZE if namespace and written <= {namespace} else 1
+    if not namespace or written - {namespace}:
+        return 1
+    cpu_seconds = reference.traces[0].cpu_seconds
+    if cpu_seconds * _BATCH_SIZE <= _BATCH_CPU_SECONDS:
+        return _BATCH_SIZE
+    return max(_MIN_BATCH_SIZE, int(_BATCH_CPU_SECONDS / cpu_seconds))
 
 
 def _immutable_fields(state: State) -> Iterator[tuple[FieldPath, Json]]:

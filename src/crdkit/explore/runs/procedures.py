@@ -25,6 +25,7 @@ class ReferenceAttempt(SoleAttempt):
     """An attempt whose trace also has what is not simulated, and the CRDs from which edits are derived."""
 
     crds: tuple[JsonObject, ...] = ()
+    cpu_seconds = 0.0
 
     @override
     def trace(self) -> Trace:
@@ -32,7 +33,7 @@ class ReferenceAttempt(SoleAttempt):
         gaps = simulation.gaps()
         if not self.run.setup.previous:  # The rules for the previous release's programs would be listed as unused.
             gaps += simulation.setup_warnings()
-        return replace(super().trace(), gaps=gaps, crds=list(self.crds))
+        return replace(super().trace(), gaps=gaps, crds=list(self.crds), cpu_seconds=self.cpu_seconds)
 
 
 def follow_scenario(attempt: ReferenceAttempt, history: ReferenceRun) -> None:
@@ -41,12 +42,15 @@ def follow_scenario(attempt: ReferenceAttempt, history: ReferenceRun) -> None:
     timing = run.setup.timing
     for number in range(history.number * _REVISIONS_APART):  # The runs would otherwise agree on resourceVersions.
         run.server.apply({"apiVersion": "v1", "kind": "Event", "metadata": {"name": f"{number}"}, "involvedObject": {}})
+    cpu_at_start = 0.0
     for index in range(len(run.setup.scenario.steps)):
         if index == 1:
+            cpu_at_start = run.operator.programs.usage().seconds
             with attempt.recording_failure():
                 run.poll(history.number * timing.stagger)
         attempt.perform(index)
         attempt.wait(timing.reference_quiet)
+    attempt.cpu_seconds = run.operator.programs.usage().seconds - cpu_at_start
     if history.number == 0:
         kinds = {group_kind(obj) for step in run.setup.scenario.steps for obj in step.applied}
         attempt.crds = tuple(crd for crd in run.server.list(str(keys.CRD)) if defined_kind(crd) in kinds)

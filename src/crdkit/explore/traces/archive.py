@@ -68,7 +68,7 @@ def _decode(annotation: Any, value: Any) -> Any:
         return dict(value)
     if dataclasses.is_dataclass(annotation) and isinstance(annotation, type):
         hints = _type_hints(annotation)
-        names = [field.name for field in dataclasses.fields(annotation)]
+        names = [field.name for field in dataclasses.fields(annotation) if field.name in value]
         return annotation(**{name: _decode(hints[name], value[name]) for name in names})
     if annotation is FieldPath:
         return FieldPath(Key(step["key"]) if isinstance(step, dict) else step for step in value)

@@ -150,6 +150,8 @@ class Trace:
     """For a reference, what the operator relies on although it is not simulated."""
     crds: list[JsonObject] = field(default_factory=list)
     """For a reference, the CRDs of the samples. Snapshots have only a hash of each schema."""
+    cpu_seconds: float = 0
+    """For a reference, the CPU time that the operator has used after its start."""
 
     @property
     def lacks_fault(self) -> bool:
