@@ -21,7 +21,6 @@ from crdkit.explore.traces.histories import History, PlannedHistory, ReferenceRu
 from crdkit.explore.traces.trace import Trace
 from crdkit.explore.verdicts import controls
 from crdkit.explore.verdicts.evaluator import MAX_ATTEMPTS, Candidate, Evaluator
-from crdkit.explore.verdicts.harms import Harm
 from crdkit.explore.verdicts.waiting import Waiting
 
 logger = logging.getLogger(__name__)
@@ -37,6 +36,7 @@ _MAX_RERUN_HISTORIES: Final = 3
 _MAX_CONTROLS: Final = 13
 """The number of histories that are run for one sample only in order to find a control that holds."""
 _REST_SECONDS: Final = 15.0
+"""How long the operator is left alone between the steps of a rerun, if a step may have come too early."""
 _OVERTIME_SECONDS: Final = 15.0
 """How long the runs that are under way at the time limit may go on."""
 
@@ -75,6 +75,7 @@ class Explorer:
         self._controls: dict[str, Backlog] = {}
         """The histories that are run only if a verdict lacks a control, by `controls.group_of`."""
         self._deadline = float("inf")
+        self._rest = min(_REST_SECONDS, setup.timing.recovery)
         self._next_load_check = 0.0
         self._timeout_references: set[int] = set()
         self._failed_topics: set[object] = set()
@@ -191,7 +192,10 @@ class Explorer:
                 self._start_timeout_references(self._waiting.needed_references)
             case Trace():
                 process.open.discard(message.history.id)
-                self._add(message)
+                if process.job and not process.job.rest and _may_be_early_reference(message):
+                    self._urgent.append(process.job._replace(rest=self._rest))
+                else:
+                    self._add(message)
             case JobEnded():
                 self._on_job_ended(process, message)
 
@@ -252,9 +256,7 @@ class Explorer:
             self._announced |= finding.failure.roots
 
     def _rerun(self, candidate: Candidate) -> None:
-        """Try a history again. If the operator has left something undone, it gets more time before the change."""
-        is_undone = candidate.cause.can_recover and candidate.failure.evidence.harm is not Harm.REJECTED_WRITE
-        rest = min(_REST_SECONDS, self._setup.timing.recovery) if is_undone else 0
+        rest = self._rest if candidate.may_be_early else 0
         for attempts in list(candidate.attempts.values())[:_MAX_RERUN_HISTORIES]:
             if len(attempts) < MAX_ATTEMPTS:
                 first = attempts[0].trace
@@ -266,3 +268,8 @@ class Explorer:
         for step in sorted(steps - self._timeout_references):
             self._timeout_references.add(step)
             self._urgent.appendleft(Job([TimeoutReference(step)]))
+
+
+def _may_be_early_reference(trace: Trace) -> bool:
+    """Return whether a step of a reference was rejected while the operator may still have worked on an earlier one."""
+    return trace.history.check == "reference" and any(step.failure and step.failure.code for step in trace.steps[2:])

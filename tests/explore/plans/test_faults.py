@@ -30,8 +30,8 @@ def test_failed_requests_come_first_and_only_informers_get_stale_lists() -> None
     steps = [*with_requests(PATCH, CREATE), step(index=2, requests=[])]
     steps[0].requests = [request("list", secret())._replace(allows_stale=True), request("watch", secret())]
     assert planned(steps) == [
-        "error:1:create:secrets:1",
         "error:1:patch:configmaps:1",
+        "error:1:create:secrets:1",
         *(f"{name}:1:create:secrets:1" for name in ("kill", "lost")),
         "lag:1:watch:secrets:1",
         *(f"{name}:1:create:secrets:1" for name in ("down", "stale")),

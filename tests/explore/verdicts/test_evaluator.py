@@ -181,3 +181,9 @@ def test_another_ignored_field_of_the_same_object_needs_a_wait_but_no_rerun() ->
     for has_waited in (True, False):
         other = edit(BEFORE, fresh, BEFORE, field="spec.other", timed_out=has_waited)
         assert len(explored(WAITED, HURRIED, other, WAITING_REFERENCE).findings()) == 1 + has_waited
+
+
+def test_a_rejected_step_needs_a_slower_rerun_even_after_several_faults() -> None:
+    traces = [fault(BEFORE, name, failure=Failure("denied", 400)) for name in ("kill", "error")]
+    (candidate,) = explored(*traces).candidates()
+    assert (candidate.may_be_early, candidate.is_confirmed) == (True, False)

@@ -117,6 +117,15 @@ def test_swallowed_errors_have_one_cause_and_giving_up_has_another() -> None:
     assert swallowed.isdisjoint(roots(kite(), kite(phase="Failed")))
 
 
+@pytest.mark.parametrize(("after", "severity"), [("size=1 id=b", "error"), ("size=1 id=d", "warning")])
+def test_a_varying_value_is_evidence_only_if_it_has_not_changed(after: str, severity: str) -> None:
+    before = [kite(), config("size=1 id=b"), secret(size="1")]
+    source = evaluator([kite(), config("size=1 id=a"), secret(size="1")], before)
+    edited = edit(before, *([kite(), config(value), secret(size="2")] for value in ("size=2 id=c", after)))
+    source.add(edited)
+    assert source.evaluate(edited).failure.severity == severity
+
+
 @pytest.mark.parametrize("harm", Harm)
 def test_the_reference_page_lists_each_harm(harm: Harm) -> None:
     assert f"| {harm.value} |" in (ROOT / "docs/reference/explore.md").read_text()

@@ -23,7 +23,8 @@ _UPDATES: Final = ("update", "patch")
 def plan(reference: Reference) -> list[InjectedFault]:
     """Return the faults: first a failed request for each write, then the other types in turn.
 
-    Within a type, creates and deletes come first.
+    Within a type, creates and deletes come first. Only the failure of the very first write precedes them, since it can
+    keep the operator from all others.
     """
     traces = reference.traces
     counts = Counter(write for trace in traces for write in _writes(trace, reference.masks))
@@ -33,6 +34,7 @@ def plan(reference: Reference) -> list[InjectedFault]:
     writes = [write for write in writes if write in distinct]
     requests = [request for trace in traces for step in trace.steps for request in step.requests]
     creates = {request.target for request in requests if request.is_create}  # An apply is a patch.
+    first = next((write for write in writes if write.step), None)
     writes.sort(
         key=lambda write: (write.step == 0, write.target.verb in _UPDATES and write.target not in creates, write.number)
     )
@@ -50,7 +52,7 @@ def plan(reference: Reference) -> list[InjectedFault]:
     planned += _rewinds(reference, list(stale_lists.values()))
     planned += _discovery(traces[0].steps[0], requests)
     by_type = [[fault for fault in planned if fault.type == name] for name in FAULT_TYPES]
-    errors = [replace(write, type="error") for write in writes]
+    errors = [replace(write, type="error") for write in sorted(writes, key=lambda write: write != first)]
     return errors + [fault for row in zip_longest(*by_type) for fault in row if fault]
 
 

@@ -232,11 +232,12 @@ class ExplorationReport:
 
 
 def _last_output(step: StepTrace, usual: set[str]) -> list[str]:
-    """Return the last errors in a step whose signatures are not ``usual``, or after a crash its last lines."""
+    """Return the last errors in a step whose signatures are not ``usual``, and after a crash its last lines."""
     errors = logged_errors(step.output)
     lines = sorted(errors[signature][-1] for signature in errors.keys() - usual)
     if step.failure and step.failure.is_crash:
-        lines = step.output
+        last = step.output[-_LAST_LINES:]
+        return list(map(describe_line, [line for line in lines[-1:] if line not in last] + last))
     return list(map(describe_line, lines[-_LAST_LINES:]))
 
 

@@ -142,13 +142,17 @@ class SoleAttempt(Attempt):
         with self.recording_failure():
             wait_for_any([self], [self.run], self._supervisor, max(quiet, self.run.setup.timing.quiet))
 
+    def rest(self) -> None:
+        """Extend the current step by the time for which the job leaves the operator alone."""
+        with self.recording_failure():
+            self.run.watch(self.run.rest)
+
     def follow(self, last: int) -> None:
         """Perform the steps of the scenario up to ``last``. The attempt fails if one of them times out."""
         for index in range(last + 1):
             self.perform(index)
-            if 0 < index == last:
-                with self.recording_failure():
-                    self.run.watch(self.run.rest)
+            if index:
+                self.rest()
             self.wait()
             if self.recorder.steps[-1].timed_out:
                 raise StepFailed

@@ -18,8 +18,8 @@ _REWIND_LAG_SECONDS: Final = 3.0
 """How long an operator sees the past. It must have started its controllers in that time."""
 _CODES: Final = {"error": 500, "discovery": 503}
 _KILLING: Final = ("kill", "down", "stale")
-_WEBHOOK_FAILURES: Final = ("failed calling webhook", "conversion webhook for")
-"""How the API server says that it could not call a webhook."""
+_WEBHOOK_FAILURES: Final = ("failed calling webhook", "conversion webhook for", "denied the request")
+"""How the API server says that it could not call a webhook, or that one has rejected a request."""
 
 
 def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
@@ -42,6 +42,7 @@ def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
     quiet = run.setup.timing.quiet
     if history.type in ("lag", "stale"):
         quiet += _LAG_SECONDS
+    attempt.rest()
     attempt.wait(quiet)
     run.server.faults.clear()
     if run.operator.has_met_fault:
@@ -103,7 +104,7 @@ def _all_of_resource(history: InjectedFault, verb: str) -> RequestMatcher:
 
 
 def _perform(attempt: SoleAttempt, index: int, phase: Phase) -> None:
-    """Perform a step. If that needs the killed operator's webhook, try again once it is back, as a user would."""
+    """Perform a step. If the fault makes a webhook fail or reject it, try once more, as a user would."""
     run = attempt.run
     attempt.recorder.begin_scenario_step(index, phase)
     with attempt.recording_failure():

@@ -30,7 +30,7 @@ class Run:
 
     def __init__(self, setup: Setup, cluster: Cluster, sleep: Callable[[float], None], rest: float) -> None:
         self.rest = rest
-        """The seconds by which the last step before a change is extended."""
+        """The seconds by which each step before a change is extended."""
         self.setup = setup
         self.cluster = cluster
         self.server = cluster.server

@@ -16,7 +16,8 @@ from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Exploration, Phase, Trace
 from crdkit.explore.verdicts import advice, controls, soundness
 from crdkit.explore.verdicts.causes import Cause
-from crdkit.explore.verdicts.differences import FAILURES_OF_REFERENCE, Difference
+from crdkit.explore.verdicts.differences import FAILURES_OF_REFERENCE, Difference, Rule
+from crdkit.explore.verdicts.harms import Harm
 from crdkit.explore.verdicts.reference import Reference, is_broken, learn_masks
 from crdkit.explore.verdicts.state import Masks
 from crdkit.explore.verdicts.verdict import Policy, StepVerdict, Verdict, evaluate, evaluate_reference
@@ -96,10 +97,19 @@ class Candidate:
         return not self.cause.can_recover or any(map(_has_timed_out, verdicts))
 
     @property
+    def may_be_early(self) -> bool:
+        """Whether the step may only have come before the operator had finished with the previous one."""
+        if self.failure.differences[0].rule is Rule.STEP_REJECTED:
+            return True
+        is_undone = self.cause.can_recover and self.failure.evidence.harm is not Harm.REJECTED_WRITE
+        return is_undone and self.cause.phase is not Phase.FAULT
+
+    @property
     def has_recurred(self) -> bool:
         """Whether it has recurred in a rerun or, as a race often does, after another fault."""
         history = self.first.trace.history
-        if self.has_known_root or (isinstance(history, InjectedFault) and len(self.attempts) > 1):
+        is_race = isinstance(history, InjectedFault) and len(self.attempts) > 1
+        if self.has_known_root or (is_race and not self.may_be_early):
             return True
         if isinstance(history, ReferenceRun) and not self.cause.can_recover:
             return True  # One panic is proof enough, and the histories with the same one are not reported.

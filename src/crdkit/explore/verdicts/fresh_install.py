@@ -8,7 +8,7 @@ from typing import Final
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import is_custom, key_of
 from crdkit.explore.traces.output import is_api_race, is_network_error, summarize
-from crdkit.explore.traces.requests import STREAMS, Request, rejections
+from crdkit.explore.traces.requests import REPEATS, STREAMS, Request, rejections
 from crdkit.explore.traces.trace import Line, StepTrace
 from crdkit.explore.verdicts import activity
 from crdkit.explore.verdicts.differences import Difference, Rule
@@ -83,7 +83,12 @@ def _is_optional(request: Request, step: StepTrace) -> bool:
     if request.target.verb.startswith("delete"):
         return request.key not in step.snapshot.compared
     lacks_namespace = request.code == 404 and request.message.startswith("namespaces ")
-    return step.index == 0 or request.is_for_unknown_kind or lacks_namespace
+    is_retried = rejections(step.requests).get(request, 0) >= REPEATS or _has_unfinished_handler(step)
+    return (step.index == 0 and not is_retried) or request.is_for_unknown_kind or lacks_namespace
+
+
+def _has_unfinished_handler(step: StepTrace) -> bool:
+    return bool(State(step.snapshot, Masks()).unfinished_handlers())
 
 
 def _reports(exception: str, request: Request) -> bool:
@@ -96,7 +101,7 @@ def _is_tolerated(line: Line, step: StepTrace) -> bool:
     needs_crd = "404" in line.exception and any(request.is_for_unknown_kind for request in step.requests)
     if step.index == 0 or is_network_error(line.exception) or needs_pod or needs_crd:
         return True
-    if step.failure or State(step.snapshot, Masks()).unfinished_handlers():
+    if step.failure or _has_unfinished_handler(step):
         return False
     has_gone_on = any(request.is_create and request.seconds > line.seconds for request in step.requests)
     return has_gone_on or is_api_race(line.exception) or _completes_deletion(step)

@@ -95,6 +95,10 @@ def _doubt(difference: Difference, comparison: Comparison) -> str:
         return "the operator reports the problem to the user"
     if difference.is_in_status and not _is_wrong_by_convention(difference, comparison):
         return "only the operator's author knows what this part of the status means"
+    is_varying = (difference.key, difference.path) in comparison.actual.masks.values
+    has_two_values = difference.rule is Rule.DIFFERENT and None not in (difference.expected, difference.actual)
+    if is_varying and has_two_values and not (difference.is_outdated or comparison.is_ignored_edit(difference)):
+        return "the value also varies between fresh installs"
     return ""
 
 
