@@ -261,7 +261,8 @@ class Explorer:
             if len(attempts) < MAX_ATTEMPTS:
                 first = attempts[0].trace
                 # A rerun in another namespace would make every hash of the namespace look random.
-                self._urgent.append(Job([first.history], in_copies=first.is_copy, rest=rest))
+                job = Job([first.history], in_copies=first.is_copy, rest=rest)
+                self._urgent.insert(0 if candidate.failure.evidence.harm else len(self._urgent), job)
                 return
 
     def _start_timeout_references(self, steps: set[int]) -> None:

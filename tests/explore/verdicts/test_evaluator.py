@@ -187,3 +187,10 @@ def test_a_rejected_step_needs_a_slower_rerun_even_after_several_faults() -> Non
     traces = [fault(BEFORE, name, failure=Failure("denied", 400)) for name in ("kill", "error")]
     (candidate,) = explored(*traces).candidates()
     assert (candidate.may_be_early, candidate.is_confirmed) == (True, False)
+
+
+@pytest.mark.parametrize(("message", "is_proven"), [('"a" is invalid: data: Forbidden', True), ("timeout", False)])
+def test_an_invalid_write_needs_no_rerun(message: str, is_proven: bool) -> None:
+    requests = [request("update", config("2"), 422)._replace(message=message)]
+    (candidate,) = explored(edit(BEFORE, FRESH, BEFORE, requests=requests, timed_out=True)).candidates()
+    assert candidate.has_recurred == is_proven

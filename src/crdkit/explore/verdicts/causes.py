@@ -142,8 +142,7 @@ def _symptom(difference: Difference, history: History) -> tuple[object, ...]:
     if isinstance(history, Renaming):
         return difference.rule, history.topic
     if difference.rule in (Rule.REJECTED_WRITE, *FAILURES_OF_REFERENCE):
-        invalid_field = difference.detail.partition(" is invalid: ")[2].lstrip("[").partition(":")[0]
-        return Rule.REJECTED_WRITE, difference.key.group_kind, signature_of(invalid_field)
+        return Rule.REJECTED_WRITE, difference.key.group_kind, signature_of(difference.invalid_field)
     if difference.path:
         return difference.rule, difference.key.group_kind, _general_path(difference.path)
     return difference.rule, difference.key

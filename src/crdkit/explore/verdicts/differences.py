@@ -111,6 +111,13 @@ class Difference(NamedTuple):
         """Whether the field has an old generation, or the UID or address of an object that is gone."""
         return "<old " in (self.actual or "") and "<old " not in (self.expected or "")
 
+    @property
+    def invalid_field(self) -> str:
+        """The first field for which the server's validation has rejected a write of the operator, or ""."""
+        if self.rule not in (Rule.REJECTED_WRITE, Rule.FAILED_WRITE):
+            return ""
+        return self.detail.partition(" is invalid: ")[2].lstrip("[").partition(":")[0]
+
     def is_about(self, *kinds: object) -> bool:
         """Return whether it is about an object of one of some kinds."""
         return self.key is not None and self.key.group_kind in kinds
