@@ -49,7 +49,11 @@ def explored(*traces: Trace) -> Evaluator:
         ([HURRIED, WAITED, WAITING_REFERENCE], "failed", ""),
         ([CRASHED, CRASHED], "failed", ""),
         ([HURRIED, PASSED], "passed", ""),
-        ([WAITED, PASSED, PASSED, WAITING_REFERENCE], "inconclusive", "the differences did not recur"),
+        (
+            [WAITED, PASSED, PASSED, WAITING_REFERENCE],
+            "inconclusive",
+            "the differences did not recur when the operator had more time before the change",
+        ),
         ([CRASHED, PASSED, PASSED], "inconclusive", "the differences did not recur"),
         ([WAITED, WAITING_REFERENCE], "inconclusive", "the history was not rerun"),
         ([WAITED, HURRIED], "inconclusive", "there is no reference that has waited as long"),

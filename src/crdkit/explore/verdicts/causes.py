@@ -86,7 +86,7 @@ def _roots(differences: Sequence[Difference], evidence: Evidence, comparison: Co
         return [history.topic]
     if evidence.harm is Harm.EXCEPTION and evidence.detail:
         return [_place_of_exception(evidence.detail)]
-    if evidence.harm is None and evidence.detail:
+    if evidence.harm is None and evidence.detail and first.rule is not Rule.TOLERATED:
         return [signature_of(evidence.detail)]
     if first.key is None or first.rule is Rule.REJECTED_WRITE:
         return [_symptom(first, history)]

@@ -82,21 +82,26 @@ def chosen_name(difference: Difference, neighbor: Neighbor) -> str:
 def why_incomparable(context: Context) -> str:
     """Return why the remaining differences of a step may be due to what the history has asked for, or ""."""
     comparison = context.comparison
-    history = comparison.trace.history
     if context.has(Rule.CRASH, Rule.WEBHOOK_FAILED):
         return ""
-    if isinstance(history, Neighbor) and comparison.position > history.step:
-        steps = comparison.trace.steps[1 : history.step + 1]
-        is_unsound = _lacks_most_children(comparison.states.steps[history.step], steps, comparison.reference)
-        return "the copy of the samples lacks most children even while it is alone" if is_unsound else ""
     if comparison.step.phase not in (Phase.EDIT, Phase.UNDO):
-        return ""
+        return unsound_copy(comparison.states, comparison.reference)
     is_damaged = comparison.step.phase is Phase.UNDO and context.has(Rule.MISSING, Rule.RECREATED, Rule.REGENERATED)
     if not is_damaged and (problem := _unsound_fresh_create(comparison)):
         return f"the edit may be invalid, since in a fresh create {problem}"
     if problem := _blocked_rollout(context):
         return f"the edit keeps pods from becoming ready: {problem}"
     return _rejected_resize(comparison)
+
+
+def unsound_copy(states: TraceStates, reference: Reference) -> str:
+    """Return why a neighbor does not work even while it is alone, or "" if it does or the history has none."""
+    history = states.trace.history
+    if not isinstance(history, Neighbor) or len(states.steps) <= history.step + 1:
+        return ""
+    if _lacks_most_children(states.steps[history.step], states.trace.steps[1 : history.step + 1], reference):
+        return "the copy of the samples lacks most children even while it is alone"
+    return ""
 
 
 def _unsound_fresh_create(comparison: Comparison) -> str:

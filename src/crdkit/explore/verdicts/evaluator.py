@@ -334,7 +334,8 @@ def _result_of_candidate(history: History, candidate: Candidate) -> Result:
     elif candidate.has_recurred:
         reason = "there is no reference that has waited as long"
     elif any(len(attempts) > 1 for attempts in candidate.attempts.values()):
-        return Result(history, Status.INCONCLUSIVE, first, first.failure, "the differences did not recur")
+        control = " when the operator had more time before the change" if candidate.may_be_early else ""
+        return Result(history, Status.INCONCLUSIVE, first, first.failure, f"the differences did not recur{control}")
     else:
         reason = "the history was not rerun"
     return Result(history, Status.INCONCLUSIVE, first, first.failure, reason, is_cut_short=True)

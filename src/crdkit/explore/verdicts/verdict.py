@@ -167,8 +167,10 @@ def _why_incomplete(states: TraceStates, steps: Sequence[StepVerdict], reference
     if not trace.steps or trace.steps[-1].phase in _PREPARATIONS:
         return "the run ended early"
     history = trace.history
+    if _lacks_plain_name(trace, reference):
+        return _NO_PLAIN_NAME
     if not isinstance(history, Edit):
-        return _NO_PLAIN_NAME if _lacks_plain_name(trace, reference) else why_untested(states, reference)
+        return why_untested(states, reference) or controls.unsound_copy(states, reference)
     if history.lacks_running_job(trace.steps[history.step].snapshot.compared):
         return "no Job could be kept running"
     return "" if keys.is_custom(history.sample) else _random_checksum(steps)
@@ -237,7 +239,7 @@ def _compare(comparison: Comparison, differences: Sequence[Difference], policy: 
     evidence = {found: evidence_of(found, comparison) for found in verdict.differences}
     verdict.differences.sort(key=lambda found: evidence[found].harm is None)
     verdict.evidence = evidence[verdict.differences[0]]
-    decisive = [found for found in verdict.differences if evidence[found] == verdict.evidence]
+    decisive = [found for found in verdict.differences if evidence[found].harm is verdict.evidence.harm]
     verdict.title = title_of(decisive, verdict.evidence, comparison)
     verdict.roots = causes.roots_of(decisive, verdict.evidence, comparison)
     return verdict
