@@ -141,7 +141,9 @@ TYPED_CONFIG = struct({"mode": MODE, "host": string(), "config": PRESERVE | {"ty
 def test_made_up_content_that_another_field_selects_needs_a_sample(selects):
     function = by_spec(lambda spec: selects(spec) and "config" in spec and spec["config"]["kind"])
     case = Case((TYPED_CONFIG, TYPED_CONFIG), function)
-    assert {"spec.config is made up" in error.details["result"] for error in case.check().errors} == {True}
+    errors = case.check().errors
+    assert {"spec.config is made up" in error.details["result"] for error in errors} == {True}
+    assert all(error.location for error in errors)
     sample = widget({"mode": "Safe", "host": "db", "config": {"kind": "A"}})
     assert case.check(objects=[sample, sample | {"apiVersion": "example.com/v2"}]).errors == []
     assert case.check(objects=[widget({"mode": "Safe", "host": "db", "config": {"name": "a"}})]).errors != []

@@ -82,8 +82,9 @@ class Diagnosis:
         made_up = next(filter(self._generator.is_made_up, opaque), None)
         if made_up is None or proof.problem.rule is not Rule.CONVERSION_FAILS:
             return proof
-        advice = f"{made_up.field} is made up; if the conversion reads it, add a sample like this with real content"
-        return proof._replace(problem=proof.problem._replace(result=f"{proof.problem.result} ({advice})"))
+        sample = f"a {proof.example['apiVersion']} sample like the example, with real content"
+        advice = f"{made_up.field} is made up; if the conversion reads it, add {sample}"
+        return proof._replace(problem=proof.problem._replace(advice=advice))
 
     def _elements(self, obj: JsonObject) -> list[Element]:
         return list(root_element(self._generator.root, obj).walk())

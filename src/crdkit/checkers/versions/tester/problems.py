@@ -185,6 +185,8 @@ class Problem(NamedTuple):
     path: FieldPath = ROOT
     is_reordering: bool = False
     """Whether a list comes back with the same items in another order."""
+    advice: str = ""
+    """A remark for the user, which the finding has after the ``result``."""
 
     @property
     def key(self) -> Key:

@@ -245,6 +245,8 @@ def _finding(test: RoundTripTest, proof: Proof, cause: int) -> ConversionFinding
     result = problem.result
     if len(lost_values) > 1:
         result += f"; these values never come back: {', '.join(lost_values)}"
+    if problem.advice:
+        result += f" ({problem.advice})"
     return ConversionFinding(
         problem.rule.id,
         problem.rule.severity,
