@@ -313,3 +313,11 @@ def test_the_summary_mentions_an_error_that_there_was_no_time_to_confirm() -> No
     source.add(fault([kite()]))
     last_line = summary(ExplorationReport(source, lambda entries: [False] * len(entries))).splitlines()[-1]
     assert last_line.endswith("raise --time-limit. Signs of an error in 1 history were not confirmed: see Inconclusive")
+
+
+def test_a_history_that_is_named_in_full_must_be_checked() -> None:
+    source = evaluator([kite()])
+    source.exploration.plan = [fault([], name).history for name in ("kill", "error")]
+    source.exploration.only = [history.id for history in source.exploration.plan]
+    source.add(fault([kite()]))
+    assert ExplorationReport(source, lambda _: []).why_unchecked() == f"{source.exploration.only[1]} was not checked"

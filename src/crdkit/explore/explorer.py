@@ -37,7 +37,7 @@ _MAX_CONTROLS: Final = 13
 """The number of histories that are run for one sample only in order to find a control that holds."""
 _REST_SECONDS: Final = 15.0
 """How long the operator is left alone between the steps of a rerun, if a step may have come too early."""
-_OVERTIME_SECONDS: Final = 15.0
+_OVERTIME_SECONDS: Final = 10.0
 """How long the runs that are under way at the time limit may go on."""
 
 

@@ -55,3 +55,26 @@ def test_the_last_exception_of_a_chain_counts() -> None:
 
 def test_other_indented_text_is_no_exception() -> None:
     assert found("ERROR the pool needs\n  at least one node") == {}
+
+
+def test_an_unreachable_host_counts_wherever_it_is_in_a_chain() -> None:
+    refused = PYTHON.replace("KeyError: 'size'", "OSError: Connection refused")
+    link = "The above exception was the direct cause of the following exception:"
+    assert found(f"{refused}\n\n{link}\n\n{PYTHON}")[0][0] == "OSError: Connection refused"
+    assert (
+        found(f"{JAVA}\nCaused by: java.net.ConnectException\n\tat a.B.c(B.java:1)")[0][0]
+        == "java.net.ConnectException"
+    )
+
+
+@pytest.mark.parametrize(
+    ("output", "texts"),
+    [
+        ("Error: HTTP-Code: 422\nHeaders: {}\n    at create (/app/main.js:7:1)", ["Error: HTTP-Code: 422"]),
+        (f"WARNING slow\nException in thread a:\n{PYTHON}", ["KeyError: 'size'"]),
+        ("\n".join(f"    | {line}" for line in PYTHON.splitlines()) + "\nINFO next", ["KeyError: 'size'"]),
+        (f"warn: using the default\n{NODE}", []),
+    ],
+)
+def test_other_layouts(output: str, texts: list[str]) -> None:
+    assert [text for text, _ in found(output).values()] == texts

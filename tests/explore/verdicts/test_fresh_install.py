@@ -2,17 +2,30 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.explore.report import scenarios
 from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import Exploration, Failure, Line, StepTrace
 from crdkit.explore.verdicts.advice import advice_for
-from tests.support.explore.builders import RETRYING, config, evaluator_of, kite, make, request, step, thrown, trace
+from tests.support.explore.builders import (
+    RETRYING,
+    conditions,
+    config,
+    evaluator_of,
+    kite,
+    make,
+    request,
+    step,
+    thrown,
+    trace,
+)
 
 CREATE = request("create", config("1"), 201)
 STATUS = request("patch", kite(), seconds=2, subresource="status")
@@ -46,6 +59,7 @@ def report(*steps: StepTrace, ignore: tuple[str, ...] = (), is_accepted: bool = 
         ({"requests": [CREATE, request("delete", make("Service"), 403)]}, "warning", "403"),
         ({"output": [thrown("OSError: Connection refused")]}, "warning", "Connection refused"),
         ({"output": [thrown()], "changes": [(key_of(make("Kite", "deleted")), 1)]}, "warning", "KeyError"),
+        ({"output": [thrown()._replace(text="Traceback")]}, "warning", "KeyError"),
         ({"output": [thrown("ApiException: (409)")]}, "warning", "409"),
         ({"output": [thrown()], "requests": [CREATE._replace(seconds=2)]}, "warning", "KeyError"),
     ],
@@ -91,3 +105,17 @@ def test_a_broken_reference_is_a_finding_and_never_a_pass(failed: StepTrace) -> 
 def test_advice_is_not_repeated_once_it_has_been_followed(error: str, advice: str, followed: dict) -> None:
     assert advice in advice_for(error, Exploration("", [], command=["operator"]))
     assert advice_for(error, Exploration("", [], **{"command": ["operator"]} | followed)) == ""
+
+
+@pytest.mark.parametrize(("ready", "severity"), [("True", "warning"), ("False", "error")])
+def test_a_later_status_shows_a_recovery_only_if_it_is_ready(ready: str, severity: str) -> None:
+    failed = step([conditions(f"Ready {ready}"), config("1")], requests=[CREATE, STATUS], output=[thrown()])
+    assert report(failed).findings[0].severity == severity
+
+
+def test_two_exceptions_are_accepted_and_kept_as_tests_separately(tmp_path: Path) -> None:
+    failed = installed(output=[thrown("KeyError: 'x'"), thrown("IndexError: index out of range")])
+    both = report(failed)
+    assert len(set(scenarios.write(both, tmp_path))) == 2
+    (other,) = report(failed, ignore=tuple(both.findings[0].accepting_entries)).findings
+    assert other.results[0].differences == both.findings[1].results[0].differences

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -47,6 +48,7 @@ def failure_of_edit(before: list, *arguments: Any, **details: Any) -> StepVerdic
         ({}, {}, {}, {"messages": [Message(1, key_of(kite()), "cannot shrink", is_event=True)]}, None),
         ({"level": "error"}, {"level": "error"}, {}, {}, Harm.LOST_EDIT),
         ({}, {"base": '{"size": 2}'}, {}, {}, Harm.LOST_EDIT),
+        ({}, {}, {}, {"output": [Line(1, "ERROR Handler 'a' failed permanently: immutable")]}, None),
         ({}, {"last": "update"}, {"last": "update"}, {}, Harm.LOST_EDIT),
         ({}, {"note": "failed"}, {}, {"requests": [request("update", config("2"), 422)]}, Harm.REJECTED_WRITE),
         ({}, {"note": "failed"}, {}, {"output": [thrown()]}, Harm.EXCEPTION),
@@ -124,6 +126,27 @@ def test_a_varying_value_is_evidence_only_if_it_has_not_changed(after: str, seve
     edited = edit(before, *([kite(), config(value), secret(size="2")] for value in ("size=2 id=c", after)))
     source.add(edited)
     assert source.evaluate(edited).failure.severity == severity
+
+
+def test_another_revision_is_no_harm() -> None:
+    first, superseded = (
+        make("ConfigMap", "v1", {"labels": {"status": status}}) for status in ("deployed", "superseded")
+    )
+    revisions = [superseded, make("ConfigMap", "v2")]
+    assert failure_of_edit([first], [first], revisions, revisions).severity == "warning"
+    assert evaluator([first]).evaluate(fault(revisions)).failure.severity == "warning"
+    assert evaluator([first]).evaluate(fault([first, make("Service")])).failure.severity == "error"
+
+
+@pytest.mark.parametrize(
+    ("exception", "is_enum", "harm"),
+    [("KeyError: 'blue'", True, Harm.EXCEPTION), ("KeyError: 'blue'", False, None), ("ValueError: no", True, None)],
+)
+def test_a_handler_must_cope_with_each_value_of_an_enum(exception: str, is_enum: bool, harm: Harm | None) -> None:
+    edited = edit(OLD, step([kite()], requests=[], output=[thrown(exception)]), OLD)
+    edited.history = replace(edited.history, is_enum=is_enum)
+    failure = evaluator(OLD).evaluate(edited).failure
+    assert (failure and failure.evidence.harm) is harm
 
 
 @pytest.mark.parametrize("harm", Harm)

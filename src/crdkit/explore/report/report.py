@@ -136,6 +136,9 @@ class ExplorationReport:
             return "the upgrade was not checked"
         if self.results and all(result in unchecked for result in planned or self.results):
             return "nothing was checked"
+        for result in unchecked:
+            if result.history.id in asked:  # A regression test must not pass because its history proves nothing.
+                return f"{result.history.id} was not checked"
         return ""
 
     def baseline_entries(self, results: Iterable[Result]) -> list[Finding]:
@@ -245,9 +248,12 @@ def _entry_for_failure(difference: Difference) -> str:
     """Return the value of ``--ignore`` that accepts an exception or a failed write in a fresh install."""
     if difference.key:
         return entry_for(difference.key, difference.ignored_as)
-    place, _, message = difference.detail.partition(": ")
+    place, separator, message = difference.detail.partition(": ")
+    name, has_origin, _ = place.partition(" in ")
+    start = name if has_origin else "*failed permanently"
     text = message[:_MAX_PATTERN_LENGTH].replace("'", "?")  # Quotes would make the option hard to read.
-    return f"Log: *{text or place.split()[0]}*"
+    is_whole = has_origin and len(message) <= _MAX_PATTERN_LENGTH
+    return f"Log: {start}{separator}{text}{'' if is_whole else '*'}"
 
 
 def command_line(exploration: Exploration, arguments: Sequence[str]) -> str:

@@ -13,6 +13,7 @@ from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Severity
 from crdkit.explore.report.report import ExplorationReport, FailureGroup, command_line
 from crdkit.explore.traces.histories import History, InjectedFault
+from crdkit.explore.traces.output import signature_of
 from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.differences import FAILURES_OF_REFERENCE
 
@@ -33,9 +34,12 @@ def write(report: ExplorationReport, directory: Path) -> list[Path]:
 def _file_name(finding: FailureGroup) -> str:
     """Return a name that the same finding gets in each exploration, so that it replaces no other test."""
     first = finding.results[0]
+    difference = first.differences[0]
     name = first.history.id
     if first.history.check == "reference":
-        name = f"reference {finding.step.index} {first.differences[0].rule.value}"
+        name = f"reference {finding.step.index} {difference.rule.value}"
+    if difference.rule in FAILURES_OF_REFERENCE:
+        name += f" {difference.subject or signature_of(finding.accepting_entries[0])}"
     return "-".join(re.findall(r"[a-z0-9]+", name.lower()))[:_MAX_NAME_LENGTH]
 
 

@@ -106,6 +106,8 @@ class Edit(_History):
     """Whether the edited object is in the namespace of the samples, so that a copy of that has it too."""
     running_jobs: frozenset[ObjectKey] = frozenset()
     """The Jobs that are kept running, since they would otherwise be deleted before the edit."""
+    is_enum: bool = False
+    """Whether the CRD lists the new value, so that it is no guess."""
 
     @property
     def topic(self) -> object:

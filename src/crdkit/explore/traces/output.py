@@ -33,9 +33,14 @@ _NETWORK_ERRORS: Final = (
     "MaxRetryError",
     "ECONNREFUSED",
     "getaddrinfo",
-    "java.net.",
+    "ENETUNREACH",
+    "Connect call failed",
+    "ConnectException",
+    "UnknownHostException",
+    "Timeout connecting",
 )
 """How Go, the C library, libpq, Python's clients, Node.js and Java say that a connection could not be made."""
+_GIVEN_UP: Final = "' failed permanently: "
 _UNREACHABLE_WEBHOOK: Final = "failed calling webhook"
 _VARYING: Final = re.compile(r"\b(?:[a-f]*+|[EFIW])\d\w*+")
 """A number, a hexadecimal ID, or the level and the date with which klog begins a line."""
@@ -64,6 +69,16 @@ def is_api_race(text: str) -> bool:
 def is_network_error(text: str) -> bool:
     """Return whether a text reports that a host could not be reached."""
     return any(marker in text for marker in _NETWORK_ERRORS)
+
+
+def has_error_level(text: str) -> bool:
+    """Return whether a line of output has the level of an error."""
+    return _ERROR_LEVEL.search(text) is not None
+
+
+def permanent_error(line: Line) -> str:
+    """Return the message with which a kopf handler has given up on purpose, or "" for another line."""
+    return summarize(line.text).partition(_GIVEN_UP)[2]
 
 
 def describe_line(line: Line) -> str:
@@ -108,7 +123,7 @@ def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:
     errors: dict[str, list[Line]] = {}
     for line in lines:
         text = line.text + line.exception
-        if (line.exception or _ERROR_LEVEL.search(text)) and not (is_conflict(text) or _DUPLICATE in text):
+        if (line.exception or has_error_level(text)) and not (is_conflict(text) or _DUPLICATE in text):
             errors.setdefault(signature_of(line.text) + signature_of(line.exception), []).append(line)
     return errors
 

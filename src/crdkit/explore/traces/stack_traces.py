@@ -6,14 +6,17 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
+from crdkit.explore.traces.output import is_network_error
+
 _TRACEBACK: Final = "Traceback (most recent call last):"
 _CHAINED: Final = ("During handling of the above exception", "The above exception was the direct cause")
 _PYTHON_FRAME: Final = re.compile(r'\s*+File "([^"]++)", line (\d++), in (\S++)')
-_FRAME: Final = re.compile(r"\s++at (\S.*+)")
+_GROUP_MARGIN: Final = re.compile(r"^ ++[|+] ")
+_FRAME: Final = re.compile(r"\s++at (?=.*[():])(\S.*+)")
 _EXCEPTION: Final = re.compile(r"\b[\w.$]{0,200}(?:Error|Exception)\b.*+")
 _JSON_STRING: Final = re.compile(r'"((?>[^"\\]|\\.)*+)"')
 _LEVEL: Final = re.compile(
-    r'\b(DEBUG|INFO|WARN|WARNING|ERROR|SEVERE|CRITICAL|FATAL)\b|(?:level|severity)"?[=:] ?"?(\w++)'
+    r'\b(DEBUG|INFO|WARN|WARNING|ERROR|SEVERE|CRITICAL|FATAL)\b|(?:(?:level|severity)"?[=:] ?"?|^(?=warn:))(\w++)'
 )
 _LOW_LEVELS: Final = ("debug", "info", "warn", "warning", "20", "30", "40")
 """pino uses the numbers."""
@@ -33,18 +36,25 @@ class LoggedException(NamedTuple):
 
 
 def logged_exceptions(texts: Sequence[str]) -> Iterator[LoggedException]:
-    """Yield the exceptions in some lines of output, apart from those that are logged below the level of an error.
+    """Yield the exceptions in some lines of output, apart from those that clearly have a lower level than error.
 
     A stack trace can follow a line, or be a string in a line of JSON.
     """
-    found = list(_exceptions(texts))
+    found = list(_exceptions([_GROUP_MARGIN.sub("", text) for text in texts]))
     for index, text in enumerate(texts):
         if "\\n" in text:
-            found += [exception._replace(line=index, end=index) for exception in _embedded(text)[-1:]]
+            found += [exception._replace(line=index, end=index) for exception in _embedded(text)]
+    by_line: dict[int, LoggedException] = {}
     for exception in found:
-        level = _LEVEL.search(texts[exception.line])
-        if level is None or (level[1] or level[2]).lower() not in _LOW_LEVELS:
-            yield exception._replace(text=exception.text[:_MAX_LENGTH])
+        # Of a chain, the last exception counts, unless an earlier one shows that a host could not be reached.
+        if exception.line not in by_line or not is_network_error(by_line[exception.line].text):
+            by_line[exception.line] = exception._replace(text=exception.text[:_MAX_LENGTH])
+    yield from (exception for line, exception in by_line.items() if _level_of(texts[line]) not in _LOW_LEVELS)
+
+
+def _level_of(text: str) -> str:
+    level = _LEVEL.search(text)
+    return (level[1] or level[2]).lower() if level else ""
 
 
 def _embedded(text: str) -> list[LoggedException]:
@@ -62,16 +72,19 @@ def _exceptions(texts: Sequence[str]) -> Iterator[LoggedException]:
                 heading = _heading(texts, index)
             yield from _traceback(texts, index, heading)
         elif index and _FRAME.match(text) and not _FRAME.match(texts[index - 1]):
-            yield from _stack(texts, index)
+            if not texts[index - 1].lstrip().startswith(("Caused by", "Suppressed")):
+                heading = _heading(texts, index - 1)
+            yield from _stack(texts, index, heading)
 
 
 def _heading(texts: Sequence[str], start: int) -> int:
     """Return the log line that a stack trace belongs to, or its own first line if it was printed without one."""
     for index in range(start, max(-1, start - _MAX_MESSAGE_LINES), -1):
-        if level := _LEVEL.search(texts[index]):
+        if texts[index].startswith("Exception in thread"):
+            break
+        if level := _level_of(texts[index]):
             # An uncaught exception follows whatever was logged last, which is usually of these levels.
-            is_unrelated = (level[1] or level[2]).lower() in ("debug", "info")
-            return start if is_unrelated else index
+            return start if level in ("debug", "info") else index
     return start
 
 
@@ -87,7 +100,7 @@ def _traceback(texts: Sequence[str], start: int, heading: int) -> Iterator[Logge
             return
 
 
-def _stack(texts: Sequence[str], start: int) -> Iterator[LoggedException]:
+def _stack(texts: Sequence[str], start: int, heading: int) -> Iterator[LoggedException]:
     """Yield the exception whose frames, each of the form ``at FUNCTION``, begin at a line."""
     frames = []
     for index in range(start, len(texts)):
@@ -95,9 +108,10 @@ def _stack(texts: Sequence[str], start: int) -> Iterator[LoggedException]:
         if frame is None:
             break
         frames.append(frame[1])
-    exception = _EXCEPTION.search(texts[start - 1])
-    if exception and not texts[start - 1].lstrip().startswith(("Caused by", "Suppressed")):
-        yield LoggedException(_heading(texts, start - 1), start, exception[0], _origin(frames))
+    for text in reversed(texts[max(0, start - _MAX_MESSAGE_LINES) : start]):
+        if exception := _EXCEPTION.search(text):
+            yield LoggedException(heading, start, exception[0], _origin(frames))
+            return
 
 
 def _origin(frames: Sequence[str]) -> str:

@@ -73,7 +73,7 @@ def exceptions(steps: Iterable[StepTrace], ignore: Ignore) -> dict[str, Line]:
     for step in steps:
         for line in step.output:
             if line.exception and not ignore.matches_line(line):
-                found[describe_exception(line).partition(": ")[0]] = line
+                found[place_of(describe_exception(line))] = line
     return found
 
 
@@ -81,3 +81,8 @@ def describe_exception(line: Line) -> str:
     """Return the exception in a line as ``TYPE in FUNCTION: MESSAGE``."""
     name, separator, message = line.exception.partition(": ")
     return f"{name} in {line.origin}{separator}{message}"
+
+
+def place_of(description: str) -> str:
+    """Return the type and the origin from `describe_exception`, without the message, which may name an object."""
+    return description.partition(": ")[0]

@@ -11,7 +11,7 @@ from crdkit.explore.traces.fields import without_items
 from crdkit.explore.traces.histories import Edit, History, Neighbor, Renaming
 from crdkit.explore.traces.output import signature_of
 from crdkit.explore.traces.trace import Phase, StepTrace
-from crdkit.explore.verdicts import invariants
+from crdkit.explore.verdicts import activity, invariants
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import CONVENTIONS, FAILURES_OF_REFERENCE, Difference, Rule
 from crdkit.explore.verdicts.harms import Evidence, Harm
@@ -60,7 +60,7 @@ def rank(difference: Difference) -> tuple[bool, int, bool]:
 def cause_of(history: History, step: StepTrace, differences: Sequence[Difference]) -> Cause:
     """Return the cause of a step's differences, which are sorted by `rank`."""
     first = differences[0]
-    if first.rule in (*_FAILURES, Rule.REJECTED_WRITE, *_ONE_REMEDY):
+    if first.rule in (*_FAILURES, Rule.UNHANDLED_VALUE, Rule.REJECTED_WRITE, *_ONE_REMEDY):
         decisive = [difference for difference in differences if difference.rule is first.rule]
     else:
         decisive = [difference for difference in differences if _is_consequence(difference) == _is_consequence(first)]
@@ -85,7 +85,7 @@ def _roots(differences: Sequence[Difference], evidence: Evidence, comparison: Co
     if isinstance(history, Neighbor | Renaming) and first.key:
         return [history.topic]
     if evidence.harm is Harm.EXCEPTION and evidence.detail:
-        return [_place_of_exception(evidence.detail)]
+        return [activity.place_of(evidence.detail)]
     if evidence.harm is None and evidence.detail and first.rule is not Rule.TOLERATED:
         return [signature_of(evidence.detail)]
     if first.key is None or first.rule is Rule.REJECTED_WRITE:
@@ -115,12 +115,7 @@ def _roots_of_fault(differences: Sequence[Difference], comparison: Comparison) -
     has_other_status = any(
         comparison.without_times(other.actual) != comparison.without_times(other.expected) for other in statuses
     )
-    return [(has_other_status, root) for root in roots]
-
-
-def _place_of_exception(description: str) -> str:
-    """Return the type and the origin of an exception, without its message, which may name the object."""
-    return description.partition(": ")[0]
+    return [(comparison.step.index, has_other_status, root) for root in roots]
 
 
 def _is_consequence(difference: Difference) -> bool:
@@ -133,8 +128,8 @@ def _is_consequence(difference: Difference) -> bool:
 
 def _symptom(difference: Difference, history: History) -> tuple[object, ...]:
     """Return the properties of a difference that other histories with the same bug have too."""
-    if difference.key is None and difference.rule in FAILURES_OF_REFERENCE:
-        return ("exception", _place_of_exception(difference.detail))
+    if difference.key is None and difference.rule in (*FAILURES_OF_REFERENCE, Rule.UNHANDLED_VALUE):
+        return ("exception", activity.place_of(difference.detail))
     if difference.key is None:
         # An exit says nothing about its cause, so only edits of the same field are taken to share it.
         topic = history.topic if isinstance(history, Edit) and "panic" not in difference.detail else None

@@ -15,13 +15,25 @@ from crdkit.explore.traces.histories import Deletion, Edit
 from crdkit.explore.traces.output import is_api_race, is_network_error, is_webhook_failure
 from crdkit.explore.traces.requests import REPEATS, STREAMS, rejections
 from crdkit.explore.traces.trace import Failure, Phase, Snapshot, StepTrace, Trace
-from crdkit.explore.verdicts import activity, differences, invariants
+from crdkit.explore.verdicts import activity, differences, fresh_install, invariants
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.simulation.objects import uid_of
 
 _SIGNS_OF_NO_CREATE: Final = (Rule.MISSING, Rule.NOT_READY)
+_MISTAKES: Final = (
+    "KeyError",
+    "IndexError",
+    "TypeError",
+    "AttributeError",
+    "NameError",
+    "UnboundLocalError",
+    "ReferenceError",
+    "java.lang.NullPointerException",
+    "System.NullReferenceException",
+)
+"""The exceptions that a runtime raises, unlike those with which an operator rejects its input."""
 
 
 class TraceStates:
@@ -127,6 +139,7 @@ class Comparison:
             found += self.violations
         found += self.endless_writes()
         found += self._panics()
+        found += self._unhandled_value()
         found += [
             Difference(Rule.EXITED, None, f"the operator exited with status {status}") for status in step.exits[:1]
         ]
@@ -254,6 +267,20 @@ class Comparison:
         if self.step.phase is Phase.EDIT:
             steps += self.trace.fresh
         return list(activity.panics(steps, self.reference.ignore).values())
+
+    def _unhandled_value(self) -> Iterator[Difference]:
+        """Yield the new mistakes in the code that the fresh create with a value from an enum runs into."""
+        history = self.trace.history
+        if not (isinstance(history, Edit) and history.is_enum and self.step.phase is Phase.EDIT):
+            return
+        for failure in fresh_install.failures(self.trace.fresh[-1], self.reference.ignore):
+            place = activity.place_of(failure.detail)
+            if (
+                failure.rule is Rule.EXCEPTION
+                and place.startswith(_MISTAKES)
+                and place not in self.reference.exceptions
+            ):
+                yield failure._replace(rule=Rule.UNHANDLED_VALUE)
 
     def _restarted_workloads(self) -> Iterator[Difference]:
         """Yield the workloads and bare pods whose running pods have been replaced, with the fields that changed."""

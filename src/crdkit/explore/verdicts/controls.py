@@ -82,7 +82,7 @@ def chosen_name(difference: Difference, neighbor: Neighbor) -> str:
 def why_incomparable(context: Context) -> str:
     """Return why the remaining differences of a step may be due to what the history has asked for, or ""."""
     comparison = context.comparison
-    if context.has(Rule.CRASH, Rule.WEBHOOK_FAILED):
+    if context.has(Rule.CRASH, Rule.WEBHOOK_FAILED, Rule.UNHANDLED_VALUE):
         return ""
     if comparison.step.phase not in (Phase.EDIT, Phase.UNDO):
         return unsound_copy(comparison.states, comparison.reference)
@@ -112,11 +112,11 @@ def _unsound_fresh_create(comparison: Comparison) -> str:
     for request in rejections(request for step in steps for request in step.requests):
         if request.is_write and request.target not in reference.rejected and request.key not in fresh.objects:
             return f'the server rejects "{request.target}": {request.message}'
-    for _, handler in fresh.unfinished_handlers():
-        return f"the kopf handler {handler} fails"
     for place, line in activity.exceptions(steps, reference.ignore).items():
         if place not in reference.exceptions and not is_api_race(line.exception):
             return f"the operator throws {activity.describe_exception(line)}"
+    for _, handler in fresh.unfinished_handlers():
+        return f"the kopf handler {handler} fails"
     before = comparison.states.steps[min(comparison.step.index, comparison.position)]
     return "" if before.keys <= fresh.keys else _sign_of_failure(comparison, before)
 

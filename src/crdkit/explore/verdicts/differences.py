@@ -32,6 +32,7 @@ class Rule(enum.Enum):
     STEP_FAILED = "step-failed"
     STEP_REJECTED = "step-rejected"
     EXCEPTION = "exception"
+    UNHANDLED_VALUE = "unhandled-value"
     FAILED_WRITE = "failed-write"
     TOLERATED = "tolerated-failure"
     REJECTED_WRITE = "rejected"

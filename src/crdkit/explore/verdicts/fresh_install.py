@@ -3,20 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
 
+from crdkit.explore.traces.fields import READY_STATUS, flatten
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import is_custom, key_of
-from crdkit.explore.traces.output import is_api_race, is_network_error, summarize
+from crdkit.explore.traces.output import has_error_level, is_api_race, is_network_error, permanent_error
 from crdkit.explore.traces.requests import REPEATS, STREAMS, Request, rejections
 from crdkit.explore.traces.trace import Line, StepTrace
 from crdkit.explore.verdicts import activity
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.simulation.objects import is_deleted
-
-_GIVEN_UP: Final = "' failed permanently: "
-"""How kopf reports a handler that it will not retry."""
 
 
 def failures(step: StepTrace, ignore: Ignore) -> list[Difference]:
@@ -31,9 +28,9 @@ def failures(step: StepTrace, ignore: Ignore) -> list[Difference]:
             rule = Rule.TOLERATED if _is_tolerated(line, step) else Rule.EXCEPTION
             found.append(Difference(rule, None, activity.describe_exception(line)))
     for line in step.output:
-        if not found and _GIVEN_UP in line.text and not ignore.matches_line(line):
+        if not found and permanent_error(line) and not ignore.matches_line(line):
             rule = Rule.TOLERATED if is_network_error(line.text) else Rule.EXCEPTION
-            found.append(Difference(rule, None, f"kopf gives up: {summarize(line.text.partition(_GIVEN_UP)[2])}"))
+            found.append(Difference(rule, None, f"kopf gives up: {permanent_error(line)}"))
     return found
 
 
@@ -103,8 +100,16 @@ def _is_tolerated(line: Line, step: StepTrace) -> bool:
         return True
     if step.failure or _has_unfinished_handler(step):
         return False
-    has_gone_on = any(request.is_create and request.seconds > line.seconds for request in step.requests)
-    return has_gone_on or is_api_race(line.exception) or _completes_deletion(step)
+    return _has_gone_on(line, step) or is_api_race(line.exception) or _completes_deletion(step)
+
+
+def _has_gone_on(line: Line, step: StepTrace) -> bool:
+    """Return whether the operator has made progress after an exception. A status may only record the failure."""
+    writes = [request for request in step.requests if request.changed]
+    if has_error_level(line.text):  # Otherwise the exception may have been caught, and printed for information.
+        writes = [request for request in writes if request.seconds > line.seconds]
+    ready = {key_of(obj) for obj in step.snapshot.objects if flatten(obj).get(READY_STATUS) == '"True"'}
+    return any(request.is_create or not is_custom(request.key) or request.key in ready for request in writes)
 
 
 def _completes_deletion(step: StepTrace) -> bool:

@@ -14,7 +14,7 @@ from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import CONVENTIONS, Difference, Rule
 from crdkit.explore.verdicts.exemptions.declines import explanation_of_edit, is_explained
 from crdkit.explore.verdicts.exemptions.objects import REQUESTED_SIZE, WITH_DATA
-from crdkit.explore.verdicts.exemptions.status import condition_status_path
+from crdkit.explore.verdicts.exemptions.status import METADATA_MAPS, condition_status_path
 
 _SUMMARY_CONDITIONS: Final = ("Ready", "Available")
 
@@ -52,10 +52,10 @@ NEVER_UPDATES: Final = Evidence(None, "no edit that was tried has changed a chil
 _CRASHES: Final = (Rule.CRASH, Rule.EXITED, Rule.WEBHOOK_FAILED)
 _HARMFUL_IN_ITSELF: Final = {
     Rule.EXCEPTION: Harm.EXCEPTION,
+    Rule.UNHANDLED_VALUE: Harm.EXCEPTION,
     Rule.FAILED_WRITE: Harm.REJECTED_WRITE,
     Rule.REJECTED_WRITE: Harm.REJECTED_WRITE,
     Rule.ENDLESS_WRITES: Harm.ENDLESS_WRITES,
-    Rule.FIGHTS_DELETION: Harm.ENDLESS_WRITES,
     Rule.TERMINATING: Harm.STUCK_DELETION,
     Rule.ADOPTED: Harm.DATA_LOSS,
     Rule.INCONSISTENT: Harm.DATA_LOSS,
@@ -78,6 +78,8 @@ def evidence_of(difference: Difference, comparison: Comparison) -> Evidence:
         return Evidence(None, doubt)
     if difference.rule in _HARMFUL_IN_ITSELF:
         return Evidence(_HARMFUL_IN_ITSELF[difference.rule])
+    if difference.rule is Rule.FIGHTS_DELETION:
+        return Evidence(Harm.ENDLESS_WRITES, "as long as its custom resource has a deletionTimestamp")
     if _is_data_loss(difference, comparison):
         return Evidence(Harm.DATA_LOSS)
     if difference.rule is Rule.LEFTOVER:
@@ -99,7 +101,22 @@ def _doubt(difference: Difference, comparison: Comparison) -> str:
     has_two_values = difference.rule is Rule.DIFFERENT and None not in (difference.expected, difference.actual)
     if is_varying and has_two_values and not (difference.is_outdated or comparison.is_ignored_edit(difference)):
         return "the value also varies between fresh installs"
+    if _may_be_record(difference, comparison):
+        return "this may only be a record of what has happened, such as another revision"
     return ""
+
+
+def _may_be_record(difference: Difference, comparison: Comparison) -> bool:
+    """Return whether a ConfigMap, a Secret or the value of a label or an annotation is one that no fresh install has.
+
+    Such a difference is neither something outdated that has stayed, nor something that is lacking.
+    """
+    fresh = [*comparison.reference.states, comparison.states.fresh]
+    if difference.rule is Rule.EXTRA and difference.is_about(keys.CONFIG_MAP, keys.SECRET):
+        return not any(difference.key in state.objects or difference.key in state.deletions for state in fresh)
+    if comparison.step.phase is not Phase.FAULT or difference.path[:2] not in METADATA_MAPS or not difference.actual:
+        return False
+    return all(state.value(difference.key, difference.path) != difference.actual for state in fresh)
 
 
 def _of_history(difference: Difference, comparison: Comparison) -> Evidence:

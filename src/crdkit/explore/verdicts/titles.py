@@ -37,6 +37,7 @@ _WHOLE_TITLES: Final = {
     Rule.NOT_RESTORED: "The operator does not repair a {inputs} of {subjects}",
     Rule.NOT_REPAIRED: "The operator does not repair a {inputs} of {subjects}",
     Rule.EXCEPTION: "A handler of the operator fails in every fresh install",
+    Rule.UNHANDLED_VALUE: "A handler fails for a value that the CRD lists for {inputs}",
     Rule.FAILED_WRITE: "A write to {subjects} fails in every fresh install",
     Rule.TOLERATED: "The operator meets an error in every fresh install",
     Rule.FIGHTS_DELETION: "During a foreground deletion, the operator keeps creating {subjects} again",
@@ -110,8 +111,10 @@ def _template_of_history(difference: Difference, comparison: Comparison) -> str:
         case histories.Renaming(sample=sample) if difference.key:
             return f"{sample.group_kind.kind} resources do not work if their name has {{inputs}}"
         case histories.Edit() if comparison.is_ignored_edit(difference) and not difference.is_in_status:
-            if comparison.step.phase is Phase.UNDO or comparison.is_ignored_removal(difference):
+            if comparison.step.phase is Phase.UNDO:
                 return "An edit of {inputs} cannot be undone in {subjects}"
+            if comparison.is_ignored_removal(difference):
+                return "After an edit of {inputs}, an old value stays in {subjects}"
             return "An edit of {inputs} has no effect on {subjects}"
         case histories.NamespaceDeletion() if difference.rule is Rule.TERMINATING:
             return "A namespace with a custom resource in it can never be deleted"

@@ -9,7 +9,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.explore.traces.histories import LateDependency, Neighbor, Renaming
-from crdkit.explore.traces.output import is_conflict, logged_errors, signature_of_message
+from crdkit.explore.traces.output import is_conflict, logged_errors, permanent_error, signature_of_message
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.comparison import Comparison
@@ -40,7 +40,7 @@ def is_explained(difference: Difference, comparison: Comparison) -> bool:
     if difference.rule not in _UNDONE_WORK or not history.renames:
         return False
     if comparison.actual.unfinished_handlers():
-        return False  # kopf reports each exception in an Event, and then tries again.
+        return False  # kopf can report each exception in an Event, and then tries again.
     if isinstance(history, Neighbor) and _was_right(difference, comparison):
         return False  # The harm has come later.
     attempts = Counter(request.target for request in comparison.step.requests if request.is_write)
@@ -59,7 +59,7 @@ def is_explained(difference: Difference, comparison: Comparison) -> bool:
 def explanation_of_edit(comparison: Comparison) -> str:
     """Return what the operator reports to the user about an edit for which it changes no other object, or "".
 
-    That is a Warning Event or a text in the status which no fresh install has, and which does not outlast the edit.
+    That is a Warning Event or a text in the status which no fresh install has, or a permanent error of kopf.
     """
     step = comparison.step
     if any(request.key != comparison.sample and (request.changed or request.is_rejected) for request in step.requests):
@@ -71,6 +71,8 @@ def explanation_of_edit(comparison: Comparison) -> str:
     for message in step.messages:
         if message.is_event and signature_of_message(message) not in usual and not is_conflict(message.text):
             return f'"{message.text}" in an Event'
+    for error in filter(None, map(permanent_error, step.output)):
+        return f'"{error}" as a permanent error'
     for difference in comparison.differences:
         if difference.key == comparison.sample and _is_report(difference, comparison):
             return f"{difference.actual} in {difference.path}"

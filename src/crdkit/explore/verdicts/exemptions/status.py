@@ -11,7 +11,7 @@ from crdkit.checkers.comparison import is_empty_or_zero
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
 
-_METADATA_MAPS: Final = (("metadata", "annotations"), ("metadata", "labels"))
+METADATA_MAPS: Final = (("metadata", "annotations"), ("metadata", "labels"))
 
 
 def condition_status_path(difference: Difference) -> FieldPath | None:
@@ -72,7 +72,7 @@ def is_extra_status_field(difference: Difference, context: Context) -> bool:
 
 def is_change_marker(difference: Difference, context: Context) -> bool:
     """Return whether a change has left a label or an annotation with a value that no fresh install has."""
-    is_marker = difference.path[-3:-1] in _METADATA_MAPS and context.comparison.is_new_value(difference)
+    is_marker = difference.path[-3:-1] in METADATA_MAPS and context.comparison.is_new_value(difference)
     return is_marker and not (difference.expected in context.given and len(difference.expected or "") > 3)
 
 
