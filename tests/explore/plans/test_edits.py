@@ -18,6 +18,7 @@ from tests.support.explore.kites import CRD
 def test_edits_of_immutable_fields_and_enums_take_turns_with_the_others() -> None:
     crd = yaml.safe_load(f"{CRD}              mode: {{type: string, enum: [A, B, C]}}")
     sample = make("Kite", spec={"lines": 1, "color": "gold", "mode": "A"})
+    del sample["metadata"]["uid"]
     scenario = Scenario("scenario.yaml", [])
     scenario.steps.append(Step("apply", Apply([sample])))
     created = step([sample, make("PersistentVolumeClaim", spec={"storageClassName": "gold"})])

@@ -166,7 +166,8 @@ def test_an_unfinished_kopf_handler_is_no_change_marker() -> None:
     ],
 )
 def test_severity_after_an_edit(before: JsonObject, after: JsonObject, severity: str) -> None:
-    verdict = edit_verdict([before, secret(size="1")], [before, secret(size="2")], [after, secret(size="2")])
+    old, new = (make("ConfigMap", "other", data={"size": size}) for size in "12")
+    verdict = edit_verdict([before, old], [before, new], [after, new])
     assert verdict.failure.severity == severity
 
 

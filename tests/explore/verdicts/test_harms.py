@@ -66,10 +66,22 @@ def test_an_update_handler_that_always_throws_is_no_design_choice() -> None:
     assert str(evidence) == "Evidence: A handler fails, and does not recover (KeyError in create (main.py:7): 'size')."
 
 
-def test_of_a_claim_only_the_size_must_follow_an_edit() -> None:
-    assert failure_of_edit([claim("1Gi")], [claim("2Gi")], [claim("1Gi")]).severity == "error"
-    old, new = ([make("PersistentVolumeClaim", spec={"storageClassName": name})] for name in "ab")
-    assert failure_of_edit(old, new, old).severity == "warning"
+@pytest.mark.parametrize(
+    ("spec", "severity"), [(claim("2Gi")["spec"], "error"), ({"storageClassName": "a"}, "warning")]
+)
+def test_of_a_claim_only_the_size_must_follow_an_edit(spec: dict, severity: str) -> None:
+    after = make("PersistentVolumeClaim", metadata={"labels": {"a": "b"}}, spec=claim("1Gi")["spec"])
+    assert edit_verdict([claim("1Gi")], [after | {"spec": after["spec"] | spec}], [after]).failure.severity == severity
+
+
+@pytest.mark.parametrize(("kind", "severity"), [("Service", "error"), ("Namespace", "warning")])
+def test_an_object_with_data_need_not_be_replaced(kind: str, severity: str) -> None:
+    before = [kite(), make(kind)]
+    assert failure_of_edit(before, [kite(), make(kind, "b")], before).severity == severity
+
+
+def test_a_kind_of_child_that_no_edit_changes_is_a_convention() -> None:
+    assert failure_of_edit([secret(size="1")], [secret(size="2")], [secret(size="1")]).is_convention
 
 
 def test_a_warning_does_not_hide_an_error_in_a_later_step() -> None:
@@ -121,9 +133,12 @@ def test_swallowed_errors_have_one_cause_and_giving_up_has_another() -> None:
 
 @pytest.mark.parametrize(("after", "severity"), [("size=1 id=b", "error"), ("size=1 id=d", "warning")])
 def test_a_varying_value_is_evidence_only_if_it_has_not_changed(after: str, severity: str) -> None:
-    before = [kite(), config("size=1 id=b"), secret(size="1")]
-    source = evaluator([kite(), config("size=1 id=a"), secret(size="1")], before)
-    edited = edit(before, *([kite(), config(value), secret(size="2")] for value in ("size=2 id=c", after)))
+    before = [kite(), config("size=1 id=b"), make("ConfigMap", "b")]
+    source = evaluator([kite(), config("size=1 id=a"), make("ConfigMap", "b")], before)
+    edited = edit(
+        before,
+        *([kite(), config(value), make("ConfigMap", "b", data={"size": "2"})] for value in ("size=2 id=c", after)),
+    )
     source.add(edited)
     assert source.evaluate(edited).failure.severity == severity
 

@@ -104,7 +104,8 @@ class Comparison:
         """Return whether a field has stayed although the operator updates its object, as with a merge patch."""
         if difference.expected is not None or difference.is_in_status or not self.is_ignored_edit(difference):
             return False
-        is_written = any(request.is_write and request.key == difference.key for request in self.step.requests)
+        writes = [request for request in self.step.requests if request.is_write and not request.target.subresource]
+        is_written = any(request.key == difference.key for request in writes)
         return is_written or self.step.phase is Phase.UNDO
 
     @cached_property

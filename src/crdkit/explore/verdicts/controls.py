@@ -40,31 +40,52 @@ def group_of(history: History) -> str:
     return ""
 
 
-def holds(trace: Trace, reference: Reference) -> bool:
-    """Return whether an edit has changed a child as it should, or a renamed sample has got all its children."""
-    for position, step in enumerate(trace.steps):
-        if step.failure or step.phase not in (Phase.EDIT, Phase.EXTERNAL_CHANGE):
-            continue
-        comparison = Comparison(TraceStates(trace, reference.masks), position, reference)
-        if step.phase is Phase.EDIT:
-            return _has_effect(comparison) and not _unsound_fresh_create(comparison)
-        return not comparison.expected.counts() - comparison.actual.counts()
-    return False
+def learn(trace: Trace, reference: Reference) -> bool:
+    """Add what a trace shows as a control to `Reference.controls`. Return whether that is anything new."""
+    group = group_of(trace.history)
+    positions = [index for index, step in enumerate(trace.steps) if step.phase in (Phase.EDIT, Phase.EXTERNAL_CHANGE)]
+    if not (group and positions) or trace.steps[positions[0]].failure:
+        return False
+    comparison = Comparison(TraceStates(trace, reference.masks), positions[0], reference)
+    known = reference.controls.get(group, {})
+    if comparison.step.phase is Phase.EDIT:
+        kinds = {
+            key.group_kind
+            for key in comparison.previous.keys
+            if key.group_kind not in known and _follows_edit(key, comparison)
+        }
+        is_sound = bool(kinds) and not _unsound_fresh_create(comparison)
+    else:
+        kinds = comparison.expected.counts().keys() - known.keys()
+        is_sound = bool(kinds) and not comparison.expected.counts() - comparison.actual.counts()
+    if is_sound:
+        reference.controls[group] = known | dict.fromkeys(sorted(kinds), trace.history.id)
+    return is_sound
 
 
-def _has_effect(comparison: Comparison) -> bool:
-    before = comparison.previous
+def effective_edit(difference: Difference, comparison: Comparison) -> str:
+    """Return the ID of an edit which shows that the operator is meant to carry out the one with a difference, or "".
+
+    For a field of a child, that edit must have changed a child of the same kind.
+    """
+    edits = comparison.reference.controls.get(group_of(comparison.trace.history), {})
+    if difference.key and difference.path and difference.key != comparison.sample:
+        return edits.get(difference.key.group_kind, "")
+    return next(iter(edits.values()), "")
+
+
+def _follows_edit(key: ObjectKey, comparison: Comparison) -> bool:
+    """Return whether an edit has deleted a child, or changed one of its fields, as the fresh create suggests."""
     wanted = comparison.expected
     actual = comparison.actual
-    for key in before.keys - {comparison.sample}:
-        if key not in wanted.objects and key not in actual.objects:
+    if key not in wanted.objects or key not in actual.objects:
+        return key not in wanted.objects and key not in actual.objects
+    if key == comparison.sample or actual.objects[key] == comparison.previous.objects[key]:
+        return False
+    for path in changed_paths(comparison.previous.fields(key)[0], wanted.fields(key)[0]):
+        is_incidental = path[0] == "status" or (key, path) in actual.masks.values
+        if not is_incidental and actual.value(key, path) == wanted.value(key, path):
             return True
-        if key not in wanted.objects or key not in actual.objects:
-            continue
-        for path in changed_paths(before.fields(key)[0], wanted.fields(key)[0]):
-            is_incidental = path[0] == "status" or (key, path) in actual.masks.values
-            if not is_incidental and actual.value(key, path) == wanted.value(key, path):
-                return True
     return False
 
 

@@ -191,9 +191,7 @@ class Evaluator:
             has_learned = True
         elif self.reference.note_races(trace):
             has_learned = True
-        group = controls.group_of(trace.history)
-        if group and group not in self.reference.controls and controls.holds(trace, self.reference):
-            self.reference.controls[group] = trace.history.id
+        if controls.learn(trace, self.reference):
             has_learned = True
         if has_learned:
             self.revision += 1

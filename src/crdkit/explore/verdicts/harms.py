@@ -48,7 +48,7 @@ class Evidence(NamedTuple):
         return f"Evidence: {self.harm.value}" + (f" ({self.detail})." if self.detail else ".")
 
 
-NEVER_UPDATES: Final = Evidence(None, "no edit that was tried has changed a child, which may be a design choice")
+NEVER_UPDATES: Final = Evidence(None, "no edit that was tried has changed such a child, which may be a design choice")
 _CRASHES: Final = (Rule.CRASH, Rule.EXITED, Rule.WEBHOOK_FAILED)
 _HARMFUL_IN_ITSELF: Final = {
     Rule.EXCEPTION: Harm.EXCEPTION,
@@ -114,7 +114,7 @@ def _may_be_record(difference: Difference, comparison: Comparison) -> bool:
     fresh = [*comparison.reference.states, comparison.states.fresh]
     if difference.rule is Rule.EXTRA and difference.is_about(keys.CONFIG_MAP, keys.SECRET):
         return not any(difference.key in state.objects or difference.key in state.deletions for state in fresh)
-    if comparison.step.phase is not Phase.FAULT or difference.path[:2] not in METADATA_MAPS or not difference.actual:
+    if comparison.sample or difference.path[:2] not in METADATA_MAPS or not difference.actual:
         return False
     return all(state.value(difference.key, difference.path) != difference.actual for state in fresh)
 
@@ -150,17 +150,24 @@ def _of_edit(difference: Difference, comparison: Comparison) -> Evidence:
         return Evidence(Harm.EXCEPTION, comparison.new_exception)
     if explanation := explanation_of_edit(comparison):
         return Evidence(None, f"the operator may be declining the edit, since it reports {explanation}")
-    effective = comparison.reference.controls.get(controls.group_of(comparison.trace.history))
-    if effective is None:
+    effective = controls.effective_edit(difference, comparison)
+    if not effective:
         return NEVER_UPDATES
     if difference.key == comparison.sample and difference.path[:1] == ("metadata",):
         return Evidence(None, "the operator's own notes on a custom resource may depend on its history")
     if difference.key in comparison.running_jobs:
         return Evidence(None, "the operator may let a Job finish with the spec that it has started with")
-    is_storage = difference.is_about(keys.CLAIM, keys.VOLUME) or "volumeClaimTemplates" in difference.path
-    if is_storage and difference.path != ROOT and difference.path[-4:] != REQUESTED_SIZE:
-        return Evidence(None, "apart from its size, storage can usually be changed only by deleting it")
+    if _would_lose_data(difference, comparison):
+        return Evidence(None, "to carry out the edit, the operator would have to replace an object with data")
     return Evidence(Harm.LOST_EDIT, f"{effective} changes a child")
+
+
+def _would_lose_data(difference: Difference, comparison: Comparison) -> bool:
+    """Return whether an edit asks for another claim, volume or Namespace in place of one that exists."""
+    rules = {other.rule for other in comparison.differences if other.is_about(*WITH_DATA)}
+    is_storage = difference.is_about(keys.CLAIM, keys.VOLUME) or "volumeClaimTemplates" in difference.path
+    is_immutable = is_storage and difference.path != ROOT and difference.path[-4:] != REQUESTED_SIZE
+    return is_immutable or {Rule.MISSING, Rule.EXTRA} <= rules
 
 
 def _is_destroyed(difference: Difference, comparison: Comparison) -> bool:

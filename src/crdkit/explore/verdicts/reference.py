@@ -40,8 +40,8 @@ class Reference:
         """The signatures of the errors that the operator logs."""
         self.exceptions: set[str] = set()
         """The type and the origin of each exception that it logs."""
-        self.controls: dict[str, str] = {}
-        """The ID of an edit that has changed a child, or of a name that has worked, by `controls.group_of`."""
+        self.controls: dict[str, dict[GroupKind, str]] = {}
+        """The ID of an edit or a name that has worked, by `controls.group_of` and by the kind that it has reached."""
         self.panics: set[str] = set()
         """The signatures of the panics that it recovers from. Those make a finding of their own."""
         self.violations: set[tuple[Rule, GroupKind]] = set()
