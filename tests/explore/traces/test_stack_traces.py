@@ -24,8 +24,8 @@ java.lang.IllegalStateException: no size
 \tat java.base/java.util.Optional.orElseThrow(Optional.java:1)
 \tat com.example.Kites.reconcile(Kites.java:7)"""
 CASES = [
-    (PYTHON, "KeyError: 'size'", "create (/app/main.py:7)"),
-    (NODE, "TypeError: Cannot read properties of undefined", "create (/app/main.js:7:1)"),
+    (PYTHON, "KeyError: 'size'", "create (main.py:7)"),
+    (NODE, "TypeError: Cannot read properties of undefined", "create (main.js:7:1)"),
     (JAVA, "java.lang.IllegalStateException: no size", "com.example.Kites.reconcile(Kites.java:7)"),
 ]
 
@@ -50,7 +50,7 @@ def test_an_exception_that_is_logged_as_a_warning_has_been_handled(stack: str) -
 def test_the_last_exception_of_a_chain_counts() -> None:
     link = "During handling of the above exception, another exception occurred:"
     output = f"ERROR failed\n{PYTHON}\n\n{link}\n\n{PYTHON.replace('KeyError', 'ValueError')}"
-    assert found(output) == {0: ("ValueError: 'size'", "create (/app/main.py:7)")}
+    assert found(output) == {0: ("ValueError: 'size'", "create (main.py:7)")}
 
 
 def test_other_indented_text_is_no_exception() -> None:

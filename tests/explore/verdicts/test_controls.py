@@ -14,6 +14,7 @@ from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.harms import Harm
 from crdkit.explore.verdicts.verdict import Verdict
 from tests.support.explore.builders import (
+    RETRYING,
     Objects,
     claim,
     config,
@@ -117,7 +118,7 @@ def test_a_neighbor_must_work_alone_and_ask_for_other_objects(alone: Objects, sp
     source = evaluator_of([trace(ReferenceRun(0), created(CHILDREN))])
     history = Neighbor(1, "name", [[make("Kite", "a2", spec=spec)]])
     failure = source.evaluate(
-        trace(history, created(alone, Phase.PREPARATION), created([], Phase.EXTERNAL_CHANGE))
+        trace(history, created(alone, Phase.PREPARATION), step([RETRYING], Phase.EXTERNAL_CHANGE))
     ).failure
     assert (failure and failure.severity) == severity
 

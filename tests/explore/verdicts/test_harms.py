@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.explore.traces.histories import CascadingDeletion, LateDependency, Upgrade
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Line, Message, Phase
+from crdkit.explore.traces.trace import Failure, Line, Message, Phase
 from crdkit.explore.verdicts.harms import Harm
 from crdkit.explore.verdicts.verdict import StepVerdict
 from tests.support import ROOT
@@ -162,6 +162,14 @@ def test_a_handler_must_cope_with_each_value_of_an_enum(exception: str, is_enum:
     edited.history = replace(edited.history, is_enum=is_enum)
     failure = evaluator(OLD).evaluate(edited).failure
     assert (failure and failure.evidence.harm) is harm
+
+
+def test_crashes_with_one_exception_in_one_function_have_one_cause() -> None:
+    def roots(field: str, exception: str) -> frozenset[object]:
+        crash = Failure("the operator exited with status 1", is_crash=True)
+        return failure_of_edit(OLD, NEW, OLD, field=field, failure=crash, output=[thrown(exception)]).roots
+
+    assert roots("spec.a", "KeyError: 'a'") == roots("spec.b", "KeyError: 'b'") != roots("spec.b", "TypeError")
 
 
 @pytest.mark.parametrize("harm", Harm)

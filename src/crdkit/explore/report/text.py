@@ -119,9 +119,10 @@ def describe_finding(finding: FailureGroup) -> str:
     if finding.reruns:
         lines.append(f"  Recurred in {finding.recurrences} of {counted(finding.reruns, 'rerun')}.")
     same_cause = []
+    shown = set(map(str, first.differences))
     for result in others:
         same_cause.append(str(result.history))
-        new = [str(difference) for difference in result.differences if difference not in first.differences]
+        new = [text for text in map(str, result.differences) if text not in shown]
         same_cause += [f"  {text}" for text in _shortened(new, 3)]
     sections = {
         "Last writes (time in the run, status, request)": list(

@@ -14,7 +14,7 @@ _PYTHON_FRAME: Final = re.compile(r'\s*+File "([^"]++)", line (\d++), in (\S++)'
 _GROUP_MARGIN: Final = re.compile(r"^ ++[|+] ")
 _FRAME: Final = re.compile(r"\s++at (?=.*[():])(\S.*+)")
 _EXCEPTION: Final = re.compile(r"\b[\w.$]{0,200}(?:Error|Exception)\b.*+")
-_JSON_STRING: Final = re.compile(r'"((?>[^"\\]|\\.)*+)"')
+_JSON_STRING: Final = re.compile(r'"((?>[^"\\]|\\.)*+)"?')
 _LEVEL: Final = re.compile(
     r'\b(DEBUG|INFO|WARN|WARNING|ERROR|SEVERE|CRITICAL|FATAL)\b|(?:(?:level|severity)"?[=:] ?"?|^(?=warn:))(\w++)'
 )
@@ -116,4 +116,6 @@ def _stack(texts: Sequence[str], start: int, heading: int) -> Iterator[LoggedExc
 
 def _origin(frames: Sequence[str]) -> str:
     own = [frame for frame in frames if not any(library in frame for library in _LIBRARIES)]
-    return next(iter(own or frames), "")[:_MAX_LENGTH]
+    function, bracket, place = next(iter(own or frames), "").rpartition("(")
+    # The directory may be a temporary one, which differs between runs.
+    return f"{function}{bracket}{place.rpartition('/')[2]}"[:_MAX_LENGTH]

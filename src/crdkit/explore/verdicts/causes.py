@@ -86,6 +86,9 @@ def _roots(differences: Sequence[Difference], evidence: Evidence, comparison: Co
         return [history.topic]
     if evidence.harm is Harm.EXCEPTION and evidence.detail:
         return [activity.place_of(evidence.detail)]
+    thrown = [line for line in comparison.step.output if line.exception]
+    if first.rule is Rule.CRASH and thrown:
+        return [activity.describe_exception(thrown[-1]).partition("(")[0]]  # Its type and function.
     if evidence.harm is None and evidence.detail and first.rule is not Rule.TOLERATED:
         return [signature_of(evidence.detail)]
     if first.key is None or first.rule is Rule.REJECTED_WRITE:

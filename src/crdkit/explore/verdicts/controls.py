@@ -89,13 +89,16 @@ def _follows_edit(key: ObjectKey, comparison: Comparison) -> bool:
     return False
 
 
-def chosen_name(difference: Difference, neighbor: Neighbor) -> str:
-    """Return a string in the spec of a neighbor after which the object of a difference is named, or ""."""
-    if difference.key is None or (keys.is_custom(difference.key) and difference.is_in_status):
-        return ""
+def chosen_name(comparison: Comparison, neighbor: Neighbor) -> str:
+    """Return a string in the spec of a neighbor after which a shared child with a difference is named, or ""."""
+    kinds = {key_of(obj).group_kind for obj in neighbor.custom_resources}
+    alone = comparison.states.steps[neighbor.step]
+    shared = [found.key for found in comparison.differences if found.key and found.key in alone.objects]
+    names = [key.name for key in shared if key.group_kind not in kinds]
     for obj in neighbor.custom_resources:
         for _, value in paths.scalars(obj.get("spec")):
-            if isinstance(value, str) and value != name_of(obj) and f"{difference.key.name}-".startswith(f"{value}-"):
+            is_prefix = any(f"{name}-".startswith(f"{value}-") for name in names)
+            if isinstance(value, str) and value != name_of(obj) and is_prefix:
                 return value
     return ""
 

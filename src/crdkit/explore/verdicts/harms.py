@@ -129,7 +129,7 @@ def _of_history(difference: Difference, comparison: Comparison) -> Evidence:
         case histories.InjectedFault() if difference.rule is not Rule.RECREATED:
             return Evidence(Harm.FAULT)
         case histories.Neighbor() as neighbor:
-            if name := controls.chosen_name(difference, neighbor):
+            if name := controls.chosen_name(comparison, neighbor):
                 return Evidence(None, f'both custom resources have "{name}" in their spec, and may ask for one object')
             return Evidence(Harm.INTERFERENCE)
         case histories.LateDependency() if is_lacking:
