@@ -27,7 +27,7 @@ __all__ = ["project"]
         ("diff", "error"),
         ("test", "error"),
         ("versions test", "error"),
-        ("explore", "warning"),
+        ("explore", "error"),
     ],
 )
 def test_only_the_default_severity_differs(name: str, default: str) -> None:

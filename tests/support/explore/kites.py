@@ -218,7 +218,7 @@ CASES = {
     "crashes": Case(
         "crashes",
         f"{LINES} edits:Kite/a:set:spec.color",
-        ["error: After an edit of spec.lines, the operator crashes"],
+        ["error: If the sample is created with a change to spec.lines, the operator crashes"],
         "edits: 1 failed, 1 passed",
     ),
     "leaks": Case(

@@ -81,7 +81,7 @@ class _Outcome:
     "--only",
     multiple=True,
     metavar="CHECK",
-    help=f"Run only this check ({', '.join(_CHECKS)}). To repeat a single history (one edit, fault or upgrade), give "
+    help=f"Run only this check ({', '.join(_CHECKS)}). To repeat a single history (such as one edit), give "
     "its name from a report. Repeatable.",
 )
 @click.option(
@@ -117,7 +117,7 @@ class _Outcome:
     type=options.Duration(),
     default="10m",
     show_default=True,
-    help="Stop within 30 seconds after this time.",
+    help="Start no new history after this time, and exit within 30 seconds.",
 )
 @click.option(
     "--recovery-timeout",

@@ -130,6 +130,8 @@ def _template_of_history(difference: Difference, comparison: Comparison) -> str:
 def _occasion(comparison: Comparison) -> str:
     history = comparison.trace.history
     match history:
+        case histories.Edit() if comparison.position == 0 and comparison.step.phase is Phase.EDIT:
+            return "If the sample is created with a change to {inputs}"
         case histories.Edit():
             is_undone = comparison.step.phase is Phase.UNDO
             return "After an edit of {inputs} is undone" if is_undone else "After an edit of {inputs}"
