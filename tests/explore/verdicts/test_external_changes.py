@@ -64,10 +64,16 @@ def test_an_operator_can_decline_a_name(text: str, place: str, requests: list, i
 
 
 @pytest.mark.parametrize(("attempts", "is_declined"), [(1, True), (2, False)])
-def test_only_the_whole_timeout_shows_that_a_rejected_write_is_not_retried(attempts: int, is_declined: bool) -> None:
+def test_the_whole_timeout_shows_that_a_rejected_write_is_not_retried(attempts: int, is_declined: bool) -> None:
     message = Message(1, key_of(RENAMED), "the name is not allowed", is_event=True)
     verdict = renamed([RENAMED], messages=[message], requests=[REJECTED] * attempts, timed_out=True)
     assert (verdict.failure is None) == is_declined
+
+
+def test_a_permanent_error_also_shows_that_a_rejected_write_is_not_retried() -> None:
+    message = Message(1, key_of(RENAMED), "the name is not allowed", is_event=True)
+    output = [Line(1, "ERROR Handler 'a' failed permanently: the name is not allowed")]
+    assert renamed([RENAMED], messages=[message], requests=[REJECTED], output=output).failure is None
 
 
 def test_the_event_for_an_exception_that_kopf_retries_declines_nothing() -> None:

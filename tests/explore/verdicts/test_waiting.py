@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import ReferenceRun
-from crdkit.explore.traces.trace import Phase, Trace
+from crdkit.explore.traces.trace import Line, Phase, Trace
 from crdkit.explore.verdicts.waiting import Waiting
 from tests.support.explore.builders import (
     RETRYING,
@@ -119,3 +119,19 @@ def test_an_edit_that_changes_a_generated_value_waits_if_it_has_other_difference
 
     assert may_end(waiting, edited("2"))
     assert not may_end(waiting, edited("1"))
+
+
+@pytest.mark.parametrize("is_idle", [True, False])
+def test_a_run_whose_operator_is_computing_is_not_just_waiting(waiting: Waiting, is_idle: bool) -> None:
+    failed = fault(WRONG, is_idle=is_idle)
+    waiting.update(failed)
+    assert waiting.is_stalled(failed.history.id) == is_idle
+
+
+@pytest.mark.parametrize(("outcome", "is_final"), [("permanently", True), ("temporarily", False)])
+def test_an_invalid_write_is_not_waited_for_once_kopf_has_given_up(
+    waiting: Waiting, outcome: str, is_final: bool
+) -> None:
+    rejected = request("create", config("1"), 422)._replace(message='"a" is invalid: data: Forbidden')
+    output = [Line(1, f"ERROR Handler 'a' failed {outcome}: 422")]
+    assert may_end(waiting, fault(WRONG, requests=[rejected], output=output)) == is_final

@@ -9,7 +9,7 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import without_items
 from crdkit.explore.traces.histories import Edit, History, Neighbor, Renaming
-from crdkit.explore.traces.output import signature_of
+from crdkit.explore.traces.output import permanent_error, signature_of
 from crdkit.explore.traces.trace import Phase, StepTrace
 from crdkit.explore.verdicts import activity, invariants
 from crdkit.explore.verdicts.comparison import Comparison
@@ -65,7 +65,8 @@ def cause_of(history: History, step: StepTrace, differences: Sequence[Difference
     else:
         decisive = [difference for difference in differences if _is_consequence(difference) == _is_consequence(first)]
     symptoms = frozenset(_symptom(difference, history) for difference in decisive)
-    can_recover = not any(difference.rule in _IRREVERSIBLE for difference in differences[:1])
+    has_given_up = bool(first.invalid_field) and any(map(permanent_error, step.output))
+    can_recover = first.rule not in _IRREVERSIBLE and not has_given_up
     return Cause(history.check, step.phase, symptoms, can_recover)
 
 

@@ -111,7 +111,7 @@ class Candidate:
         is_race = isinstance(history, InjectedFault) and len(self.attempts) > 1
         if self.has_known_root or (is_race and not self.may_be_early):
             return True
-        if self.failure.differences[0].invalid_field and self.failure.step.timed_out:
+        if self.failure.differences[0].invalid_field and self.is_lasting:
             return True  # The server has found the write invalid, which does not depend on timing.
         if isinstance(history, ReferenceRun) and not self.cause.can_recover:
             return True  # One panic is proof enough, and the histories with the same one are not reported.

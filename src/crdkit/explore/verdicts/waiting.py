@@ -66,12 +66,12 @@ class Waiting:
     def stalled_failures(self) -> list[Trace]:
         """Return the unfinished traces of planned histories that have failed so far, and have come to rest."""
         planned = [trace for trace in self._traces.values() if trace.history in self._evaluator.exploration.plan]
-        return [trace for trace in planned if _is_stalled(trace.steps[-1]) and self._verdict(trace).failure]
+        return [trace for trace in planned if self.is_stalled(trace.history.id) and self._verdict(trace).failure]
 
     def is_stalled(self, history_id: str) -> bool:
-        """Return whether the objects of a trace that has to wait have not changed for a while."""
+        """Return whether a trace has had the same objects for a while, and its operator is not computing."""
         trace = self._traces.get(history_id)
-        return trace is not None and _is_stalled(trace.steps[-1])
+        return trace is not None and _is_stalled(trace.steps[-1]) and not activity.is_computing(trace.steps[-1])
 
     def _decide(self, trace: Trace, step: StepTrace) -> bool:
         if isinstance(trace.history, ReferenceRun) or step.phase is Phase.PREVIOUS_RELEASE:

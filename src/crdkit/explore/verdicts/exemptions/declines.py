@@ -45,7 +45,8 @@ def is_explained(difference: Difference, comparison: Comparison) -> bool:
         return False  # The harm has come later.
     attempts = Counter(request.target for request in comparison.step.requests if request.is_write)
     rejected = list(rejections(comparison.step.requests))
-    if comparison.step.timed_out:  # Only now is it known that the operator has given the others up.
+    if comparison.step.timed_out or any(map(permanent_error, comparison.step.output)):
+        # Only now is it known that the operator has given the others up.
         rejected = [request for request in rejected if attempts[request.target] > 1]
     errors = [request.message for request in rejected if request.is_write]
     texts = list(_explanations(comparison))
