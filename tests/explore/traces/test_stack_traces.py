@@ -38,6 +38,7 @@ def found(output: str) -> dict[int, tuple[str, str]]:
 def test_an_exception_belongs_to_the_line_that_logs_it(stack: str, text: str, origin: str) -> None:
     assert found(f"ERROR the handler failed\n{stack}\nINFO next") == {0: (text, origin)}
     assert found(json.dumps({"level": "error", "stack": stack})) == {0: (text, origin)}
+    assert found(f"12:00 [error    ] failed\n{stack}") == {0: (text, origin)}
     assert found(f"INFO started\n{stack}") == {1: (text, origin)}
 
 
@@ -78,3 +79,8 @@ def test_an_unreachable_host_counts_wherever_it_is_in_a_chain() -> None:
 )
 def test_other_layouts(output: str, texts: list[str]) -> None:
     assert [text for text, _ in found(output).values()] == texts
+
+
+def test_an_error_of_dotnet_does_not_belong_to_an_earlier_warning() -> None:
+    output = "warn: Kites[0]\nfail: Kites[0]\n  System.Exception: no\n    at Kites.Run() in /app/Kites.cs:line 3"
+    assert found(output) == {1: ("System.Exception: no", "Kites.Run() in Kites.cs:line 3")}

@@ -60,6 +60,7 @@ def report(*steps: StepTrace, ignore: tuple[str, ...] = (), is_accepted: bool = 
         ({"output": [thrown("OSError: Connection refused")]}, "warning", "Connection refused"),
         ({"output": [thrown()], "changes": [(key_of(make("Kite", "deleted")), 1)]}, "warning", "KeyError"),
         ({"output": [thrown()._replace(text="Traceback")]}, "warning", "KeyError"),
+        ({"output": [thrown("java.net.SocketTimeoutException: Connect timed out")]}, "warning", "timed out"),
         ({"output": [thrown("ApiException: (409)")]}, "warning", "409"),
         ({"output": [thrown()], "requests": [CREATE._replace(seconds=2)]}, "warning", "KeyError"),
     ],
@@ -119,3 +120,8 @@ def test_two_exceptions_are_accepted_and_kept_as_tests_separately(tmp_path: Path
     assert len(set(scenarios.write(both, tmp_path))) == 2
     (other,) = report(failed, ignore=tuple(both.findings[0].accepting_entries)).findings
     assert other.results[0].differences == both.findings[1].results[0].differences
+
+
+@pytest.mark.parametrize("text", ["fail: Kites[0]", "SEVERE: a", "[error    ] a", "Exception in thread a:"])
+def test_an_earlier_write_does_not_excuse_an_exception_that_is_logged_as_an_error(text: str) -> None:
+    assert report(installed(output=[thrown()._replace(text=text)])).findings[0].severity == "error"

@@ -49,6 +49,7 @@ def failure_of_edit(before: list, *arguments: Any, **details: Any) -> StepVerdic
         ({"level": "error"}, {"level": "error"}, {}, {}, Harm.LOST_EDIT),
         ({}, {"base": '{"size": 2}'}, {}, {}, Harm.LOST_EDIT),
         ({}, {}, {}, {"output": [Line(1, "ERROR Handler 'a' failed permanently: immutable")]}, None),
+        ({}, {}, {}, {"output": [Line(1, "ERROR 'a' failed permanently: Connection refused")]}, Harm.LOST_EDIT),
         ({}, {"last": "update"}, {"last": "update"}, {}, Harm.LOST_EDIT),
         ({}, {"note": "failed"}, {}, {"requests": [request("update", config("2"), 422)]}, Harm.REJECTED_WRITE),
         ({}, {"note": "failed"}, {}, {"output": [thrown()]}, Harm.EXCEPTION),

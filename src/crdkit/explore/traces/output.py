@@ -11,7 +11,10 @@ from typing import Final
 from crdkit.explore.traces.keys import has_name
 from crdkit.explore.traces.trace import Failure, Line, Message
 
-_ERROR_LEVEL: Final = re.compile(r'\bERROR\b|^E\d{4} |(?:level|severity)"?[=:] ?"?(?:error|50\b)')
+_ERROR_LEVEL: Final = re.compile(
+    r"\b(?:ERROR|SEVERE|CRITICAL|FATAL)\b|^(?:error|fail|crit):|\[error *+\]|^Exception in thread"
+    r'|^E\d{4} |(?:level|severity)"?[=:] ?"?(?:error|50\b)'
+)
 _CONFLICT: Final = "the object has been modified"
 _DUPLICATE: Final = "already exists"
 """How the API server reports the conflicts that every operator retries."""
@@ -38,6 +41,9 @@ _NETWORK_ERRORS: Final = (
     "ConnectException",
     "UnknownHostException",
     "Timeout connecting",
+    "SocketTimeoutException",
+    "ConnectTimeout",
+    "No route to host",
 )
 """How Go, the C library, libpq, Python's clients, Node.js and Java say that a connection could not be made."""
 _GIVEN_UP: Final = "' failed permanently: "

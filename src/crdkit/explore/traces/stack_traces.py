@@ -14,9 +14,11 @@ _PYTHON_FRAME: Final = re.compile(r'\s*+File "([^"]++)", line (\d++), in (\S++)'
 _GROUP_MARGIN: Final = re.compile(r"^ ++[|+] ")
 _FRAME: Final = re.compile(r"\s++at (?=.*[():])(\S.*+)")
 _EXCEPTION: Final = re.compile(r"\b[\w.$]{0,200}(?:Error|Exception)\b.*+")
+_PATH: Final = re.compile(r"[^\s(]++")
 _JSON_STRING: Final = re.compile(r'"((?>[^"\\]|\\.)*+)"?')
 _LEVEL: Final = re.compile(
-    r'\b(DEBUG|INFO|WARN|WARNING|ERROR|SEVERE|CRITICAL|FATAL)\b|(?:(?:level|severity)"?[=:] ?"?|^(?=warn:))(\w++)'
+    r"\b(DEBUG|INFO|WARN|WARNING|ERROR|SEVERE|CRITICAL|FATAL)\b"
+    r'|(?:(?:level|severity)"?[=:] ?"?|^(?=(?:info|warn|error|fail|crit):)|\[(?=(?:warning|error) *+\]))(\w++)'
 )
 _LOW_LEVELS: Final = ("debug", "info", "warn", "warning", "20", "30", "40")
 """pino uses the numbers."""
@@ -81,7 +83,7 @@ def _heading(texts: Sequence[str], start: int) -> int:
     """Return the log line that a stack trace belongs to, or its own first line if it was printed without one."""
     for index in range(start, max(-1, start - _MAX_MESSAGE_LINES), -1):
         if texts[index].startswith("Exception in thread"):
-            break
+            return index
         if level := _level_of(texts[index]):
             # An uncaught exception follows whatever was logged last, which is usually of these levels.
             return start if level in ("debug", "info") else index
@@ -116,6 +118,6 @@ def _stack(texts: Sequence[str], start: int, heading: int) -> Iterator[LoggedExc
 
 def _origin(frames: Sequence[str]) -> str:
     own = [frame for frame in frames if not any(library in frame for library in _LIBRARIES)]
-    function, bracket, place = next(iter(own or frames), "").rpartition("(")
+    frame = next(iter(own or frames), "")[:_MAX_LENGTH]
     # The directory may be a temporary one, which differs between runs.
-    return f"{function}{bracket}{place.rpartition('/')[2]}"[:_MAX_LENGTH]
+    return _PATH.sub(lambda path: path[0].rpartition("/")[2], frame)

@@ -9,7 +9,13 @@ from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.explore.traces.histories import LateDependency, Neighbor, Renaming
-from crdkit.explore.traces.output import is_conflict, logged_errors, permanent_error, signature_of_message
+from crdkit.explore.traces.output import (
+    is_conflict,
+    is_network_error,
+    logged_errors,
+    permanent_error,
+    signature_of_message,
+)
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.comparison import Comparison
@@ -72,8 +78,10 @@ def explanation_of_edit(comparison: Comparison) -> str:
     for message in step.messages:
         if message.is_event and signature_of_message(message) not in usual and not is_conflict(message.text):
             return f'"{message.text}" in an Event'
-    for error in filter(None, map(permanent_error, step.output)):
-        return f'"{error}" as a permanent error'
+    for signature, (line, *_) in logged_errors(step.output).items():
+        is_unrelated = signature in comparison.reference.errors or is_network_error(line.text)
+        if permanent_error(line) and not (is_unrelated or comparison.reference.ignore.matches_line(line)):
+            return f'"{permanent_error(line)}" as a permanent error'
     for difference in comparison.differences:
         if difference.key == comparison.sample and _is_report(difference, comparison):
             return f"{difference.actual} in {difference.path}"
