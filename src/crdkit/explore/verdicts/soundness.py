@@ -20,7 +20,7 @@ from crdkit.simulation.objects import condition_of, is_deleted
 _REPEAT_SECONDS: Final = 15.0
 """How long to wait for the operator to repeat a failure. It may only have been checking what it can do."""
 _FREQUENT: Final = 5
-_NO_RULE: Final = "is registered for the"
+NO_RULE: Final = "is registered for the"
 
 
 class Problem(NamedTuple):
@@ -99,10 +99,7 @@ def _unfinished(description: str, step: StepTrace, ignore: Ignore) -> Problem:
 
 def _failing_requests(trace: Trace, step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:
     if any(request.target.subresource in ("exec", "portforward") for request in step.requests):
-        remedy = "Add a rule with the command's output to rules in a scenario, or to --simulation-rules."
-        yield from (
-            Problem(f"in {step.title}, {gap}\n{remedy}", is_final=True) for gap in trace.gaps if _NO_RULE in gap
-        )
+        yield from (Problem(f"in {step.title}, {gap}", is_final=True) for gap in trace.gaps if NO_RULE in gap)
     earlier = [request for other in trace.steps if other.ended <= step.began for request in other.requests]
     is_waiting_to_retry = bool(state.unfinished_handlers())  # kopf would take a minute to do so.
     for request, seconds in rejections([*earlier, *step.requests]).items():
