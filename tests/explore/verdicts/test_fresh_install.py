@@ -1,4 +1,4 @@
-"""What fails in every fresh install is a finding, with advice that fits."""
+"""An exception or a failed write in every reference is a finding, which names its likely cause."""
 
 from __future__ import annotations
 
