@@ -197,6 +197,23 @@ def _replace_annotations(obj: dict, api_version: str) -> dict:
     return obj | {"apiVersion": api_version}
 
 
+def _expect_annotations(obj: dict, api_version: str) -> dict:
+    """Keep the zone of v1 in an annotation of v2, without creating the map of annotations."""
+    metadata = obj.setdefault("metadata", {})
+    spec = obj.get("spec") or {}
+    if api_version.endswith("v2") and "zone" in spec:
+        zone = spec.pop("zone")
+        if zone:
+            metadata["annotations"][STASH] = zone
+    elif STASH in metadata.get("annotations", {}):
+        obj["spec"] = spec | {"zone": metadata["annotations"].pop(STASH)}
+    return obj | {"apiVersion": api_version}
+
+
+def _one_for_each_port(listeners: list) -> list:
+    return list({listener.get("port"): listener for listener in listeners}.values())
+
+
 def _share_one_annotation(obj: dict, api_version: str) -> dict:
     """Keep the fields that only v2 or only v3 has in one annotation, so that each overwrites the other."""
     annotations = obj["metadata"].setdefault("annotations", {})
@@ -229,6 +246,8 @@ _PORTS = struct({"rules": array(struct({"ports": array(integer(), minItems=1)}, 
 _PORT = struct({"rules": array(struct({"port": integer()}, required=["port"]))})
 _TLS = struct({"tls": struct({"secret": struct({"name": string()}), "insecure": boolean()})})
 _HOSTS = struct({"hosts": array(string())})
+_LISTENER = struct({"port": integer(), "protocol": string(enum=["TCP", "UDP"])}, required=["port", "protocol"])
+_LISTENERS = struct({"listeners": array(_LISTENER, **keyed("port", "protocol"))})
 _MODE = struct({"mode": string(enum=["Fast", "Safe"])})
 
 BROKEN = {
@@ -277,6 +296,13 @@ BROKEN = {
     ),
     "sorts a list": Case((_HOSTS, _HOSTS), by_spec(move("hosts", "hosts", sorted)), "value-changed", "spec.hosts"),
     "replaces the annotations": Case((SIZE, SIZE), _replace_annotations, "value-lost", "metadata.annotations"),
+    "expects annotations": Case((ZONED, SIZE), _expect_annotations, "conversion-fails", "spec.zone"),
+    "uses one of two keys": Case(
+        (_LISTENERS, _LISTENERS),
+        by_spec(move("listeners", "listeners", _one_for_each_port)),
+        "value-changed",
+        "spec.listeners",
+    ),
     "restores too much": Case((ZONED, SIZE), _stash("size", "zone"), "edit-reverted", "spec.size"),
     "restores a removed field": Case(
         (ZONED, SIZE), _stash("size", "zone", overwrites=False), "edit-reverted", "spec.size"

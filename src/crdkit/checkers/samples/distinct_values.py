@@ -60,9 +60,10 @@ SYNTAXES: Final = (
     ),
     Syntax("a quantity", lambda n: f"{n}Mi", "the rule isQuantity(self)", unusual="1500m", units=("2Gi",)),
     Syntax("a number", str),
+    # Code that splits at a colon accepts a timestamp too, so this comes first.
+    Syntax("a host and port", lambda n: f"host{n}.example.com:{1024 + n}"),
     Syntax("a timestamp", lambda n: f"{_time(n)}Z", "format: date-time", "date-time", _IN_TIME_ZONE),
     Syntax("a timestamp with microseconds", lambda n: f"{_time(n)}.000001Z"),
-    Syntax("a host and port", lambda n: f"host{n}.example.com:{1024 + n}"),
     Syntax("an API group and version", lambda n: f"group{n}.example.com/v1"),
     Syntax("a URL", lambda n: f"https://host{n}.example.com/path", "the rule isURL(self)", "uri"),
     Syntax("an IP address", lambda n: f"10.0.{n // 256 % 256}.{n % 256}", "the rule isIP(self)", "ipv4"),

@@ -41,7 +41,10 @@ async def find_varying_orders(round_trip: RoundTrip, obj: JsonObject, conversion
 def with_other_made_up_values(generator: ObjectGenerator, obj: JsonObject) -> Iterator[JsonObject]:
     """Yield copies of an object with other content in a made-up opaque field, or without a repeated value."""
     seen = []
-    for element in root_element(generator.root, obj).walk():
+    top = root_element(generator.root, obj)
+    for element in top.walk():
+        if element.path[-1] in top.find(element.path[:-2]).node.schema.list_map_keys:
+            continue  # A list with several keys is meant for items that share some of them.
         if element.node.is_opaque and generator.is_made_up(element):
             values = generator.values(element.node)
             for value in filter(None, (*values.ordinary, *values.boundary, *values.unusual)):

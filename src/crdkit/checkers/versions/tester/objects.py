@@ -33,7 +33,7 @@ class Style(NamedTuple):
 
     ``density`` is that of an optional field being set, and ``boundary`` that of a value being zero or empty.
     A list has ``several`` items, or one that is ``repeated``. Optional objects, lists and maps are set down to
-    ``depth`` levels.
+    ``depth`` levels. Unless the object ``is_bare``, it has a label and an annotation.
     """
 
     density: float
@@ -42,6 +42,7 @@ class Style(NamedTuple):
     several: float = 0.3
     repeated: float = 0.0
     depth: int = 1000
+    is_bare: bool = False
 
 
 FULL: Final = Style(density=1.0)
@@ -308,8 +309,10 @@ class ObjectGenerator:
         return self._generator.minimal(node)
 
     def random(self, style: Style) -> JsonObject:
-        """Generate a random object with a label and an annotation."""
+        """Generate a random object."""
         obj: JsonObject = self._generator.generate(self.root, self._choices_for(style))
+        if style.is_bare:
+            return obj
         return obj | {"metadata": obj["metadata"] | _METADATA}
 
     def _choices_for(self, style: Style) -> Choices:
@@ -347,7 +350,7 @@ class ObjectGenerator:
     def untested(self, node: Node) -> Iterator[Callable[[], JsonObject | None]]:
         """Yield a function that generates a small object for each case that a field has not been tested with.
 
-        The cases are its values or sizes, and the absence of each of its optional subfields.
+        The cases are its values or sizes, items that differ in only one key, and the absence of each optional subfield.
         """
         if self.is_excluded(node):
             return
@@ -356,6 +359,8 @@ class ObjectGenerator:
             is_new = not self.has_tested(node, value) or value in self._sample_values[node]
             if is_new and not self.avoids(node, value) and not self.is_excluded(node):
                 yield partial(self.around, node, value)
+        if len(node.schema.list_map_keys) > 1:
+            yield from (partial(self._differing_in, node, key) for key in node.schema.list_map_keys)
         for name, child in node.subfields.items():
             if name not in node.properties or name in node.required or self.is_excluded(node):
                 continue
@@ -369,6 +374,16 @@ class ObjectGenerator:
         for value in self.not_avoided(node, self.values(node).unusual):
             if not self.has_tested(node, value) and value in self.values(node).unusual:
                 yield partial(self.around, node, value)
+
+    def _differing_in(self, node: Node, key: str) -> JsonObject | None:
+        """Generate an object with two items in a list that have the same keys but one, as 53/TCP and 53/UDP do."""
+        assert node.items is not None
+        first = self.shallow(node.items)
+        others = [value for value in self.usable(node.items.properties[key]) if value != first.get(key)]
+        if not others:
+            return None
+        shared = {name: first[name] for name in node.schema.list_map_keys if name in first}
+        return self.around(node, [first, self.shallow(node.items) | shared | {key: others[0]}])
 
     def _without(self, node: Node, name: str) -> JsonObject | None:
         return self.around(node, {key: value for key, value in self.shallow(node).items() if key != name})

@@ -31,6 +31,8 @@ _STYLES: Final = (
     *[FULL] * 4,
     *[Style(density=1.0, boundary=0.3)] * 4,
     *[Style(density, boundary) for density in (0.3, 0.5, 0.7, 0.9) for boundary in (0.0, 0.2)] * 6,
+    # A conversion that keeps a field in an annotation must first create the map, which is nil in Go.
+    *[Style(density, is_bare=True) for density in (1.0, 0.7)] * 3,
 )
 _UNUSUAL_STYLES: Final = (
     *[Style(density=1.0, unusual=0.5, several=0.0)] * 8,
