@@ -53,8 +53,9 @@ class Revision:
         # A chart without CRDs can be compared, since an upgrade to it deletes the old ones.
         has_charts = self.manifests.charts and not self.manifests.unrendered
         if not (self.documents or self.is_cluster or has_charts or (self.manifests.warnings and self._is_base)):
+            causes = [entry.cause.with_remedy() for entry in self.manifests.unrendered]
             with self._tolerating(source):
-                raise NoInput(f"no CRDs found in {source}")
+                raise NoInput("; ".join([f"no CRDs found in {source}", *causes[:1]]))
 
     @contextmanager
     def _tolerating(self, file: str) -> Iterator[None]:
@@ -183,14 +184,36 @@ def _chart_changes(old: Revision, new: Revision, name: str, *, is_changed: bool)
         copies = list(filter(chart_directory, new.copies_in(chart, name)))
         previous = _previous_chart(old, new, chart) if chart else None
         if chart and previous:
-            old_copies = old.copies_in(previous, name)
-            if old_copies and not copies and chart.file in _newly_unrendered(old, new):
-                changes.append(Change(name, None, ROOT, Verdict.REVIEW, _MAYBE_REMOVED))
+            upgrade = ChartUpgrade(name, old.copies_in(previous, name), copies)
+            if upgrade.old and not copies and chart.file in _newly_unrendered(old, new):
+                changes.append(_removal_from_rendered_part(upgrade))
             else:
-                changes += ChartUpgrade(name, old_copies, copies).changes(is_changed=is_changed)
-        elif copies and not (chart and old.manifests.charts):  # An added chart has no installations either.
+                changes += upgrade.changes(is_changed=is_changed)
+        elif chart and old.manifests.charts:
+            changes += _deletions_if_renamed(old, new, chart, name)
+        elif copies:
             changes += ChartUpgrade(name, old.copies.get(name, []), copies).changes(is_changed=is_changed)
     return list(dict.fromkeys(changes))
+
+
+def _removal_from_rendered_part(upgrade: ChartUpgrade) -> Change:
+    """Return the change for a CRD that the new chart lacks, as far as that could be rendered."""
+    deletion = upgrade.deletion()
+    if deletion is None:
+        return Change(upgrade.name, None, ROOT, Verdict.REVIEW, _MAYBE_REMOVED)
+    return replace(deletion, message=f"unless it has moved to a part that is not rendered, {deletion.message}")
+
+
+def _deletions_if_renamed(old: Revision, new: Revision, chart: RenderedChart, name: str) -> Iterator[Change]:
+    """Yield the deletions of a CRD that happen if an added chart takes the place of one that was removed."""
+    upgraded = {_previous_chart(old, new, other) for other in new.manifests.charts}
+    for removed in old.manifests.charts:
+        if removed in upgraded:
+            continue
+        deletion = ChartUpgrade(name, old.copies_in(removed, name), new.copies_in(chart, name)).deletion()
+        if deletion and name in new.documents:  # Otherwise the removal is breaking in any case.
+            message = f"if the chart {removed.name} was renamed to {chart.name}, {deletion.message}"
+            yield replace(deletion, verdict=Verdict.REVIEW, message=message)
 
 
 def _previous_chart(old: Revision, new: Revision, chart: RenderedChart) -> RenderedChart | None:

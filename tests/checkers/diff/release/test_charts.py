@@ -16,6 +16,7 @@ pytestmark = needs_helm
 CRD = manifest()
 CHANGED = manifest(version(struct({"a": integer()})))
 LOOKUP = 'lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" ""'
+REMOTE = {"name": "apis", "version": "1.0.0", "repository": "https://example.com"}
 NOT_SERVED = 'not (.Capabilities.APIVersions.Has "example.com/v1/Widget")'
 
 
@@ -94,11 +95,33 @@ def test_copy_outside_the_chart_does_not_hide_a_removal(old, effect):
     assert effect in run("diff old new").stdout
 
 
-def test_crd_may_be_in_a_missing_dependency():
-    chart("old/a", CRD)
-    chart("new/a", dependencies=[{"name": "apis", "version": "1.0.0", "repository": "https://example.com"}])
+@pytest.mark.parametrize(
+    ("old", "entry"),
+    [
+        (CRD, "breaking    unless it has moved to a part that is not rendered, the chart no longer renders the CRD"),
+        (annotated("helm.sh/resource-policy", "keep"), "review      CRD removed, or in a part that is not rendered"),
+    ],
+)
+def test_crd_may_be_in_a_missing_dependency(old, entry):
+    chart("old/a", old)
+    chart("new/a", dependencies=[REMOTE])
     write({"new/crd.yaml": CRD})
-    assert "review      CRD removed, or in a part that is not rendered" in run("diff old new").stdout
+    assert entry in run("diff old new").stdout
+
+
+def test_missing_dependency_is_named_if_no_crd_is_found():
+    chart("a", dependencies=[REMOTE])
+    result = run("diff a a")
+    assert (result.exit_code, "(use --allow-remote)" in result.stderr) == (2, True)
+
+
+def test_added_chart_may_be_a_removed_one_under_another_name():
+    chart("old/app", CRD)
+    chart("new/operator")
+    chart("new/apis", CRD)
+    assert "review      if the chart app was renamed to operator, the chart no longer" in run("diff old new").stdout
+    chart("new/app", CRD)
+    assert "no changes" in run("diff old new").stdout
 
 
 def test_release_in_a_cluster_may_use_another_chart():

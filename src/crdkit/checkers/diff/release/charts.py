@@ -43,8 +43,8 @@ class ChartUpgrade:
 
     def changes(self, *, is_changed: bool) -> Iterator[Change]:
         """Yield a change if the upgrade deletes the CRD or fails, or if it skips a CRD that is new or changed."""
-        if self._deletes():
-            yield self._deletion()
+        if deletion := self.deletion():
+            yield deletion
         elif message := self._failure() or self._omission(is_changed=is_changed):
             yield Change(self.name, None, ROOT, Verdict.REVIEW, message)
 
@@ -63,7 +63,10 @@ class ChartUpgrade:
         in_cluster = self._hooks("pre-upgrade") or released
         return any(_annotations(document).get(_RESOURCE_POLICY) != "keep" for document in in_cluster)
 
-    def _deletion(self) -> Change:
+    def deletion(self) -> Change | None:
+        """Return the change that the upgrade deletes the CRD, or None if it does not."""
+        if not self._deletes():
+            return None
         remedy = f"first release the template with the annotation {_RESOURCE_POLICY}: keep"
         if not self.new:
             cause = "the chart no longer renders the CRD"
