@@ -10,9 +10,20 @@ import pytest
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.lint.linter import lint
 from crdkit.checkers.manifests import documents
-from tests.support.checkers.widgets import INT_OR_STRING, QUANTITY, array, manifest, mapping, string, struct, version
+from tests.support.checkers.widgets import (
+    INT_OR_STRING,
+    QUANTITY,
+    array,
+    boolean,
+    manifest,
+    mapping,
+    string,
+    struct,
+    version,
+)
 
 IMMUTABLE = "self == oldSelf"
+OPTIONAL = {"rule": "!oldSelf.hasValue() || self == oldSelf.value()", "optionalOldSelf": True}
 SECTION = struct({"a": QUANTITY}, IMMUTABLE)
 
 
@@ -28,6 +39,8 @@ def findings(definition):
         (struct({"a": mapping(QUANTITY), "b": QUANTITY}, IMMUTABLE), {"b": 1}),
         (struct({"a": array(mapping(QUANTITY))}, IMMUTABLE), {"a": [{"key": 1}]}),
         (struct({"a": QUANTITY, "b": QUANTITY}, "!has(oldSelf.b) || oldSelf.b == self.b"), {"b": 1}),
+        (struct({"a": QUANTITY, "b": boolean(default=True)}, "self.b || self.a == oldSelf.a"), {"a": 1, "b": False}),
+        (SECTION | {"x-kubernetes-validations": [OPTIONAL]}, {"a": 1}),
     ],
 )
 def test_finding_has_a_proof(spec, example):

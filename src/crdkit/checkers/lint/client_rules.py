@@ -12,7 +12,16 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.comparison import Outcome, compare
-from crdkit.checkers.diff.expressions.terms import EQUALITY, OLD_SELF, SELF, parse_term, selection, subterms
+from crdkit.checkers.diff.expressions.terms import (
+    EQUALITY,
+    OLD_SELF,
+    SELF,
+    parse_term,
+    read_paths,
+    selection,
+    substitute,
+    subterms,
+)
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.lint.rules import Node, Rules, Violation, root
 from crdkit.checkers.report.findings import field_label
@@ -20,6 +29,8 @@ from crdkit.checkers.samples.sampler import Sampler
 
 _MAX_QUANTITIES: Final = 5
 """The number of fields to try for each section. A pod template has dozens, which behave alike."""
+_OPTIONAL_OLD_SELF: Final = (("value", OLD_SELF), ("orValue", OLD_SELF, SELF))
+"""How a rule with ``optionalOldSelf`` gets the old value."""
 RULES: Final = Rules[CRDVersion]()
 
 
@@ -44,10 +55,13 @@ def immutable_quantity(version: CRDVersion) -> Iterator[Violation]:
 
 def _compared_quantities(node: Node, rule: str) -> Iterator[FieldPath]:
     """Yield the quantities in the values that a CEL rule compares with their old ones, as ``self.a == oldSelf.a``."""
-    for term in subterms(parse_term(rule)):
-        if term[0] not in EQUALITY:
+    term = parse_term(rule)
+    for unwrapped in _OPTIONAL_OLD_SELF:
+        term = substitute(term, unwrapped, OLD_SELF)
+    for comparison in subterms(term):
+        if comparison[0] not in EQUALITY:
             continue
-        operands = dict(map(selection, term[1:]))
+        operands = dict(map(selection, comparison[1:]))
         if SELF in operands and operands[SELF] == operands.get(OLD_SELF):
             section = node.field.join(operands[SELF])
             for child in node.walk():
@@ -69,13 +83,25 @@ def _rejected_update(version: CRDVersion, node: Node, field: FieldPath) -> JsonO
     if sampler.root.is_oversized:
         return None
     try:
-        created = sampler.embed(field, 1)
-        updated = sampler.embed(field, "1")
-        if not (sampler.write(created).accepted and sampler.write(created, created).accepted):
-            return None
-        errors = sampler.write(updated, created).errors
+        for created in _examples(sampler, node, field):
+            if not (sampler.write(created).accepted and sampler.write(created, created).accepted):
+                continue
+            errors = sampler.write(paths.replace(created, field, "1"), created).errors
+            if own_errors := [error for error in errors if paths.matches(node.field, error.location)]:
+                return {"example": created, "response": str(own_errors[0])}
     except StatusError:  # Defaults can make an example too large for the server.
         return None
-    is_rewritten = all((change.before, change.after) == (1, "1") for change in compare(created, updated))
-    own_errors = [error for error in errors if paths.matches(node.field, error.location)]
-    return {"example": created, "response": str(own_errors[0])} if is_rewritten and own_errors else None
+    return None
+
+
+def _examples(sampler: Sampler, node: Node, field: FieldPath) -> Iterator[JsonObject]:
+    """Yield objects with 1 in ``field``: the smallest, and one for each value of an enum or a Boolean in the rules.
+
+    Such a field may decide whether a section is immutable, as in ``self.suspend || self.a == oldSelf.a``.
+    """
+    smallest = sampler.embed(field, 1)
+    yield smallest
+    read = {node.field.join(path) for rule in node.rules for path in read_paths(parse_term(rule["rule"]))}
+    for path in sorted(read, key=str):
+        if switch := sampler.root.find(path):
+            yield from (paths.replace(smallest, path, value) for value in switch.finite_values)
