@@ -177,3 +177,14 @@ def test_a_loss_is_found_in_the_branch_that_parses_opaque_content():
     function = by_spec(lambda spec: spec.get("mode") == "Safe" and spec["config"]["kind"] and spec.pop("host", None))
     sample = widget({"mode": "Safe", "config": {"kind": "A"}})
     assert ("value-lost", "spec.host") in found(Case((TYPED_CONFIG, TYPED_CONFIG), function).check(objects=[sample]))
+
+
+def test_a_round_trip_that_always_fails_is_given_up():
+    requests = []
+
+    def convert(obj, api_version):
+        requests.append(obj)
+        raise ValueError(f"unknown version {api_version}")
+
+    assert found(Case((LOGIN, LOGIN), convert).check()) == {("conversion-fails", ""), ("not-tested", "")}
+    assert len(requests) < 2000

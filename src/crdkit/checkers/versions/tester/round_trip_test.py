@@ -48,6 +48,8 @@ _EDITED_STYLES: Final = (
 )
 _MAX_REPEATED_FAILURES: Final = 3
 """After so many failures without a new cause, the test goes on to its next object."""
+_MAX_FAILURES_WITHOUT_RESULT: Final = 12
+"""After so many failures without a new cause, the test gives up on a round trip from which nothing has come back."""
 
 _Item = TypeVar("_Item")
 
@@ -77,6 +79,7 @@ class RoundTripTest:
         """The values of enums that have come back, as JSON after their field."""
         self._filled: set[FieldPath] = set()
         """The fields that have had a value in a `RoundTrip.first_result`."""
+        self._repeated_failures = 0
         self._has_unusual_values = False
         self._unusual_keys: set[Key] = set()
         """The keys of the errors that have turned out to need an unusual value."""
@@ -199,7 +202,7 @@ class RoundTripTest:
         """Test a generated object. After a failure, test another, which the generator makes without the cause."""
         repeated = 0
         previous = None
-        while repeated < _MAX_REPEATED_FAILURES:
+        while repeated < _MAX_REPEATED_FAILURES and not self._is_hopeless():
             obj = generate()
             known = len(self.proofs)
             if obj is None or obj == previous or not self.round_trip.accepts(obj):
@@ -209,6 +212,11 @@ class RoundTripTest:
             previous = obj
             if len(self.proofs) == known:
                 repeated += 1
+                self._repeated_failures += 1
+
+    def _is_hopeless(self) -> bool:
+        """Return whether every object seems to fail, as when the webhook does not know one of the versions."""
+        return not self.converted and self._repeated_failures >= _MAX_FAILURES_WITHOUT_RESULT
 
     async def _test(self, obj: JsonObject, *, is_generated: bool) -> bool:
         """Send a valid object along the round trip, note its problems, and return whether it came back."""

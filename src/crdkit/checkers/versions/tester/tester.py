@@ -20,6 +20,7 @@ from crdkit.checkers import limits
 from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
 from crdkit.checkers.limits import TIME_LIMIT_SECONDS
 from crdkit.checkers.report.findings import Severity, field_text
+from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreachable
@@ -162,7 +163,7 @@ class ConversionTest:
         try:
             await self._run_tests(converter, seed, deadline, progress)
             silent = [test.round_trip.name for test in tests if not test.converted]
-            self._gaps = [_gap(Rule.NOT_TESTED, f"no object came back from {name}") for name in silent]
+            self._gaps = [_gap(Rule.NOT_TESTED, f"no object came back from {abbreviate(silent)}")] if silent else []
         except limits.OutOfTime:
             if any(test.round_trip.converter.has_hung for test in tests):
                 self._gaps = [_gap(Rule.NOT_TESTED, "the conversion function did not return within the time limit")]
