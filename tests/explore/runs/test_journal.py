@@ -128,6 +128,11 @@ def test_output_is_cut_into_lines_of_limited_length_and_number(journal: Journal)
     assert len(journal.output) == 20_000
 
 
+def test_colors_do_not_hide_the_level_of_an_exception(journal: Journal) -> None:
+    journal.add_output(b"\x1b[33mWARN\x1b[39m using the default\nTypeError: no size\n    at create (main.js:7:1)\n")
+    assert journal.output[0][1:] == ("WARN using the default", "", "")
+
+
 def test_a_panic_is_kept_with_its_origin_however_much_output_follows(journal: Journal) -> None:
     journal.add_output(b"INFO start\npanic: nil map\n\ngoroutine 1 [running, locked to thread]:\nmain.sc")
     journal.add_output(b"ale()\n\t/src/main.go:9 +0x1d\n")

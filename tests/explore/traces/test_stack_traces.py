@@ -48,6 +48,12 @@ def test_an_exception_that_is_logged_as_a_warning_has_been_handled(stack: str) -
     assert found(json.dumps({"level": 40, "stack": stack})) == {}
 
 
+def test_an_uncaught_exception_of_a_java_reconciler_counts_although_it_is_a_warning() -> None:
+    heading = "[ReconcilerExecutor-r-25] WARN EventProcessor - Uncaught error during event processing ExecutionScope{}"
+    stack = JAVA.replace("java.base/java.util.Optional.orElseThrow", "io.fabric8.kubernetes.client.Resource.require")
+    assert found(f"{heading}\n{stack}") == {0: CASES[2][1:]}
+
+
 def test_the_last_exception_of_a_chain_counts() -> None:
     link = "During handling of the above exception, another exception occurred:"
     output = f"ERROR failed\n{PYTHON}\n\n{link}\n\n{PYTHON.replace('KeyError', 'ValueError')}"

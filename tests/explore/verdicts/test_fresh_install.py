@@ -125,3 +125,8 @@ def test_two_exceptions_are_accepted_and_kept_as_tests_separately(tmp_path: Path
 @pytest.mark.parametrize("text", ["fail: Kites[0]", "SEVERE: a", "[error    ] a", "Exception in thread a:"])
 def test_an_earlier_write_does_not_excuse_an_exception_that_is_logged_as_an_error(text: str) -> None:
     assert report(installed(output=[thrown()._replace(text=text)])).findings[0].severity == "error"
+
+
+def test_a_rule_is_advised_only_for_the_response_of_the_simulation() -> None:
+    assert "Add a rule" in advice_for('no exec handler is registered for the command "ls"', Exploration("", []))
+    assert advice_for("no kind is registered for the type v1.Route in scheme", Exploration("", [])) == ""

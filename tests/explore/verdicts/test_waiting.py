@@ -8,6 +8,7 @@ import pytest
 
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import ReferenceRun
+from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import Line, Phase, Trace
 from crdkit.explore.verdicts.waiting import Waiting
 from tests.support.explore.builders import (
@@ -85,6 +86,16 @@ def test_a_reference_waits_to_see_whether_a_rejection_is_repeated(waiting: Waiti
     assert not may_end(waiting, reference(1, 2))
     assert may_end(waiting, reference(1, 20))
     assert may_end(waiting, reference(3, 4))
+
+
+def test_a_reference_waits_to_see_whether_the_operator_recovers_from_an_exception(waiting: Waiting) -> None:
+    def reference(ended: float, *retries: Request) -> Trace:
+        requests = [request("create", config("1"), 201, 0), *retries]
+        return trace(ReferenceRun(0), step(RIGHT, requests=requests, output=[thrown()], ended=ended))
+
+    assert not may_end(waiting, reference(2))
+    assert may_end(waiting, reference(20))
+    assert may_end(waiting, reference(4, request("create", secret(key="a"), 201, 3)))
 
 
 def test_a_reference_waits_for_a_retry_only_if_another_has_not_failed(waiting: Waiting) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Iterator
 from functools import cache
@@ -32,6 +33,7 @@ _MAX_LINES: Final = 20_000
 _MAX_MESSAGES: Final = 2000
 _MAX_STACK_LINES: Final = 60
 _MAX_PARTIAL_BYTES: Final = 64 * 1024
+_COLOR: Final = re.compile(rb"\x1b\[[0-9;]*+m")
 
 
 class Activity(NamedTuple):
@@ -118,7 +120,7 @@ class Journal:
         # The stack trace of a recent panic or exception may continue in the new lines.
         recent = self.output[-_MAX_STACK_LINES:]
         del self.output[-_MAX_STACK_LINES:]
-        pending = recent + [Line(seconds, line.decode(errors="replace")) for line in lines]
+        pending = recent + [Line(seconds, _COLOR.sub(b"", line).decode(errors="replace")) for line in lines]
         for found in logged_exceptions([line.text for line in pending]):
             if found.end >= len(recent):  # An older one is known, and its log line may no longer be in view.
                 pending[found.line] = pending[found.line]._replace(origin=found.origin, exception=found.text)

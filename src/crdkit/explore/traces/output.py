@@ -47,6 +47,8 @@ _NETWORK_ERRORS: Final = (
 )
 """How Go, the C library, libpq, Python's clients, Node.js and Java say that a connection could not be made."""
 _GIVEN_UP: Final = "' failed permanently: "
+_UNCAUGHT: Final = "Uncaught error during event processing"
+"""How the Java Operator SDK reports an exception of a reconciler. That is a warning until the last retry."""
 _UNREACHABLE_WEBHOOK: Final = "failed calling webhook"
 _VARYING: Final = re.compile(r"\b(?:[a-f]*+|[EFIW])\d\w*+")
 """A number, a hexadecimal ID, or the level and the date with which klog begins a line."""
@@ -78,8 +80,13 @@ def is_network_error(text: str) -> bool:
 
 
 def has_error_level(text: str) -> bool:
-    """Return whether a line of output has the level of an error."""
-    return _ERROR_LEVEL.search(text) is not None
+    """Return whether a line of output has the level of an error, or reports a failed handler at any level."""
+    return _ERROR_LEVEL.search(text) is not None or is_failed_handler(text)
+
+
+def is_failed_handler(text: str) -> bool:
+    """Return whether a line is a framework's report that the operator's own code has failed."""
+    return _UNCAUGHT in text or _GIVEN_UP in text
 
 
 def permanent_error(line: Line) -> str:

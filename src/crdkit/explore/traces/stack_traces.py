@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from crdkit.explore.traces.output import is_network_error
+from crdkit.explore.traces.output import is_failed_handler, is_network_error
 
 _TRACEBACK: Final = "Traceback (most recent call last):"
 _CHAINED: Final = ("During handling of the above exception", "The above exception was the direct cause")
@@ -22,7 +22,12 @@ _LEVEL: Final = re.compile(
 )
 _LOW_LEVELS: Final = ("debug", "info", "warn", "warning", "20", "30", "40")
 """pino uses the numbers."""
-_LIBRARIES: Final = ("-packages/", "/lib/python", "<frozen ", "node_modules/", "node:", "java.base/", "System.")
+_LIBRARIES: Final = (
+    *("-packages/", "/lib/python", "<frozen "),
+    *("node_modules/", "node:"),
+    *("java.base/", "io.fabric8.", "io.javaoperatorsdk.", "io.vertx.", "io.netty."),
+    "System.",
+)
 _MAX_MESSAGE_LINES: Final = 10
 _MAX_LENGTH: Final = 400
 
@@ -38,7 +43,7 @@ class LoggedException(NamedTuple):
 
 
 def logged_exceptions(texts: Sequence[str]) -> Iterator[LoggedException]:
-    """Yield the exceptions in some lines of output, apart from those that clearly have a lower level than error.
+    """Yield the exceptions in some lines of output, apart from those that the operator logs at a level below error.
 
     A stack trace can follow a line, or be a string in a line of JSON.
     """
@@ -51,7 +56,9 @@ def logged_exceptions(texts: Sequence[str]) -> Iterator[LoggedException]:
         # Of a chain, the last exception counts, unless an earlier one shows that a host could not be reached.
         if exception.line not in by_line or not is_network_error(by_line[exception.line].text):
             by_line[exception.line] = exception._replace(text=exception.text[:_MAX_LENGTH])
-    yield from (exception for line, exception in by_line.items() if _level_of(texts[line]) not in _LOW_LEVELS)
+    for line, exception in by_line.items():
+        if _level_of(texts[line]) not in _LOW_LEVELS or is_failed_handler(texts[line]):
+            yield exception
 
 
 def _level_of(text: str) -> str:

@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.explore.traces.output import describe_line, is_network_error, logged_errors
 from crdkit.explore.traces.trace import Exploration, StepTrace
-from crdkit.explore.verdicts.soundness import NO_RULE
+from crdkit.explore.verdicts.soundness import lacks_rule
 
 _OUTPUT_LINES: Final = 30
 _LINES_BEFORE_EXIT: Final = 5
@@ -23,7 +23,7 @@ def advice_for(error: str, exploration: Exploration) -> str:
 
 def _advice(error: str, exploration: Exploration) -> Iterator[str]:
     options = list(pairwise(exploration.options))
-    if NO_RULE in error:
+    if lacks_rule(error):
         yield "Add a rule with the command's output to rules in a scenario, or to --simulation-rules."
     if "address already in use" in error.lower() and ("--jobs", "1") not in options:
         yield "Several copies run at once: turn off its metrics and health ports, or pass --jobs 1."

@@ -13,14 +13,16 @@ from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.output import describe_line, is_network_error, logged_errors
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import Line, StepTrace, Trace
+from crdkit.explore.verdicts import fresh_install
 from crdkit.explore.verdicts.activity import is_computing, persistent_errors
+from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.simulation.objects import condition_of, is_deleted
 
 _REPEAT_SECONDS: Final = 15.0
 """How long to wait for the operator to repeat a failure. It may only have been checking what it can do."""
 _FREQUENT: Final = 5
-NO_RULE: Final = "is registered for the"
+_NO_RULE: Final = ("no exec handler is registered", "no local port is registered")
 
 
 class Problem(NamedTuple):
@@ -74,11 +76,18 @@ def may_fail_again(step: StepTrace, ignore: Ignore) -> bool:
         return False
     if any(not ignore.matches(request.key) for request in rejections(step.requests)):
         return True
+    if any(failure.rule is Rule.EXCEPTION for failure in fresh_install.failures(step, ignore)):
+        return True
     for lines in logged_errors(step.output).values():
         is_recent = lines[-1].seconds >= step.last_change
         if len(lines) >= _FREQUENT and is_recent and not ignore.matches_line(lines[-1]):
             return True
     return False
+
+
+def lacks_rule(text: str) -> bool:
+    """Return whether a text has the simulation's response to an exec or a port forward for which it has no rule."""
+    return any(message in text for message in _NO_RULE)
 
 
 def _is_frequent(error: Line, step: StepTrace) -> bool:
@@ -99,7 +108,7 @@ def _unfinished(description: str, step: StepTrace, ignore: Ignore) -> Problem:
 
 def _failing_requests(trace: Trace, step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:
     if any(request.target.subresource in ("exec", "portforward") for request in step.requests):
-        yield from (Problem(f"in {step.title}, {gap}", is_final=True) for gap in trace.gaps if NO_RULE in gap)
+        yield from (Problem(f"in {step.title}, {gap}", is_final=True) for gap in trace.gaps if lacks_rule(gap))
     earlier = [request for other in trace.steps if other.ended <= step.began for request in other.requests]
     is_waiting_to_retry = bool(state.unfinished_handlers())  # kopf would take a minute to do so.
     for request, seconds in rejections([*earlier, *step.requests]).items():
