@@ -12,7 +12,8 @@ from crdkit.explore.report import text
 from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.traces import archive
 from crdkit.explore.verdicts.evaluator import Evaluator, Status
-from tests.support.explore.kites import CASES, RECORDINGS, record, run_explore
+from crdkit.explore.verdicts.harms import Harm
+from tests.support.explore.kites import CASES, LINES, RECORDINGS, Case, record, run_explore
 from tests.support.programs import require_user_namespaces
 
 
@@ -75,6 +76,14 @@ def test_the_scenario_of_a_finding_fails_until_the_operator_is_fixed(name: str, 
     result = run_explore(*arguments, bug, directory=tmp_path)
     assert (result.returncode, f" 1: {title[2:]}" in result.stdout) == (1, True), result.stdout + result.stderr
     assert run_explore(*arguments, directory=tmp_path).returncode == 0
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(300)
+@pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
+def test_an_exception_that_names_no_namespace_is_traced_to_its_edit(tmp_path: Path) -> None:
+    (finding,) = report_of(record(Case("throws-later", "edits", [], ""), tmp_path)).findings
+    assert (finding.results[0].history.id, finding.evidence.harm) == (LINES, Harm.EXCEPTION)
 
 
 @pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.findings and case.only])

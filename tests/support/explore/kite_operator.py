@@ -129,6 +129,8 @@ def reconcile(kite):
         return
     if "throws" in BUGS:
         status["team"] = kite["metadata"]["labels"]["team"]
+    if "throws-later" in BUGS and spec["lines"] == 2 and kite["metadata"]["generation"] > 1:
+        raise KeyError("lines")
     if "scales" in BUGS and once(name):
         with contextlib.suppress(urllib.error.HTTPError):
             send("PATCH", "kites", namespace, f"/{name}/scale", {"spec": {"replicas": 1}}, "merge-patch+json")

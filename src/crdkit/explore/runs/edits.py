@@ -22,7 +22,7 @@ from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.fields import json_patch
 from crdkit.explore.traces.histories import Edit
 from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX
-from crdkit.explore.traces.output import is_panic, is_webhook_failure
+from crdkit.explore.traces.output import is_api_race, is_panic, is_webhook_failure
 from crdkit.explore.traces.trace import Line, Phase
 from crdkit.simulation.objects import annotations_of, labels_of
 from crdkit.testing import Rejected
@@ -239,7 +239,7 @@ class EditBatch:
             self._fail(attempt, attempt.recorder, error)
 
     def _check_separation(self) -> None:
-        """Raise `Inseparable` if the operator has written or panicked outside the copies of the samples."""
+        """Raise `Inseparable` if the operator has written or failed outside the copies of the samples."""
         if not self._in_copies:
             return
         for run, since in self._start_times.items():
@@ -248,8 +248,9 @@ class EditBatch:
                 for request in run.journal.requests
                 if request.changed and request.seconds > since
             }
-            panics = [line for line in run.journal.output if is_panic(line.text) and line not in self._webhook_output]
-            unexplained = [line for line in panics if not any(name in line.text for name in self._namespaces)]
+            failures = [line for line in run.journal.output if _is_failure(line, since)]
+            failures = [line for line in failures if line not in self._webhook_output]
+            unexplained = [line for line in failures if not any(map(line.mentions, self._namespaces))]
             if written - self._namespaces or unexplained:
                 raise Inseparable((len(self._open) + 1) // 2)
 
@@ -268,6 +269,13 @@ class EditBatch:
     def _finish(self, attempt: _EditAttempt, error: str = "") -> None:
         self._open.remove(attempt)
         self._supervisor.deliver(replace(attempt.trace(), error=error))
+
+
+def _is_failure(line: Line, since: float) -> bool:
+    """Return whether a line reports a panic, or an exception that an edit after the time ``since`` may have caused."""
+    if is_panic(line.text):
+        return True
+    return bool(line.exception) and line.seconds > since and not is_api_race(line.exception)
 
 
 def _rule_to_keep_running(job: ObjectKey) -> JsonObject:

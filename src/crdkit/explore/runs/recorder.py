@@ -58,7 +58,7 @@ class Recorder:
         step = self.steps[-1]
         changes = [change for change in journal.changes if self._is_own(change.seconds, change.key.namespace)]
         requests = [request for request in journal.requests if self._is_own(request.seconds, request.target.namespace)]
-        output = [line for line in journal.output if line.seconds > step.began and self.namespace in line.text]
+        output = [line for line in journal.output if line.seconds > step.began and line.mentions(self.namespace)]
         self.steps[-1] = replace(
             step,
             ended=journal.seconds,

@@ -46,6 +46,10 @@ class Line(NamedTuple):
     exception: str = ""
     """The type and the message of that exception."""
 
+    def mentions(self, name: str) -> bool:
+        """Return whether a name is in the line or in the message of its exception."""
+        return name in self.text or name in self.exception
+
 
 class Message(NamedTuple):
     """A text in the status of a custom resource, or in an Event about it whose type is not Normal."""
