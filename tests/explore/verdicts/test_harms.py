@@ -50,7 +50,10 @@ def failure_of_edit(before: list, *arguments: Any, **details: Any) -> StepVerdic
         ({}, {"base": '{"size": 2}'}, {}, {}, Harm.LOST_EDIT),
         ({}, {}, {}, {"output": [Line(1, "ERROR Handler 'a' failed permanently: immutable")]}, None),
         ({}, {}, {}, {"output": [Line(1, "ERROR 'a' failed permanently: Connection refused")]}, Harm.LOST_EDIT),
+        ({}, {}, {}, {"output": [Line(1, "Handler 'a' failed permanently: immutable")]}, None),
         ({}, {"last": "update"}, {"last": "update"}, {}, Harm.LOST_EDIT),
+        ({}, {"note": "updated to generation 2"}, {"note": "updated to generation 3"}, {}, Harm.LOST_EDIT),
+        ({}, {"note": "cannot shrink"}, {"note": "updated"}, {}, None),
         ({}, {"note": "failed"}, {}, {"requests": [request("update", config("2"), 422)]}, Harm.REJECTED_WRITE),
         ({}, {"note": "failed"}, {}, {"output": [thrown()]}, Harm.EXCEPTION),
     ],
@@ -60,6 +63,12 @@ def test_an_operator_may_decline_an_edit(
 ) -> None:
     states = [[kite(**status), config(value)] for status, value in ((fresh, "2"), (after, "1"), (undone, "1"))]
     assert failure_of_edit(OLD, *states, **details).evidence.harm is harm
+
+
+@pytest.mark.parametrize(("note", "harm"), [("the kite is updated", Harm.LOST_EDIT), ("a kite cannot shrink", None)])
+def test_a_text_that_also_follows_the_edit_does_not_decline_its_undoing(note: str, harm: Harm | None) -> None:
+    edited = [kite(note="the kite is updated"), config("2")]
+    assert failure_of_edit(OLD, edited, edited, [kite(note=note), config("2")]).evidence.harm is harm
 
 
 def test_an_update_handler_that_always_throws_is_no_design_choice() -> None:

@@ -14,6 +14,7 @@ from crdkit.explore.traces.output import (
     is_network_error,
     logged_errors,
     permanent_error,
+    signature_of,
     signature_of_message,
 )
 from crdkit.explore.traces.requests import REPEATS, rejections
@@ -89,15 +90,19 @@ def explanation_of_edit(comparison: Comparison) -> str:
 
 
 def _is_report(difference: Difference, comparison: Comparison) -> bool:
-    """Return whether a text in the status is unlike any fresh install's, and goes away when the edit is undone."""
+    """Return whether a text in the status is unlike any fresh install's, and does not follow every update."""
     is_text = (difference.actual or "").startswith('"') and difference.path[-1:] != ("observedGeneration",)
     is_copy_of_spec = (difference.actual or "").startswith('"{')
     if is_copy_of_spec or not (difference.is_in_status and is_text and comparison.is_new_value(difference)):
         return False
+    text = difference.actual or ""
+    opposite = comparison.states.steps[-1]
     if comparison.step.phase is Phase.UNDO:  # An operator may only scale up, for example.
-        return len((difference.actual or "").split()) >= _QUOTED_WORDS
-    before = comparison.previous.value(difference.key, difference.path)
-    return comparison.states.steps[-1].value(difference.key, difference.path) == before
+        if len(text.split()) < _QUOTED_WORDS:
+            return False
+        opposite = comparison.previous
+    # A text that follows both the edit and its undoing, such as "updated", declines neither.
+    return signature_of(text) != signature_of(opposite.value(difference.key, difference.path) or "")
 
 
 def is_own_mistake(comparison: Comparison) -> bool:
