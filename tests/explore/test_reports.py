@@ -321,3 +321,14 @@ def test_a_history_that_is_named_in_full_must_be_checked() -> None:
     source.exploration.only = [history.id for history in source.exploration.plan]
     source.add(fault([kite()]))
     assert ExplorationReport(source, lambda _: []).why_unchecked() == f"{source.exploration.only[1]} was not checked"
+
+
+@pytest.mark.parametrize(("only", "is_unchecked"), [("faults:error:1", True), ("faults", False)])
+@pytest.mark.parametrize("unconfirmed", [[], [fault([kite()], "error")]])
+def test_the_faults_of_a_regression_test_must_be_finished(only: str, is_unchecked: bool, unconfirmed: list) -> None:
+    source = evaluator([kite(), config("1")])
+    source.exploration.plan = [fault([], name).history for name in ("kill", "error")]
+    source.exploration.only = ["faults:kill:1", only]
+    for finished in (fault([kite(), config("1")]), *unconfirmed):
+        source.add(finished)
+    assert bool(ExplorationReport(source, lambda _: []).why_unchecked()) is is_unchecked

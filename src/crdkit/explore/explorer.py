@@ -33,8 +33,6 @@ _MAX_LOAD_PERCENT: Final = 80
 _MIN_FREE_BYTES: Final = 1024**3
 _MAX_RERUN_HISTORIES: Final = 3
 """The number of histories with one cause that are rerun in order to confirm it."""
-_MAX_CONTROLS: Final = 13
-"""The number of histories that are run for one sample only in order to find a control that holds."""
 _REST_SECONDS: Final = 15.0
 """How long the operator is left alone between the steps of a rerun, if a step may have come too early."""
 _OVERTIME_SECONDS: Final = 10.0
@@ -114,7 +112,7 @@ class Explorer:
         for group in set(map(controls.group_of, wanted)):
             spare = [history for history in planned.unselected if controls.group_of(history) == group]
             spare = [history for history in spare if not ignore.matches_history(history.id)]
-            self._controls[group] = Backlog(spare[:_MAX_CONTROLS], planned.batch_size)
+            self._controls[group] = Backlog(spare, planned.batch_size)
         self._progress.begin("Exploring", len(wanted))
         self._follow_up()
         self._work()

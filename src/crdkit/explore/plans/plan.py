@@ -9,7 +9,7 @@ from crdkit.explore.plans import drift, edits, faults, names
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.histories import PlannedHistory, Upgrade, normalized_id
+from crdkit.explore.traces.histories import PlannedHistory, Upgrade, selects
 from crdkit.explore.verdicts.reference import Reference
 
 
@@ -45,9 +45,9 @@ def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
     planned += faults.plan(reference)
     for selector in only:
         is_history = ":" in selector and not selector.startswith("reference")
-        if is_history and not any(_selects(selector, history) for history in planned):
+        if is_history and not any(selects(selector, history.id) for history in planned):
             raise ExploreError(f"no history matches --only {selector}")
-    selected = [history for history in planned if not only or any(_selects(selector, history) for selector in only)]
+    selected = [history for history in planned if not only or any(selects(selector, history.id) for selector in only)]
     unselected = [history for history in planned if history not in selected]
     omissions = list(_omissions(samples, reference, only))
     return Plan(selected, unselected, edits.batch_size(samples, reference), unedited, omissions)
@@ -67,8 +67,3 @@ def _omissions(samples: Samples, reference: Reference, only: Sequence[str]) -> I
             "The deletion of a namespace, and a neighbor in another one. "
             "They need samples in a single namespace, and an operator that watches all"
         )
-
-
-def _selects(selector: str, history: PlannedHistory) -> bool:
-    prefix = normalized_id(selector)
-    return f"{normalized_id(history.id)}:".startswith((f"{prefix}:", f"{prefix}/"))

@@ -12,6 +12,7 @@ from crdkit.checkers.report.findings import Finding, Report, Severity, Subject, 
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.explore.report import timeline
+from crdkit.explore.traces.histories import selects
 from crdkit.explore.traces.ignore import entry_for
 from crdkit.explore.traces.keys import describe
 from crdkit.explore.traces.output import describe_line, is_panic, logged_errors, signature_of
@@ -136,8 +137,11 @@ class ExplorationReport:
             return "the upgrade was not checked"
         if self.results and all(result in unchecked for result in planned or self.results):
             return "nothing was checked"
+        # A regression test must not pass because its history proves nothing. It names all faults of a step together.
         for result in unchecked:
-            if result.history.id in asked:  # A regression test must not pass because its history proves nothing.
+            is_selected = any(selects(selector, result.history.id) for selector in asked if ":" in selector)
+            is_unfinished = result.is_cut_short or result.status is Status.NOT_TRIED
+            if result.history.id in asked or (is_selected and is_unfinished):
                 return f"{result.history.id} was not checked"
         return ""
 

@@ -22,6 +22,8 @@ from crdkit.explore.verdicts.evaluator import Candidate, Result, Status
 from crdkit.explore.verdicts.reference import Reference
 
 _SHOWN: Final = 8
+_SHOWN_OBJECTS: Final = 40
+"""The user has to check that the reference creates the right objects, and so must see all in most cases."""
 _SHOWN_FIELDS: Final = 4
 _MAX_REASON_LENGTH: Final = 400
 _MAX_EXAMPLE_LENGTH: Final = 160
@@ -47,7 +49,7 @@ def describe_reference(reference: Reference) -> str:
                 {f"{request.target} ({request.code})" for request in step.requests if request.is_rejected}
             ),
         }
-        lines += [f"    {verb} {abbreviate(names, _SHOWN)}" for verb, names in changes.items() if names]
+        lines += [f"    {verb} {abbreviate(names, _SHOWN_OBJECTS)}" for verb, names in changes.items() if names]
         before = (before - deleted) | state.keys
     for key, fields in varying_fields(reference).items():
         lines.append(f"  Varies between runs: {key}: {abbreviate(fields, _SHOWN_FIELDS)}")

@@ -448,6 +448,12 @@ def normalized_id(text: str) -> str:
     return text
 
 
+def selects(selector: str, history_id: str) -> bool:
+    """Return whether a value of ``--only`` is the ID of a history, or its beginning up to a colon or a slash."""
+    prefix = normalized_id(selector)
+    return f"{normalized_id(history_id)}:".startswith((f"{prefix}:", f"{prefix}/"))
+
+
 def _name_in_id(key: ObjectKey) -> str:
     return f"{describe(key).split()[0]}:{place_of(key)}"
 
