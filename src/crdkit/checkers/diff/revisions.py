@@ -21,6 +21,7 @@ from crdkit.checkers.manifests import files, git, loading, sources
 from crdkit.checkers.manifests.coverage import RenderedChart
 from crdkit.checkers.manifests.documents import Document, NoInput, parsed
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.manifests.renderers.helm.rendering import UPGRADE_FAILS
 
 _MAYBE_REMOVED: Final = "CRD removed, or in a part that is not rendered"
@@ -39,6 +40,8 @@ class Revision:
         self.documents: dict[str, Document] = {}
         self.copies: dict[str, list[Document]] = {}
         """All manifests of each CRD, such as one in ``config/crd`` and one in a chart. `documents` has the first."""
+        self.rendered: set[Overlay] = set()
+        """The charts whose templates have rendered any object."""
         self.options = options
         self._is_old = is_old
         locations = git.with_paths(source, [other], is_base=is_old)
@@ -48,6 +51,8 @@ class Revision:
         for item in self.manifests.inputs:
             with self._tolerating(item.file):
                 for document in parsed([item]):
+                    if document.template and not document.is_in_crds_directory:
+                        self.rendered.add(document.origin.overlay)
                     if is_crd(document.value):
                         self._add(document)
         # A chart without CRDs can be compared, since an upgrade to it deletes the old ones.
@@ -186,7 +191,7 @@ def _chart_changes(old: Revision, new: Revision, name: str, *, is_changed: bool)
         if chart and previous:
             upgrade = ChartUpgrade(name, old.copies_in(previous, name), copies)
             if upgrade.old and not copies and chart.file in _newly_unrendered(old, new):
-                changes.append(_removal_from_rendered_part(upgrade))
+                changes.append(_uncertain_removal(upgrade, is_rendered=chart.overlay in new.rendered))
             else:
                 changes += upgrade.changes(is_changed=is_changed)
         elif chart and old.manifests.charts:
@@ -196,23 +201,26 @@ def _chart_changes(old: Revision, new: Revision, name: str, *, is_changed: bool)
     return list(dict.fromkeys(changes))
 
 
-def _removal_from_rendered_part(upgrade: ChartUpgrade) -> Change:
-    """Return the change for a CRD that the new chart lacks, as far as that could be rendered."""
+def _uncertain_removal(upgrade: ChartUpgrade, *, is_rendered: bool) -> Change:
+    """Return the change for a CRD that is missing from a new chart which was rendered only in part, or not at all."""
     deletion = upgrade.deletion()
-    if deletion is None:
+    if deletion is None or not is_rendered:
         return Change(upgrade.name, None, ROOT, Verdict.REVIEW, _MAYBE_REMOVED)
     return replace(deletion, message=f"unless it has moved to a part that is not rendered, {deletion.message}")
 
 
 def _deletions_if_renamed(old: Revision, new: Revision, chart: RenderedChart, name: str) -> Iterator[Change]:
     """Yield the deletions of a CRD that happen if an added chart takes the place of one that was removed."""
-    upgraded = {_previous_chart(old, new, other) for other in new.manifests.charts}
-    for removed in old.manifests.charts:
-        if removed in upgraded:
-            continue
-        deletion = ChartUpgrade(name, old.copies_in(removed, name), new.copies_in(chart, name)).deletion()
-        if deletion and name in new.documents:  # Otherwise the removal is breaking in any case.
-            message = f"if the chart {removed.name} was renamed to {chart.name}, {deletion.message}"
+    if name not in new.documents:
+        return  # The removal is breaking in any case.
+    previous = {other: _previous_chart(old, new, other) for other in new.manifests.charts}
+    added = [other for other in previous if previous[other] is None]
+    removed = [other for other in old.manifests.charts if other not in previous.values()]
+    if len(added) <= len(removed) and any(new.copies_in(other, name) for other in added):
+        return  # Each chart has probably just been renamed.
+    for candidate in removed:
+        if deletion := ChartUpgrade(name, old.copies_in(candidate, name), new.copies_in(chart, name)).deletion():
+            message = f"if the chart {candidate.name} was renamed to {chart.name}, {deletion.message}"
             yield replace(deletion, verdict=Verdict.REVIEW, message=message)
 
 

@@ -104,9 +104,16 @@ def test_copy_outside_the_chart_does_not_hide_a_removal(old, effect):
 )
 def test_crd_may_be_in_a_missing_dependency(old, entry):
     chart("old/a", old)
-    chart("new/a", dependencies=[REMOTE])
+    chart("new/a", {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}}, dependencies=[REMOTE])
     write({"new/crd.yaml": CRD})
     assert entry in run("diff old new").stdout
+
+
+def test_chart_that_needs_its_missing_dependency_is_not_said_to_delete():
+    chart("old/a", CRD)
+    chart("new/a", '{{ include "apis.name" . }}', dependencies=[REMOTE])
+    write({"new/crd.yaml": CRD, "new/a/crds/other.yaml": manifest(plural="gadgets")})
+    assert "review      CRD removed, or in a part that is not rendered" in run("diff old new").stdout
 
 
 def test_missing_dependency_is_named_if_no_crd_is_found():
@@ -120,6 +127,8 @@ def test_added_chart_may_be_a_removed_one_under_another_name():
     chart("new/operator")
     chart("new/apis", CRD)
     assert "review      if the chart app was renamed to operator, the chart no longer" in run("diff old new").stdout
+    chart("old/old-operator")
+    assert "no changes" in run("diff old new").stdout
     chart("new/app", CRD)
     assert "no changes" in run("diff old new").stdout
 

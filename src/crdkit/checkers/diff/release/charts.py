@@ -64,7 +64,7 @@ class ChartUpgrade:
         return any(_annotations(document).get(_RESOURCE_POLICY) != "keep" for document in in_cluster)
 
     def deletion(self) -> Change | None:
-        """Return the change that the upgrade deletes the CRD, or None if it does not."""
+        """Return the change for the deletion of the CRD, or None if the upgrade does not delete it."""
         if not self._deletes():
             return None
         remedy = f"first release the template with the annotation {_RESOURCE_POLICY}: keep"
