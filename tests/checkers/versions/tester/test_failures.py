@@ -187,4 +187,24 @@ def test_a_round_trip_that_always_fails_is_given_up():
         raise ValueError(f"unknown version {api_version}")
 
     assert found(Case((LOGIN, LOGIN), convert).check()) == {("conversion-fails", ""), ("not-tested", "")}
-    assert len(requests) < 2000
+    assert len(requests) < 4000
+
+
+def test_a_loss_is_found_if_only_a_sparse_object_converts():
+    schema = struct({"host": string(), "user": string(), "zone": string()})
+
+    def convert(obj, api_version):
+        spec = obj.get("spec", {})
+        assert ("host" in spec) != ("user" in spec)
+        spec.pop("zone", None)
+        return obj | {"apiVersion": api_version}
+
+    assert ("value-lost", "spec.zone") in found(Case((schema, schema), convert).check())
+
+
+def test_code_that_splits_at_a_colon_is_not_advised_to_require_a_timestamp():
+    def lacks_port(spec):
+        return ":" not in spec.get("host", ":") and spec["host"]
+
+    ((_, cause),) = failures(LOGIN, lacks_port)
+    assert cause.endswith("a host and port converts, so if the field must be one, add a pattern")

@@ -113,7 +113,7 @@ def test_a_failure_does_not_hide_other_problems():
 
 def test_an_unparsable_value_is_one_warning_with_a_constraint():
     (finding,) = QUESTIONABLE["parses a duration"].check().findings
-    advice = "it accepts a duration; if the field is meant for that, add the rule duration(self) >= duration('0s')"
+    advice = "a duration converts, so if the field must be one, add the rule duration(self) >= duration('0s')"
     assert finding.message.endswith(advice)
 
 

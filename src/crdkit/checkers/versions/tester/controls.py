@@ -44,7 +44,7 @@ def with_other_made_up_values(generator: ObjectGenerator, obj: JsonObject) -> It
     top = root_element(generator.root, obj)
     for element in top.walk():
         if element.path[-1] in top.find(element.path[:-2]).node.schema.list_map_keys:
-            continue  # A list with several keys is meant for items that share some of them.
+            continue  # Items may share some of their keys, as 53/TCP and 53/UDP do.
         if element.node.is_opaque and generator.is_made_up(element):
             values = generator.values(element.node)
             for value in filter(None, (*values.ordinary, *values.boundary, *values.unusual)):

@@ -253,9 +253,7 @@ class Diagnosis:
             example = await shrink_values(self._generator, example, self._fails)
             advice = "convert them, or constrain the field"
             if repair.syntax:
-                advice = (
-                    f"it accepts {repair.syntax.name}; if the field is meant for that, add {repair.syntax.constraint}"
-                )
+                advice = f"{repair.syntax.name} converts, so if the field must be one, add {repair.syntax.constraint}"
             problem = _unparsable(element, await self._failure(example) or failure, advice)
         else:
             condition = "has a value like the example's" if is_made_up else _condition(element)

@@ -33,7 +33,7 @@ class Style(NamedTuple):
 
     ``density`` is that of an optional field being set, and ``boundary`` that of a value being zero or empty.
     A list has ``several`` items, or one that is ``repeated``. Optional objects, lists and maps are set down to
-    ``depth`` levels. Unless the object ``is_bare``, it has a label and an annotation.
+    ``depth`` levels. With ``has_metadata``, the object has a label and an annotation.
     """
 
     density: float
@@ -42,7 +42,7 @@ class Style(NamedTuple):
     several: float = 0.3
     repeated: float = 0.0
     depth: int = 1000
-    is_bare: bool = False
+    has_metadata: bool = True
 
 
 FULL: Final = Style(density=1.0)
@@ -311,7 +311,7 @@ class ObjectGenerator:
     def random(self, style: Style) -> JsonObject:
         """Generate a random object."""
         obj: JsonObject = self._generator.generate(self.root, self._choices_for(style))
-        if style.is_bare:
+        if not style.has_metadata:
             return obj
         return obj | {"metadata": obj["metadata"] | _METADATA}
 
@@ -378,6 +378,8 @@ class ObjectGenerator:
     def _differing_in(self, node: Node, key: str) -> JsonObject | None:
         """Generate an object with two items in a list that have the same keys but one, as 53/TCP and 53/UDP do."""
         assert node.items is not None
+        if node.items.properties[key] not in self.paths:  # The type of an embedded resource is not generated.
+            return None
         first = self.shallow(node.items)
         others = [value for value in self.usable(node.items.properties[key]) if value != first.get(key)]
         if not others:

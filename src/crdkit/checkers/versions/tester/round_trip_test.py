@@ -32,7 +32,7 @@ _STYLES: Final = (
     *[Style(density=1.0, boundary=0.3)] * 4,
     *[Style(density, boundary) for density in (0.3, 0.5, 0.7, 0.9) for boundary in (0.0, 0.2)] * 6,
     # A conversion that keeps a field in an annotation must first create the map, which is nil in Go.
-    *[Style(density, is_bare=True) for density in (1.0, 0.7)] * 3,
+    *[Style(density, has_metadata=False) for density in (1.0, 0.7)] * 3,
 )
 _UNUSUAL_STYLES: Final = (
     *[Style(density=1.0, unusual=0.5, several=0.0)] * 8,
@@ -48,7 +48,7 @@ _EDITED_STYLES: Final = (
 )
 _MAX_REPEATED_FAILURES: Final = 3
 """After so many failures without a new cause, the test goes on to its next object."""
-_MAX_FAILURES_WITHOUT_RESULT: Final = 12
+_MAX_FAILURES_WITHOUT_RESULT: Final = 30
 """After so many failures without a new cause, the test gives up on a round trip from which nothing has come back."""
 
 _Item = TypeVar("_Item")
@@ -213,6 +213,8 @@ class RoundTripTest:
             if len(self.proofs) == known:
                 repeated += 1
                 self._repeated_failures += 1
+                if not self.converted:
+                    return  # An object in another style is more likely to be the first that converts.
 
     def _is_hopeless(self) -> bool:
         """Return whether every object seems to fail, as when the webhook does not know one of the versions."""
