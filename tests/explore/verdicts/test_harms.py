@@ -71,6 +71,16 @@ def test_a_text_that_also_follows_the_edit_does_not_decline_its_undoing(note: st
     assert failure_of_edit(OLD, edited, edited, [kite(note=note), config("2")]).evidence.harm is harm
 
 
+def test_a_text_that_only_quotes_the_edited_value_does_not_decline_it() -> None:
+    def colored(color: str, **status: str) -> dict:
+        return kite(**status) | {"spec": {"color": color}}
+
+    fresh = [colored("blue"), config("2")]
+    after = [colored("blue", note="updated to blue"), config("1")]
+    undone = [colored("red", note="updated to red"), config("1")]
+    assert failure_of_edit([colored("red"), config("1")], fresh, after, undone).evidence.harm is Harm.LOST_EDIT
+
+
 def test_an_update_handler_that_always_throws_is_no_design_choice() -> None:
     evidence = edit_verdict(OLD, NEW, OLD, output=[thrown()]).failure.evidence
     assert str(evidence) == "Evidence: A handler fails, and does not recover (KeyError in create (main.py:7): 'size')."

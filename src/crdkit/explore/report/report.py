@@ -137,7 +137,7 @@ class ExplorationReport:
             return "the upgrade was not checked"
         if self.results and all(result in unchecked for result in planned or self.results):
             return "nothing was checked"
-        # A regression test must not pass because its history proves nothing. It names all faults of a step together.
+        # A regression test must not pass because its histories prove nothing. For faults, it has only a prefix.
         for result in unchecked:
             is_selected = any(selects(selector, result.history.id) for selector in asked if ":" in selector)
             is_unfinished = result.is_cut_short or result.status is Status.NOT_TRIED

@@ -21,8 +21,9 @@ from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.fields import json_patch
 from crdkit.explore.traces.histories import Edit
+from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX
-from crdkit.explore.traces.output import is_api_race, is_panic, is_webhook_failure
+from crdkit.explore.traces.output import is_api_race, is_network_error, is_panic, is_webhook_failure
 from crdkit.explore.traces.trace import Line, Phase
 from crdkit.simulation.objects import annotations_of, labels_of
 from crdkit.testing import Rejected
@@ -248,7 +249,8 @@ class EditBatch:
                 for request in run.journal.requests
                 if request.changed and request.seconds > since
             }
-            failures = [line for line in run.journal.output if _is_failure(line, since)]
+            ignore = Ignore(run.setup.ignore)
+            failures = [line for line in run.journal.output if _is_failure(line, since, ignore)]
             failures = [line for line in failures if line not in self._webhook_output]
             unexplained = [line for line in failures if not any(map(line.mentions, self._namespaces))]
             if written - self._namespaces or unexplained:
@@ -271,11 +273,13 @@ class EditBatch:
         self._supervisor.deliver(replace(attempt.trace(), error=error))
 
 
-def _is_failure(line: Line, since: float) -> bool:
+def _is_failure(line: Line, since: float, ignore: Ignore) -> bool:
     """Return whether a line reports a panic, or an exception that an edit after the time ``since`` may have caused."""
     if is_panic(line.text):
         return True
-    return bool(line.exception) and line.seconds > since and not is_api_race(line.exception)
+    if not line.exception or line.seconds <= since or ignore.matches_line(line):
+        return False
+    return not (is_api_race(line.exception) or is_network_error(line.exception))
 
 
 def _rule_to_keep_running(job: ObjectKey) -> JsonObject:

@@ -25,7 +25,7 @@ _LOW_LEVELS: Final = ("debug", "info", "warn", "warning", "20", "30", "40")
 _LIBRARIES: Final = (
     *("-packages/", "/lib/python", "<frozen "),
     *("node_modules/", "node:"),
-    *("java.base/", "io.fabric8.", "io.javaoperatorsdk.", "io.vertx.", "io.netty."),
+    *("java.base/", "io.fabric8.", "io.javaoperatorsdk.operator.processing.", "io.vertx.", "io.netty."),
     "System.",
 )
 _MAX_MESSAGE_LINES: Final = 10

@@ -10,7 +10,7 @@ from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe, key_of
-from crdkit.explore.traces.output import describe_line, is_network_error, logged_errors
+from crdkit.explore.traces.output import describe_line, is_network_error, logged_errors, permanent_error
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import Line, StepTrace, Trace
 from crdkit.explore.verdicts import fresh_install
@@ -76,7 +76,8 @@ def may_fail_again(step: StepTrace, ignore: Ignore) -> bool:
         return False
     if any(not ignore.matches(request.key) for request in rejections(step.requests)):
         return True
-    if any(failure.rule is Rule.EXCEPTION for failure in fresh_install.failures(step, ignore)):
+    has_failed = any(failure.rule is Rule.EXCEPTION for failure in fresh_install.failures(step, ignore))
+    if has_failed and not any(map(permanent_error, step.output)):
         return True
     for lines in logged_errors(step.output).values():
         is_recent = lines[-1].seconds >= step.last_change

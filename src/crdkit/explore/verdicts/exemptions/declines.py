@@ -102,7 +102,15 @@ def _is_report(difference: Difference, comparison: Comparison) -> bool:
             return False
         opposite = comparison.previous
     # A text that follows both the edit and its undoing, such as "updated", declines neither.
-    return signature_of(text) != signature_of(opposite.value(difference.key, difference.path) or "")
+    other_text = opposite.value(difference.key, difference.path) or ""
+    return _own_words(text, comparison) != _own_words(other_text, comparison)
+
+
+def _own_words(text: str, comparison: Comparison) -> list[str]:
+    """Return the words of a text, apart from numbers and from the values that the sample's spec has had."""
+    specs = [state.first(comparison.sample).get("spec") for state in comparison.states.steps]
+    quoted = {word.lower() for _, value in paths.scalars(specs) for word in signature_of(str(value)).split()}
+    return [word for word in signature_of(text).split() if word.lower() not in quoted]
 
 
 def is_own_mistake(comparison: Comparison) -> bool:
