@@ -9,7 +9,7 @@ from tests.support.checkers.conversions import (
     by_spec,
     first,
 )
-from tests.support.checkers.widgets import integer, string, struct, widget
+from tests.support.checkers.widgets import array, integer, string, struct, widget
 
 
 @pytest.mark.parametrize(
@@ -41,3 +41,13 @@ def test_a_failure_has_the_smallest_number():
         Case((SIZE, SIZE), by_spec(lambda spec: bytes([abs(spec.get("size", 0))]))).check(), "unparsable-value"
     )
     assert finding.example["spec"] == {"size": 256}
+
+
+def test_an_item_between_two_that_matter_is_removed():
+    def merge_replicas(spec):
+        if {"db-1", "db-2"} <= set(spec.get("hosts", ())):
+            spec["hosts"].remove("db-2")
+
+    schema = struct({"hosts": array(string())})
+    report = Case((schema, schema), by_spec(merge_replicas)).check(objects=[widget({"hosts": ["db-1", "web", "db-2"]})])
+    assert first(report, "value-changed").example["spec"] == {"hosts": ["db-1", "db-2"]}
