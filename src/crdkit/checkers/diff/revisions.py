@@ -216,10 +216,11 @@ def _deletions_if_renamed(old: Revision, new: Revision, chart: RenderedChart, na
     previous = {other: _previous_chart(old, new, other) for other in new.manifests.charts}
     added = [other for other in previous if previous[other] is None]
     removed = [other for other in old.manifests.charts if other not in previous.values()]
-    if len(added) <= len(removed) and any(new.copies_in(other, name) for other in added):
-        return  # Each chart has probably just been renamed.
+    copies = new.copies_in(chart, name)
+    if not copies and len(added) <= len(removed) and any(new.copies_in(other, name) for other in added):
+        return  # Each chart has probably just been renamed, and the CRD belongs to another one.
     for candidate in removed:
-        if deletion := ChartUpgrade(name, old.copies_in(candidate, name), new.copies_in(chart, name)).deletion():
+        if deletion := ChartUpgrade(name, old.copies_in(candidate, name), copies).deletion():
             message = f"if the chart {candidate.name} was renamed to {chart.name}, {deletion.message}"
             yield replace(deletion, verdict=Verdict.REVIEW, message=message)
 

@@ -133,6 +133,14 @@ def test_added_chart_may_be_a_removed_one_under_another_name():
     assert "no changes" in run("diff old new").stdout
 
 
+def test_renamed_chart_whose_crd_becomes_a_hook_may_delete_it():
+    chart("old/app", CRD)
+    chart("new/operator", HOOK)
+    for side in ("old", "new"):
+        chart(f"{side}/other")
+    assert "if the chart app was renamed to operator, the CRD became a hook" in run("diff old new").stdout
+
+
 def test_release_in_a_cluster_may_use_another_chart():
     write({"exported.yaml": annotated("meta.helm.sh/release-name", "shop")})
     chart("a", HOOK)
