@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Awaitable, Callable
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -18,7 +19,11 @@ async def open_memory(_: Path) -> Driver:
     return MemoryDriver()
 
 
-DRIVERS: Final[dict[str, Callable[[Path], Awaitable[Driver]]]] = {"memory": open_memory, "sqlite": SqliteDriver.open}
+DRIVERS: Final[dict[str, Callable[[Path], Awaitable[Driver]]]] = {
+    "memory": open_memory,
+    "sqlite": SqliteDriver.open,
+    "sqlite-no-fsync": partial(SqliteDriver.open, fsync=False),
+}
 
 
 @pytest.fixture(params=DRIVERS)

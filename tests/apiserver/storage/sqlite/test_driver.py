@@ -242,3 +242,23 @@ async def test_initial_state_is_only_reused_while_current(tmp_path: Path) -> Non
     await driver.close()
     with pytest.raises(StorageClosed):
         await driver.read("")
+
+
+async def test_writes_without_fsync_keep_their_order_around_maintenance(tmp_path: Path) -> None:
+    driver = await SqliteDriver.open(tmp_path, fsync=False)
+    first = driver.put("/a", b"1", expected=ABSENT)
+    assert first.done()
+    compaction = asyncio.create_task(driver.compact(first.result()))
+    revisions = [first.result()]
+    while not compaction.done():
+        revisions.append(await driver.put("/a", b"%d" % len(revisions), expected=revisions[-1]))
+        await asyncio.sleep(0)
+    await compaction
+    await driver.close()
+
+    assert revisions == list(range(revisions[0], revisions[-1] + 1))
+    reopened = await SqliteDriver.open(tmp_path)
+    entry = await reopened.get("/a")
+    await reopened.close()
+    assert entry is not None
+    assert entry.revision == revisions[-1]

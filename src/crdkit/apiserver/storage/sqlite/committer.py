@@ -40,7 +40,7 @@ class Committer(threading.Thread):
     """A thread that runs write transactions and maintenance jobs on a SQLite connection, one at a time.
 
     Each result is passed to the callback ``done``, which runs in this thread and not on the event loop. No other
-    code may use the connection while the thread runs.
+    class may use the connection while the thread runs.
     """
 
     def __init__(self, connection: sqlite3.Connection, path: Path, done: DoneCallback) -> None:
@@ -60,14 +60,20 @@ class Committer(threading.Thread):
         last = False
         while not last:
             item = self._queue.get()
-            try:
-                result = self._commit(item) if isinstance(item, Batch) else item.work(self._connection)
-            except sqlite3.Error as error:
-                result = storage_error(error, self._path)
-            except Exception as error:  # noqa: BLE001  # raised in the waiting tasks
-                result = error
-            self._done(item, result)
+            self._done(item, self.perform(item))
             last = isinstance(item, Job) and item.last
+
+    def perform(self, item: Batch | Job) -> object:
+        """Commit a batch or run a job in the calling thread, and return what ``done`` would receive.
+
+        Another thread may call this only while nothing that it has submitted is unfinished.
+        """
+        try:
+            return self._commit(item) if isinstance(item, Batch) else item.work(self._connection)
+        except sqlite3.Error as error:
+            return storage_error(error, self._path)
+        except Exception as error:  # noqa: BLE001  # raised in the waiting tasks
+            return error
 
     def _commit(self, batch: Batch) -> dict[Revision, bytes]:
         # Read first: nothing may fail once the rows are committed.

@@ -69,6 +69,8 @@ class SqliteDriver(LocalDriver):
         state: Page,
         schedule: CompactionSchedule,
         ttl: TimeToLive | None,
+        *,
+        fsync: bool,
     ) -> None:
         self._loop = asyncio.get_running_loop()
         # Handed to the cache's first read, which saves a second scan and a second copy of every key.
@@ -77,6 +79,7 @@ class SqliteDriver(LocalDriver):
         self._lock = lock
         self._connection = connection
         self._schedule = schedule
+        self._fsync = fsync
         self._revisions = {entry.key: entry.revision for entry in state.entries}
         self._committer = Committer(connection, path, self._on_done)
         self._committing = False
@@ -124,7 +127,7 @@ class SqliteDriver(LocalDriver):
             with connections.translated(path):
                 if not fsync:
                     connection.execute("PRAGMA synchronous = OFF")
-                return cls(path, lock, connection, state, CompactionSchedule(retention, clock=clock), ttl)
+                return cls(path, lock, connection, state, CompactionSchedule(retention, clock=clock), ttl, fsync=fsync)
         except BaseException:
             connection.close()
             lock.release()
@@ -209,8 +212,19 @@ class SqliteDriver(LocalDriver):
         if self._corruption is not None:
             raise Corrupted(str(self._corruption))
         future: asyncio.Future[Revision] = self._loop.create_future()
-        self._enqueue(Write(key, value, expected, preconditions, future))
+        write = Write(key, value, expected, preconditions, future)
+        if self._fsync or self._committing:
+            self._enqueue(write)
+        else:
+            self._commit_now(write)
         return future
+
+    def _commit_now(self, write: Write) -> None:
+        """Commit a write on the event loop. Without a flush, that is cheaper than waking the commit thread."""
+        self._committing = True
+        batch = Batch(self._revisions, self._revision)
+        batch.add(write)
+        self._deliver(batch, self._committer.perform(batch))
 
     def _job(self, work: Callable[[sqlite3.Connection], object], *, last: bool = False) -> asyncio.Future[object]:
         if self._closed:
@@ -251,7 +265,6 @@ class SqliteDriver(LocalDriver):
 
     def _deliver(self, done: Batch | Job, result: object) -> None:
         """Wake the callers waiting for a finished write batch or maintenance job, then schedule the next one."""
-        self._committing = False
         if isinstance(done, Job):
             _resolve(done.future, result)
         elif isinstance(result, Exception):
@@ -259,6 +272,7 @@ class SqliteDriver(LocalDriver):
         else:
             self._publish(done)
             done.resolve(cast("dict[Revision, bytes]", result))
+        self._committing = False
         self._schedule_next()
 
     def _publish(self, batch: Batch) -> None:
