@@ -23,12 +23,14 @@ from crdkit.apiserver.storage.types import Event, EventKind
 WEBHOOK_KINDS: Final = (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS)
 _POLICY_KINDS: Final = (MUTATING_POLICY, VALIDATING_POLICY)
 KINDS: Final = (*WEBHOOK_KINDS, *_POLICY_KINDS, MUTATING_POLICY_BINDING, VALIDATING_POLICY_BINDING)
+_EFFECTIVE_FIELDS: Final = ("spec", "webhooks")
+"""Admission reads only these fields and the name, so a write to a policy's status, for example, changes nothing."""
 
 
 class Configurations:
     """An up-to-date, in-memory view of all webhook configurations, admission policies and policy bindings.
 
-    ``generation`` increases whenever one of them changes.
+    ``generation`` increases whenever one of them changes in more than its metadata and status, which may be outdated.
     """
 
     def __init__(self, cache: Cache) -> None:
@@ -63,5 +65,8 @@ class Configurations:
         if event.kind is EventKind.DELETE:
             objects.pop(name, None)
         else:
-            objects[name] = json.decode(event.value)
+            new, old = json.decode(event.value), objects.get(name)
+            if old is not None and all(new.get(field) == old.get(field) for field in _EFFECTIVE_FIELDS):
+                return
+            objects[name] = new
         self.generation += 1

@@ -6,9 +6,12 @@ See https://kubernetes.io/docs/reference/access-authn-authz/validating-admission
 from __future__ import annotations
 
 import functools
+import hashlib
 from collections.abc import Container, Mapping, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
+from crdkit.apimachinery.gocompat.lru import LRUCache
+from crdkit.apimachinery.meta.offload import BudgetExceeded, has_event_loop
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.admission.cel import mutation_types
@@ -79,6 +82,12 @@ _FIELDS: Final[Mapping[str, Mapping[str, Type]]] = {
 _PATCH_FIELDS: Final[Mapping[str, Type]] = {"op": STRING, "from": STRING, "path": STRING, "value": DYN}
 _ESCAPES: Final = str.maketrans({"/": "~1", "~": "~0"})
 
+_BYTES_PER_EXPRESSION: Final = 4096
+_BYTES_PER_CHARACTER: Final = 200
+"""Estimates of the memory that a compiled expression takes."""
+_MAX_INLINE_LOOKUPS: Final = 500
+"""The number of cached expressions that can be looked up in a few milliseconds."""
+
 _JSON_PATCH: Final = Library("kubernetes.jsonpatch")
 
 
@@ -98,6 +107,21 @@ class CompiledExpression:
     error: str = ""
 
 
+class _Key(NamedTuple):
+    """Everything on which the result of compiling an expression depends, unless schemas have been declared."""
+
+    source: str
+    results: tuple[Type, ...]
+    environment: Environment
+    declared_names: tuple[str, ...]
+    variables_digest: bytes
+    mutating: bool
+
+
+_compiled: Final[LRUCache[_Key, CompiledExpression]] = LRUCache(8 << 20)
+"""Recently compiled expressions. Test suites create the same policies again for each test."""
+
+
 class Compiler:
     """Compiles the CEL expressions of one admission policy or webhook.
 
@@ -105,6 +129,9 @@ class Compiler:
 
     ``stored`` holds the source of the expressions already saved in the cluster; None means that all are saved. Only
     saved expressions may use CEL libraries added in the current release, so that rollbacks stay possible.
+
+    Compiling can take seconds, so on an event loop the methods raise `BudgetExceeded` unless the expressions are few
+    and cached. That does not apply after `declare`, which turns the cache off.
     """
 
     def __init__(
@@ -122,10 +149,14 @@ class Compiler:
         if has_variables:
             self._declarations["variables"] = _VARIABLES
         self.variables: dict[str, CompiledExpression] = {}
+        self._variables_digest = b""
         self._schemas: list[DeclTypeProvider] = []
+        self._uses_cache = True
+        self._lookups = 0
 
     def declare(self, types: Mapping[str, DeclType | None]) -> None:
         """Give variables such as ``object`` the type of a schema instead of ``dyn``, for type checking."""
+        self._uses_cache = False
         for name, decl_type in types.items():
             if decl_type is not None:
                 self._declarations[name] = decl_type.type
@@ -147,8 +178,11 @@ class Compiler:
 
         The name is declared even if ``source`` does not compile.
         """
-        self.variables[name] = self._compile(source, ())
-        return self.variables[name]
+        variable = self.variables[name] = self._compile(source, ())
+        # Keys that list all earlier variables would take quadratic time and memory. Environments are never freed.
+        declaration = ascii((self._variables_digest, name, source, id(self._environment(source))))
+        self._variables_digest = hashlib.sha256(declaration.encode()).digest()
+        return variable
 
     def condition(self, source: str) -> CompiledExpression:
         """Compile a CEL expression that must return a boolean: an item of ``matchConditions`` or ``validations``."""
@@ -167,19 +201,38 @@ class Compiler:
         result = list_of(mutation_types.JSON_PATCH) if patch_type == "JSONPatch" else mutation_types.OBJECT
         return self._compile(source, (result,), mutating=True)
 
-    def _compile(
-        self, source: str, results: Sequence[Type], *, authorizer: bool = True, mutating: bool = False
-    ) -> CompiledExpression:
+    def _environment(self, source: str, *, mutating: bool = False) -> Environment:
         stored = self._stored is None or source in self._stored
-        env = _mutation_environment(self._kube, stored=stored) if mutating else environment(self._kube, stored=stored)
-        provider = _MutationTypeProvider(self.variables) if mutating else _TypeProvider(self.variables, self._schemas)
+        return _mutation_environment(self._kube, stored=stored) if mutating else environment(self._kube, stored=stored)
+
+    def _compile(
+        self, source: str, results: tuple[Type, ...], *, authorizer: bool = True, mutating: bool = False
+    ) -> CompiledExpression:
+        env = self._environment(source, mutating=mutating)
         declarations = dict(self._declarations)
         if authorizer:
             declarations |= {"authorizer": AUTHORIZER, "authorizer.requestResource": RESOURCE_CHECK}
+        key = _Key(source, results, env, tuple(declarations), self._variables_digest, mutating)
+        if not self._uses_cache:
+            return self._compile_anew(key, declarations)
+        compiled = _compiled.get(key)
+        self._lookups += 1
+        if has_event_loop() and (compiled is None or self._lookups > _MAX_INLINE_LOOKUPS):
+            raise BudgetExceeded
+        if compiled is None:
+            compiled = self._compile_anew(key, declarations)
+            characters = len(source) + len(str(compiled.type))  # Each variable can double the size of a type.
+            size = _BYTES_PER_EXPRESSION + _BYTES_PER_CHARACTER * characters + len(compiled.error)
+            _compiled.put(key, compiled, size)
+        return compiled
+
+    def _compile_anew(self, key: _Key, declarations: Mapping[str, Type]) -> CompiledExpression:
+        source, variables = key.source, self.variables
+        provider = _MutationTypeProvider(variables) if key.mutating else _TypeProvider(variables, self._schemas)
         try:
-            expression = env.compile(source, declarations, provider)
-            if results and expression.type not in results:
-                return CompiledExpression(source, error=_result_type_error(expression.type, results))
+            expression = key.environment.compile(source, declarations, provider)
+            if key.results and expression.type not in key.results:
+                return CompiledExpression(source, error=_result_type_error(expression.type, key.results))
             return CompiledExpression(source, expression.program(), expression.type)
         except CompileError as error:
             return CompiledExpression(source, error=f"compilation failed: {error}")

@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 
-from crdkit.apimachinery.meta.offload import run_in_thread
+from crdkit.apimachinery.meta.offload import BudgetExceeded, run_in_thread
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError, forbidden
 from crdkit.apimachinery.meta.types import JsonObject
@@ -31,10 +32,16 @@ class Policy(ABC):
         self.ignores_failures: bool = self.spec["failurePolicy"] == "Ignore"
         self._kube = kube
         self._compilation: asyncio.Task[None] | None = None
+        self._is_compiled = False
 
     async def compile(self) -> None:
-        """Compile the policy's expressions in a worker thread, once for all requests."""
+        """Compile the policy's expressions once for all requests, in a worker thread unless they are cached."""
+        if self._is_compiled:
+            return
         if self._compilation is None:
+            with suppress(BudgetExceeded):
+                self._compile()
+                return
             self._compilation = asyncio.create_task(run_in_thread(self._compile))
         await asyncio.shield(self._compilation)
 
@@ -45,6 +52,7 @@ class Policy(ABC):
         self.variables = compiler.variables
         self.conditions = MatchConditions(self.spec, compiler)
         self._compile_body(compiler)
+        self._is_compiled = True
 
     @abstractmethod
     def _compile_body(self, compiler: Compiler) -> None:

@@ -9,7 +9,6 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta.errors import FieldError, invalid
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import MUTATING_POLICY, VALIDATING_POLICY, BuiltinKind
@@ -40,8 +39,6 @@ class _ConfigurationStrategy(BuiltinStrategy):
 
     @override
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
-        if ctx.on_event_loop:
-            raise BudgetExceeded  # Validation compiles CEL expressions.
         field_errors = super().validate(ctx, new, old)
         if old is None and self.kube.has(Feature.STATIC_ADMISSION_NAMES_REJECTED) and _has_reserved_name(new):
             field_errors.append(invalid(METADATA / "name", new["metadata"]["name"], _RESERVED_NAME))

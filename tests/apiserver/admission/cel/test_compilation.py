@@ -1,0 +1,74 @@
+"""The cache of compiled admission expressions."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from crdkit.apimachinery.meta.offload import BudgetExceeded
+from crdkit.apimachinery.meta.version import V1_34, V1_36
+from crdkit.apiserver.admission.cel.compilation import Compiler
+from crdkit.cel.openapi.decl_types import schema_decl_type
+
+
+def with_variables(**variables: str) -> Compiler:
+    compiler = Compiler(V1_36, has_variables=True)
+    for name, source in variables.items():
+        compiler.add_variable(name, source)
+    return compiler
+
+
+def test_expression_is_compiled_once():
+    assert with_variables(a="1").condition("variables.a > 0") is with_variables(a="1").condition("variables.a > 0")
+
+
+def test_result_depends_on_the_variables():
+    source = "variables.a > 0"
+    assert not with_variables(a="1").condition(source).error
+    assert "no matching overload" in with_variables(a="'1'").condition(source).error
+    assert "undefined field 'a'" in with_variables(b="1").condition(source).error
+    assert not with_variables(b="1", a="variables.b").condition(source).error
+    assert "no matching overload" in with_variables(b="'1'", a="variables.b").condition(source).error
+
+
+def test_result_depends_on_the_declarations():
+    assert not Compiler(V1_36, has_params=True).condition("params == null").error
+    assert "undeclared reference to 'params'" in Compiler(V1_36).condition("params == null").error
+    source = "authorizer.path('/').check('get').reason()"
+    assert not Compiler(V1_36).add_variable("a", source).error
+    assert "undeclared reference to 'authorizer'" in Compiler(V1_36).message(source).error
+
+
+def test_result_depends_on_the_expected_type():
+    assert not Compiler(V1_36).audit_annotation("'a'").error
+    assert Compiler(V1_36).condition("'a'").error == "must evaluate to bool but got string"
+
+
+def test_result_depends_on_whether_the_expression_is_stored():
+    source = "[2, 1].sort() == [1, 2]"
+    assert not Compiler(V1_34).condition(source).error
+    assert "undeclared reference to 'sort'" in Compiler(V1_34, stored=()).condition(source).error
+
+
+def test_declared_schemas_are_not_confused():
+    def error(field_type: str) -> str:
+        compiler = Compiler(V1_36)
+        schema = {"type": "object", "properties": {"size": {"type": field_type}}}
+        compiler.declare({"object": schema_decl_type(schema, "Kiln")})
+        return compiler.add_variable("a", "object.size + 1").error
+
+    assert not Compiler(V1_36).add_variable("a", "object.size + 1").error
+    assert "no matching overload" in error("string")
+    assert not error("integer")
+
+
+async def test_event_loop_only_looks_up_a_few_cached_expressions():
+    source = "'compiled in a thread' != ''"
+    with pytest.raises(BudgetExceeded):
+        Compiler(V1_36).condition(source)
+    compiled = await asyncio.to_thread(Compiler(V1_36).condition, source)
+    compiler = Compiler(V1_36)
+    assert compiler.condition(source) is compiled
+    with pytest.raises(BudgetExceeded):
+        list(map(compiler.condition, [source] * 10_000))
