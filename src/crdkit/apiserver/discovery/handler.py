@@ -42,7 +42,8 @@ class DiscoveryHandler:
         self._builtin_versions = {(kind.group, kind.version) for kind in kinds}
         self._generation = -1
         self._catalog: Catalog = {}
-        self._aggregated: dict[str, bytes] = {}
+        self._aggregated: dict[str, tuple[bytes, str]] = {}
+        """The aggregated documents of ``api`` and ``apis``, each with its ETag."""
 
     async def handle(self, request: HttpRequest) -> HttpResponse | None:
         """Serve the discovery document at the request's path, or return None if there is none.
@@ -88,11 +89,9 @@ class DiscoveryHandler:
             raise method_not_allowed()
         if root not in self._aggregated:
             stale = {f"{api.group}/{api.version}" for api in self._remote.failing()}
-            self._aggregated[root] = json.encode(
-                documents.aggregated(self._catalog, self._kube, core=root == "api", stale=stale)
-            )
-        document = self._aggregated[root]
-        etag = f'"{sha512(document).hexdigest().upper()}"'
+            document = json.encode(documents.aggregated(self._catalog, self._kube, core=root == "api", stale=stale))
+            self._aggregated[root] = document, f'"{sha512(document).hexdigest().upper()}"'
+        document, etag = self._aggregated[root]
         headers = (("ETag", etag), ("Vary", "Accept"))
         content_type = media_type + "".join(f";{name}={value}" for name, value in _AGGREGATED.items())
         if request.headers.get(b"if-none-match") == etag:

@@ -63,6 +63,7 @@ class OpenAPIHandler:
         self._refresh_lock = asyncio.Lock()
         self._v2_source = DocumentSource("")
         self._v3_sources: dict[str, DocumentSource] = {}
+        self._v3_index = EncodedDocument(b"")
 
     async def handle(self, request: HttpRequest) -> HttpResponse | None:
         """Return the response for an OpenAPI path, or None for any other path."""
@@ -74,8 +75,7 @@ class OpenAPIHandler:
         if path.rstrip("/") == "/openapi/v2":
             return await self._serve_v2(request)
         if path == _V3_ROOT:
-            paths = {key: {"serverRelativeURL": _v3_url(key, source)} for key, source in self._v3_sources.items()}
-            return await _respond(request, EncodedDocument(json.encode({"paths": paths})), self._v2_source.etag, TEXT)
+            return await _respond(request, self._v3_index, self._v2_source.etag, TEXT)
         if path.startswith(f"{_V3_ROOT}/"):
             return await self._serve_v3(request, path.removeprefix(f"{_V3_ROOT}/"))
         return None
@@ -134,6 +134,8 @@ class OpenAPIHandler:
         for source in (v2_source, *v3_sources.values()):
             source.encodings = cached.get(source.etag, {})
         self._generation, self._v2_source, self._v3_sources = generation, v2_source, v3_sources
+        paths = {key: {"serverRelativeURL": _v3_url(key, source)} for key, source in v3_sources.items()}
+        self._v3_index = EncodedDocument(json.encode({"paths": paths}))
 
     def _group_by_version(self, crds: Sequence[CRD]) -> dict[str, DocumentSource]:
         """Group the served kinds into OpenAPI v3 documents, keyed by paths such as ``apis/apps/v1``.
