@@ -7,10 +7,10 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable
 from typing import ClassVar
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apiserver.controllers.client import Client
 from crdkit.apiserver.controllers.work_queue import WorkQueue
+from crdkit.apiserver.registry.encoding.serialization import decode_metadata
 from crdkit.apiserver.registry.field_management import CONTROLLER_MANAGER
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Event, EventKind
@@ -18,7 +18,7 @@ from crdkit.apiserver.storage.types import Event, EventKind
 
 def is_terminating(value: bytes) -> bool:
     """Return whether the JSON-encoded Kubernetes object ``value`` has a deletionTimestamp."""
-    return b'"deletionTimestamp"' in value and bool(json.decode(value)["metadata"].get("deletionTimestamp"))
+    return b'"deletionTimestamp"' in value and bool(decode_metadata(value).get("deletionTimestamp"))
 
 
 class Controller(ABC):

@@ -20,6 +20,7 @@ from crdkit.apimachinery.scheme.kinds import NAMESPACE, find_kind
 from crdkit.apiserver.controllers.client import controller_user
 from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.registry.delete_options import BACKGROUND
+from crdkit.apiserver.registry.encoding.serialization import decode_metadata
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.core.namespace import FINALIZER
 from crdkit.apiserver.resources.registry import Registry
@@ -163,7 +164,7 @@ class NamespaceController(Controller):
             return
         async for entry in time_sliced(self.cache.list(prefix).entries):
             remaining.objects[f"{info.plural}.{info.group}"] += 1
-            remaining.finalizers.update(set(json.decode(entry.value)["metadata"].get("finalizers") or ()))
+            remaining.finalizers.update(set(decode_metadata(entry.value).get("finalizers") or ()))
 
     async def _update(self, name: str, subresource: str, change: Callable[[JsonObject], JsonObject]) -> None:
         await self.client.update(

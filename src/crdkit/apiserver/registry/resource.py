@@ -23,7 +23,12 @@ from crdkit.apiserver.registry.encoding.label_cache import LabelCache
 from crdkit.apiserver.registry.encoding.patch_types import (
     CUSTOM_PATCH_TYPES,
 )
-from crdkit.apiserver.registry.encoding.serialization import Encoded, Serialization, SerializationCache
+from crdkit.apiserver.registry.encoding.serialization import (
+    Encoded,
+    Serialization,
+    SerializationCache,
+    decode_around_managed_fields,
+)
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.strategy import FieldGetter, Strategy
 from crdkit.apiserver.registry.tables.table import Table
@@ -167,6 +172,20 @@ class Resource(ABC):
         else:
             obj = json.decode(served.data or entry.value)
             obj["apiVersion"] = self.info.api_version
+        obj["metadata"]["resourceVersion"] = str(entry.revision if revision is None else revision)
+        return obj
+
+    async def read_summary(self, entry: Entry, revision: int | None = None, *, only_metadata: bool) -> JsonObject:
+        """Return a stored object for a Table or PartialObjectMetadata, in a fraction of the time that `read` takes.
+
+        Its managedFields can be encoded, but not read.
+        """
+        served = self.serializations.get(entry) or await self.serialize(entry)
+        data = served.data or entry.value
+        if only_metadata:
+            data = data[: served.metadata_end] + b"}"
+        obj = decode_around_managed_fields(data, served.metadata_end)
+        obj["apiVersion"] = self.info.api_version
         obj["metadata"]["resourceVersion"] = str(entry.revision if revision is None else revision)
         return obj
 

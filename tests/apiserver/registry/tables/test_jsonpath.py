@@ -68,3 +68,19 @@ def test_failed_lookup_is_charged_for_the_items_it_visited() -> None:
     budget = Budget()
     assert JSONPath(f"[{'0,' * 100}1]").first(["a"], budget) == (False, None)
     assert budget.remaining <= MAX_COST - 100
+
+
+@pytest.mark.parametrize(
+    ("source", "expected"),
+    [
+        (".spec.parts[0].kind", True),
+        (".spec['parts']", True),
+        (".spec", True),
+        ("..kind", True),
+        (".spec.*", True),
+        (".spec.none", False),
+        (".metadata..kind", False),
+    ],
+)
+def test_may_read(source: str, expected: bool) -> None:
+    assert JSONPath(source).may_read("spec", "parts") is expected

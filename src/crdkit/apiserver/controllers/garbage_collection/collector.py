@@ -33,6 +33,7 @@ from crdkit.apiserver.controllers.garbage_collection.index import DependencyInde
 from crdkit.apiserver.controllers.garbage_collection.kinds import KindMapper, group_of
 from crdkit.apiserver.controllers.garbage_collection.owners import OwnerResolver
 from crdkit.apiserver.controllers.garbage_collection.waitlist import CRDWaitlist
+from crdkit.apiserver.registry.encoding.serialization import decode_metadata
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Entry, Event, EventKind
@@ -78,9 +79,9 @@ class GarbageCollector(Controller):
             self.queue.add(*self._waitlist.take(group))
         if event.kind is EventKind.DELETE:
             if event.previous is not None and len(self._index):
-                self.queue.add(*self._index.remove(key, json.decode(event.previous.value)["metadata"].get("uid", "")))
+                self.queue.add(*self._index.remove(key, decode_metadata(event.previous.value).get("uid", "")))
         elif b'"ownerReferences"' in event.value or b'"deletionTimestamp"' in event.value or self._index.tracks(key):
-            self.queue.add(*self._index.put(key, json.decode(event.value)["metadata"]))
+            self.queue.add(*self._index.put(key, decode_metadata(event.value)))
         if not self._index.tracks(key):
             self._waitlist.remove(key)
             self._reported.pop(key, None)
@@ -90,9 +91,9 @@ class GarbageCollector(Controller):
         entry = self.cache.get(key)
         if entry is None:
             return
-        obj: JsonObject = json.decode(entry.value)
-        metadata = obj["metadata"]
-        decision = decide(metadata, await self._classify_owners(key, obj), self._index.summary(metadata.get("uid", "")))
+        metadata = decode_metadata(entry.value)
+        owners = await self._classify_owners(entry, metadata)
+        decision = decide(metadata, owners, self._index.summary(metadata.get("uid", "")))
         try:
             match decision:
                 case Delete():
@@ -115,27 +116,29 @@ class GarbageCollector(Controller):
         if self.cache.get(key) is not None:
             self._waitlist.add(group, key)
 
-    async def _classify_owners(self, key: str, obj: JsonObject) -> list[Owner]:
+    async def _classify_owners(self, entry: Entry, metadata: JsonObject) -> list[Owner]:
         """Look up each owner in an object's ownerReferences, and return its UID and state, such as present or absent.
 
         If an owner turns out to be in another namespace, which is not allowed, this also creates a Warning Event.
         """
-        namespace, owners = obj["metadata"].get("namespace", ""), []
-        async for reference in time_sliced(obj["metadata"].get("ownerReferences") or ()):
+        namespace, owners = metadata.get("namespace", ""), []
+        async for reference in time_sliced(metadata.get("ownerReferences") or ()):
             state = self._owners.state(reference, namespace)
             if state is None:
-                self._wait_for_crd(reference.get("apiVersion", "").rpartition("/")[0], key)
+                self._wait_for_crd(reference.get("apiVersion", "").rpartition("/")[0], entry.key)
             elif state in (OwnerState.ABSENT, OwnerState.INVALID) and self._owners.is_elsewhere(reference, namespace):
-                await self._report_once(key, obj, reference)
+                await self._report_once(entry, reference)
             owners.append(Owner(reference.get("uid", ""), state or OwnerState.PRESENT))
         return owners
 
-    async def _report_once(self, key: str, obj: JsonObject, reference: JsonObject) -> None:
+    async def _report_once(self, entry: Entry, reference: JsonObject) -> None:
+        key = entry.key
         if not self._index.tracks(key) or reference["uid"] in self._reported.setdefault(key, set()):
             return
         self._reported[key].add(reference["uid"])
+        event = _invalid_namespace_event(json.decode(entry.value), reference)
         try:
-            await self.client.write("create", EVENT, _invalid_namespace_event(obj, reference), USER)
+            await self.client.write("create", EVENT, event, USER)
         except StatusError as error:
             logger.info("an Event about %s was rejected: %s", key, error)
 
@@ -156,7 +159,7 @@ class GarbageCollector(Controller):
     async def _remove_owners(self, key: str, uids: frozenset[str]) -> None:
         """Remove owner references from an object, retrying if it changes concurrently."""
         while (entry := self.cache.get(key)) is not None:
-            references = json.decode(entry.value)["metadata"].get("ownerReferences") or []
+            references = decode_metadata(entry.value).get("ownerReferences") or []
             kept = [reference for reference in references if reference.get("uid") not in uids]
             try:
                 if len(kept) < len(references):

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.gocompat.lru import LRUCache
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
 from crdkit.apiserver.controllers.garbage_collection.decision import OwnerState, waits_for_dependents
 from crdkit.apiserver.controllers.garbage_collection.index import DependencyIndex
 from crdkit.apiserver.controllers.garbage_collection.kinds import KindMapper, Location
+from crdkit.apiserver.registry.encoding.serialization import decode_metadata
 from crdkit.apiserver.storage.cache import Cache
 
 _MAX_CACHED_BYTES: Final = 1024 * 1024
@@ -51,7 +51,7 @@ class OwnerResolver:
             return OwnerState.ABSENT
         decoded = self._decoded.get((entry.key, entry.revision))
         if decoded is None:
-            metadata = json.decode(entry.value)["metadata"]
+            metadata = decode_metadata(entry.value)
             state = OwnerState.WAITING if waits_for_dependents(metadata) else OwnerState.PRESENT
             decoded = metadata.get("uid", ""), state
             self._decoded.put((entry.key, entry.revision), decoded, len(entry.key))

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from contextlib import suppress
 from typing import Final
-
-import orjson
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json
+from crdkit.apiserver.registry.encoding.serialization import metadata_before_managed_fields
 from crdkit.apiserver.storage.types import Entry
 
 _NO_LABELS: Final[Mapping[str, str]] = {}
@@ -46,7 +44,4 @@ def _decode_labels(value: bytes) -> Json:
     """
     if b'"labels"' not in value:
         return None
-    if (end := value.find(b',"managedFields":[')) >= 0:
-        with suppress(orjson.JSONDecodeError, KeyError):
-            return orjson.loads(value[:end] + b"}}")["metadata"]["labels"]
-    return json.decode(value)["metadata"].get("labels")
+    return metadata_before_managed_fields(value).get("labels") or json.decode(value)["metadata"].get("labels")

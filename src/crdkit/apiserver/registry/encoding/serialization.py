@@ -9,7 +9,10 @@ conversion, pruning or defaulting.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Sequence
-from typing import Final, NamedTuple
+from contextlib import suppress
+from typing import Final, NamedTuple, cast
+
+import orjson
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
@@ -18,11 +21,12 @@ from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.storage.types import Entry, Revision
 
 MAX_ENTRIES: Final = 200_000
-"""The number of cached entries per resource. Each takes about 150 bytes."""
+"""The number of cached entries per resource. Each takes about 190 bytes."""
 MAX_BYTES: Final = 32 * 1024 * 1024
 """The cache size per resource for objects whose stored bytes cannot be served as they are."""
 
 _HEAD_FIELDS: Final = ("apiVersion", "kind", "metadata")
+_MANAGED_FIELDS: Final = b',"managedFields":['
 _RESOURCE_VERSION: Final = b',"resourceVersion":"%d"'
 _BEFORE_RESOURCE_VERSION: Final = ("name", "generateName", "namespace", "selfLink", "uid")
 _AFTER_RESOURCE_VERSION: Final = (
@@ -43,22 +47,24 @@ class Encoded(NamedTuple):
     """An object encoded as JSON in the format used for storage.
 
     ``data`` has the apiVersion of the storage version, and no resourceVersion. Responses insert the resourceVersion
-    at the byte position ``offset``.
+    at the byte position ``offset``. The metadata ends before the position ``metadata_end``.
     """
 
     data: bytes
     offset: int
+    metadata_end: int
 
 
 class Serialization(NamedTuple):
     """The cached information needed to put one revision of a stored object into a response.
 
     ``data`` is the object's JSON after conversion and defaulting, or None if that equals the stored bytes.
-    ``offset`` is the position in the JSON at which to insert the resourceVersion.
+    ``offset`` and ``metadata_end`` are positions in the JSON, as in `Encoded`.
     """
 
     revision: int
     offset: int
+    metadata_end: int
     data: bytes | None = None
 
 
@@ -83,7 +89,8 @@ class SerializationCache:
         if not exact:
             data = json.unsigned_zeros(data)
         parts = (self.stored_head, before, after, b"," if content else b"", data[1:])
-        return Encoded(b"".join(parts), len(self.stored_head) + len(before))
+        offset = len(self.stored_head) + len(before)
+        return Encoded(b"".join(parts), offset, offset + len(after))
 
     def render(self, data: bytes, offset: int, revision: int) -> bytes:
         """Return stored JSON for a response, with a resourceVersion inserted at ``offset`` unless ``revision`` is 0."""
@@ -104,7 +111,9 @@ class SerializationCache:
         if cached is not None and cached.revision == entry.revision:
             return cached
         written = self._in_flight.get(entry.key)
-        return Serialization(entry.revision, written.offset) if written and written.data == entry.value else None
+        if written is None or written.data != entry.value:
+            return None
+        return Serialization(entry.revision, written.offset, written.metadata_end)
 
     def is_canonical(self, entry: Entry) -> bool:
         """Return whether responses can reuse an object's stored bytes without conversion, pruning or defaulting.
@@ -119,7 +128,8 @@ class SerializationCache:
 
         ``served`` is that JSON, after conversion and defaulting. It never replaces a newer revision in the cache.
         """
-        added = Serialization(entry.revision, served.offset, None if served.data == entry.value else served.data)
+        data = None if served.data == entry.value else served.data
+        added = Serialization(entry.revision, served.offset, served.metadata_end, data)
         if self._entries.get(entry.key, added).revision <= entry.revision:
             self.forget(entry.key)
             self._entries[entry.key] = added
@@ -170,10 +180,41 @@ class ListItems:
     def encode(self) -> bytes:
         """Return the JSON of the items, each preceded by a comma."""
         parts: list[bytes] = []
-        for entry, (revision, offset, served) in zip(self.entries, self.serializations, strict=True):
+        for entry, (revision, offset, _, served) in zip(self.entries, self.serializations, strict=True):
             data = served or entry.value
             parts += (self.item_head, data[self.stored_head_size : offset], _RESOURCE_VERSION % revision, data[offset:])
         return b"".join(parts)
+
+
+def decode_metadata(stored: bytes) -> JsonObject:
+    """Return the metadata in an object's stored JSON. It may lack managedFields, which are slow to parse."""
+    # A built-in kind has them last. A custom resource has sorted keys, so its UID and other fields come after them.
+    metadata = metadata_before_managed_fields(stored)
+    if "uid" not in metadata:
+        metadata = json.decode(stored)["metadata"]
+    return metadata
+
+
+def metadata_before_managed_fields(stored: bytes) -> JsonObject:
+    """Return the fields of a stored object's metadata that precede managedFields, or none if that is not possible."""
+    metadata: JsonObject = {}
+    if (end := stored.find(_MANAGED_FIELDS)) >= 0:
+        with suppress(orjson.JSONDecodeError, KeyError):
+            metadata = orjson.loads(stored[:end] + b"}}")["metadata"]
+    return metadata
+
+
+def decode_around_managed_fields(data: bytes, metadata_end: int) -> JsonObject:
+    """Decode an `Encoded` object. Its managedFields may stay JSON, as a value that can only be encoded again."""
+    start = data.find(_MANAGED_FIELDS, 0, metadata_end)
+    if start >= 0:
+        end = data.index(b"]", start) + 1
+        # If that bracket does not end the list, the rest has unbalanced quotes or braces, and cannot be parsed.
+        with suppress(json.JsonError):
+            obj: JsonObject = json.decode(data[:start] + data[end:])
+            obj["metadata"]["managedFields"] = orjson.Fragment(b"[" + data[start + len(_MANAGED_FIELDS) : end])
+            return obj
+    return cast("JsonObject", json.decode(data))
 
 
 def _head(info: ResourceInfo, api_version: str) -> bytes:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
-from typing import Final
+from typing import Final, TypeAlias
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import errors
@@ -26,6 +26,9 @@ from crdkit.apiserver.storage.types import Entry
 _METADATA_ORDER: Final = tuple(json_fields(OBJECT_META, DEFAULT))
 _META: Final = "meta.k8s.io"
 INITIAL_EVENTS_END: Final = "k8s.io/initial-events-end"
+
+ObjectReader: TypeAlias = Callable[[Entry, int], Awaitable[JsonObject]]
+"""Decodes a stored object, and gives it a revision as its resourceVersion."""
 
 
 @record(frozen=False)
@@ -60,10 +63,21 @@ def include_object_policy(request: Request, kube: KubeVersion) -> str:
     return policy
 
 
+def object_reader(endpoint: Endpoint, request: Request) -> ObjectReader:
+    """Return a function that decodes as much of a stored object as the requested Table or metadata needs."""
+    is_table = request.response_format.kind == "Table"
+    needs_whole_object = is_table and (
+        endpoint.table.reads_managed_fields or request.query.first("includeObject") == "Object"
+    )
+    if needs_whole_object or endpoint.has_own_kind:
+        return endpoint.read
+    return partial(endpoint.resource.read_summary, only_metadata=not is_table)
+
+
 async def render_entry(endpoint: Endpoint, request: Request, entry: Entry) -> bytes:
     """Return a stored object as a JSON response body: in full, as a Table or as metadata, as the client asked."""
     if request.response_format.kind:
-        return render_object(endpoint, request, await endpoint.read(entry))
+        return render_object(endpoint, request, await object_reader(endpoint, request)(entry, entry.revision))
     if endpoint.has_own_kind:
         return json.encode(await endpoint.read(entry))
     return await endpoint.resource.render_at(entry, entry.revision)
@@ -104,11 +118,11 @@ async def render_list(
     if kind == "Table":
         policy = include_object_policy(request, resource.info.kube)
         envelope |= {"columnDefinitions": endpoint.table.definitions(), "rows": []}
-        items = await _encode_items(endpoint, entries, partial(_encode_row, endpoint, version, policy))
+        items = await _encode_items(endpoint, request, entries, partial(_encode_row, endpoint, version, policy))
     elif entries:
         envelope["items"] = []
         items = await _encode_items(
-            endpoint, entries, lambda obj: json.encode_without_floats(partial_metadata(obj, version))
+            endpoint, request, entries, lambda obj: json.encode_without_floats(partial_metadata(obj, version))
         )
     else:
         return json.encode({**envelope, "items": None})
@@ -116,13 +130,14 @@ async def render_list(
 
 
 async def _encode_items(
-    endpoint: Endpoint, entries: Sequence[Entry], encode: Callable[[JsonObject], bytes]
+    endpoint: Endpoint, request: Request, entries: Sequence[Entry], encode: Callable[[JsonObject], bytes]
 ) -> ChunkedBody:
     """Call ``encode`` on each stored object, and join the results as ``,{...},{...}`` for a list response."""
     await endpoint.resource.prefetch(entries)
+    read = object_reader(endpoint, request)
     items = []
     async for entry in time_sliced(entries):
-        obj = await endpoint.read(entry)
+        obj = await read(entry, entry.revision)
         items.append(b"," + (await run_in_thread(encode, obj) if is_large(entry.value) else encode(obj)))
     step = list_cache.ITEMS_PER_CHUNK
     chunks = (b"".join(items[start : start + step]) for start in range(0, len(items), step))

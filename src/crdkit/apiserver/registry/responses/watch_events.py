@@ -43,6 +43,7 @@ class EventEncoder:
         self._policy = response_formats.include_object_policy(request, endpoint.resource.info.kube)
         self._variant = (endpoint.resource.serial, self._format.kind, self._format.version, self._policy)
         self._needs_columns = self._format.kind == "Table"
+        self._read = response_formats.object_reader(endpoint, request)
 
     async def encode(self, event_type: str, entry: Entry, revision: int) -> bytes:
         """Return one line of a watch response: an event for the stored object ``entry``.
@@ -52,7 +53,7 @@ class EventEncoder:
         """
         if not self._format.kind:
             return event_line(event_type, await self._endpoint.resource.render_at(entry, revision))
-        return self._encode_object(event_type, await self._endpoint.read(entry, revision))
+        return self._encode_object(event_type, await self._read(entry, revision))
 
     async def encode_shared(self, event_type: str, entry: Entry, revision: int) -> bytes:
         """Return a watch event as a line of JSON, cached so that other watchers of the same event can reuse it."""

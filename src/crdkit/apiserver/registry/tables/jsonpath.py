@@ -9,6 +9,7 @@ import operator
 import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
+from itertools import takewhile
 from typing import Final
 
 from crdkit.apimachinery.meta.types import Json
@@ -57,10 +58,16 @@ _Operand = Callable[[Json, Budget], list[Json]]
 class JSONPath:
     """A parsed JSONPath such as ``.spec.replicas``, without kubectl's braces. Invalid syntax raises `JSONPathError`."""
 
-    __slots__ = ("_steps",)
+    __slots__ = ("_leading_names", "_steps")
 
     def __init__(self, source: str) -> None:
-        self._steps = tuple(_join_fields(_compile(source)))
+        parts = list(_compile(source))
+        self._leading_names = list(takewhile(lambda part: isinstance(part, str), parts))
+        self._steps = tuple(_join_fields(parts))
+
+    def may_read(self, *field: str) -> bool:
+        """Return whether the result may depend on a field, such as ``("spec", "size")``, or on something inside it."""
+        return all(name == other for name, other in zip(self._leading_names, field, strict=False))
 
     def find(self, root: Json, budget: Budget | None = None) -> list[Json]:
         """Return every value in ``root`` that the path selects, in order. A missing field selects nothing.

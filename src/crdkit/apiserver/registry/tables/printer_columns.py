@@ -40,7 +40,8 @@ def custom_table(columns: Sequence[definitions.PrinterColumn]) -> Table:
             column.description or f"Custom resource definition column (in JSONPath format): {column.json_path}"
         )
         headers.append(Column(column.name, column.type, column.format, description, column.priority))
-    return Table(headers, partial(_cells, paths))
+    reads_managed_fields = any(path.may_read("metadata", "managedFields") for path, _ in paths)
+    return Table(headers, partial(_cells, paths), reads_managed_fields=reads_managed_fields)
 
 
 def _cells(paths: Sequence[tuple[JSONPath, str]], obj: JsonObject) -> list[Json]:

@@ -16,7 +16,6 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.gocompat.lru import LRUCache
 from crdkit.apimachinery.meta.offload import is_large, run_in_thread_if
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decoding import Decoded
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
@@ -99,9 +98,9 @@ class CRDResource(BuiltinResource):
 
     @override
     async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:
-        crd: JsonObject = await run_in_thread_if(is_large(entry.value), lambda: deep_copy(self.decode_shared(entry)))
-        crd["metadata"]["resourceVersion"] = str(entry.revision if revision is None else revision)
-        return crd
+        if self.serializations.get(entry) is None:
+            await self.serialize(entry)  # Parsing the result is much faster than decoding or copying a CRD.
+        return await super().read(entry, revision)
 
     @override
     async def encode(self, obj: JsonObject) -> Encoded:
@@ -114,7 +113,7 @@ class CRDResource(BuiltinResource):
         defaulting.set_defaults(crd)
         written = _Written(data, crd, slice(len(head), len(head) + len(spec)))
         self._recent.put(self.info.key("", crd["metadata"]["name"]), written, len(data))
-        return Encoded(data, metadata.offset)
+        return metadata._replace(data=data)
 
     @override
     def reads_back_unchanged(self, ctx: WriteContext, obj: JsonObject, encoded: Encoded) -> bool:
