@@ -33,6 +33,8 @@ def internal_package(group: str) -> str:
 
 def _with_atomic_lists(type_: Type | None, value: Json, sent: Json) -> Json:
     """Return ``value`` with each atomic list as it was ``sent``. In those, even an empty field counts as a change."""
+    if value is sent:
+        return value
     if type_ and type_.map and type(value) is dict:
         return {key: _with_atomic_lists(type_.map.fields.get(key), value[key], sent.get(key)) for key in value}
     if type_ and type_.list and type(value) is list:
