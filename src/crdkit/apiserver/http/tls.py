@@ -133,6 +133,8 @@ def accept_client_certificates(context: ssl.SSLContext, ca_file: Path) -> None:
     except ssl.SSLError as error:
         raise OSError(errno.EINVAL, "no PEM certificates found", str(ca_file)) from error
     context.verify_mode = ssl.CERT_OPTIONAL
+    # OpenSSL parses the client's certificate again for each session ticket, and Go's clients never use one.
+    context.num_tickets = 0
 
 
 def _server_context(cert_file: Path, key_file: Path | None = None) -> ssl.SSLContext:
