@@ -78,7 +78,9 @@ def test_startup_benchmark():
 @pytest.mark.parametrize(("workload", "last_row"), [("operator", "JSON patch"), ("growth", "OpenAPI v2, again")])
 def test_workload_runs_to_its_end(workload, last_row, capsys):
     asyncio.run(compare(parse_arguments([workload, "--crds", "2", "--objects", "4"])))
-    assert f"| {last_row} |" in capsys.readouterr().out
+    output = capsys.readouterr().out
+    assert f"| {last_row} |" in output
+    assert ", on an empty server |" in output
 
 
 def test_chart_bars_are_proportional():

@@ -14,7 +14,8 @@ from pathlib import Path
 from typing import Final
 
 from benchmarks.compare import report, workloads
-from benchmarks.compare.target import connect
+from benchmarks.compare.empty_server import empty_server_process
+from benchmarks.compare.target import CONNECTIONS, Call, Samples, connect
 from benchmarks.compare.turns import run_in_turns
 from benchmarks.compare.workloads import Size
 from benchmarks.server import server_process
@@ -53,9 +54,13 @@ async def compare(options: argparse.Namespace) -> None:
         if options.server:
             connections.append(connect(options.label, options.server, options.token, options.pid))
         targets = [await stack.enter_async_context(connection) for connection in connections]
-        await asyncio.sleep(size.settle_seconds)  # start-up work must not count
-        await run_in_turns(targets, partial(workload, size))
-        print(*report.table(targets), sep="\n")
+        process = stack.enter_context(empty_server_process())
+        empty = await stack.enter_async_context(connect("an empty server", [process.url], "", [process.pid]))
+        # Start-up work must not count, and nor must handshakes: the other servers have had theirs by the first create.
+        await empty.send([Call("POST", "/", {})] * CONNECTIONS, Samples())
+        await asyncio.sleep(size.settle_seconds)
+        await run_in_turns(targets, partial(workload, size), empty)
+        print(*report.table(targets, empty), sep="\n")
     if options.chart:
         options.chart.write_text(report.chart(report.cpu_ratios(*targets), options.label))
 

@@ -7,7 +7,7 @@ from html import escape
 from statistics import geometric_mean
 from typing import Final
 
-from benchmarks.compare.target import Target
+from benchmarks.compare.target import Samples, Target
 
 _WIDTH: Final = 760
 _BAR_LEFT: Final = 230
@@ -17,26 +17,33 @@ _ROW_HEIGHT: Final = 24
 
 
 def cpu_ratios(ours: Target, other: Target) -> dict[str, float]:
-    """Return the other server's CPU time divided by crdkit's, for the rows in which both are known."""
+    """Return the CPU time of ``other`` divided by that of ``ours``, for the rows in which both are known."""
     pairs = {row: (samples.cpu, other.results[row].cpu) for row, samples in ours.results.items()}
     return {row: other_cpu / our_cpu for row, (our_cpu, other_cpu) in pairs.items() if our_cpu and other_cpu}
 
 
-def table(targets: Sequence[Target]) -> Iterator[str]:
-    """Yield the lines of a table with the results of one or two servers, followed by a summary."""
+def table(targets: Sequence[Target], empty: Target) -> Iterator[str]:
+    """Yield the lines of a table with the results of one or two servers and the empty one, followed by a summary."""
     ratios = cpu_ratios(*targets) if len(targets) == 2 else {}
     yield "| Request | " + " | ".join(f"{each.label}: CPU ms | per s | p99 ms" for each in targets) + " | CPU ratio |"
     yield "|---|" + "--:|" * (3 * len(targets) + 1)
     for row in targets[0].results:
-        results = [target.results[row] for target in targets]
-        cells = [f"{_if_known(each.cpu_ms, '.2f')} | {each.rate:.0f} | {each.p99_ms:.0f}" for each in results]
+        cells = [_cells(target.results[row]) for target in targets]
         yield f"| {row} | {' | '.join(cells)} | {_if_known(ratios.get(row, 0), '.1f')} |"
+        if row in empty.results:
+            yield f"| {row}, on {empty.label} | {_cells(empty.results[row])} |" + " - |" * (3 * len(targets) - 2)
     yield ""
+    for row, ratio in cpu_ratios(empty, targets[0]).items():
+        yield f'CPU time of "{row}", divided by that of {empty.label}: {ratio:.1f}.'
     if ratios:
         yield f"Geometric mean of the CPU ratios: {geometric_mean(ratios.values()):.1f}."
     for target in targets:
         if memory := target.memory_mib():
             yield f"Memory of {target.label}: {memory:.0f} MiB."
+
+
+def _cells(samples: Samples) -> str:
+    return f"{_if_known(samples.cpu_ms, '.2f')} | {samples.rate:.0f} | {samples.p99_ms:.0f}"
 
 
 def _if_known(value: float, spec: str) -> str:

@@ -20,15 +20,23 @@ class Runner:
     target: Target
     barrier: asyncio.Barrier
     turn: asyncio.Lock
+    empty: Target | None = None
+    """The empty server, if this runner is the one that measures it."""
 
-    async def measure(self, row: str, calls: Iterable[Call]) -> list[bytes]:
-        """Send requests, record them under ``row`` and return the response bodies."""
+    async def measure(self, row: str, calls: Iterable[Call], *, with_empty: bool = False) -> list[bytes]:
+        """Send requests, record them under ``row`` and return the response bodies.
+
+        ``with_empty`` gives the empty server a turn with the same requests.
+        """
         samples, pending = self.target.results.setdefault(row, Samples()), list(calls)
         bodies: list[bytes] = []
         for start in range(0, len(pending), TURN):
             await self.barrier.wait()
             async with self.turn:
-                bodies += await self.target.send(pending[start : start + TURN], samples)
+                batch = pending[start : start + TURN]
+                bodies += await self.target.send(batch, samples)
+                if with_empty and self.empty:
+                    await self.empty.send(batch, self.empty.results.setdefault(row, Samples()))
         await self.barrier.wait()
         return bodies
 
@@ -37,7 +45,11 @@ class Runner:
         return await self.target.send(list(calls), Samples())
 
 
-async def run_in_turns(targets: Sequence[Target], workload: Callable[[Runner], Awaitable[None]]) -> None:
-    """Run a workload on every target, filling its ``results``."""
+async def run_in_turns(
+    targets: Sequence[Target], workload: Callable[[Runner], Awaitable[None]], empty: Target | None = None
+) -> None:
+    """Run a workload on every target, filling its ``results``. The ``empty`` server gets some requests of the first."""
     barrier, turn = asyncio.Barrier(len(targets)), asyncio.Lock()
-    await asyncio.gather(*(workload(Runner(target, barrier, turn)) for target in targets))
+    runners = [Runner(target, barrier, turn) for target in targets]
+    runners[0].empty = empty
+    await asyncio.gather(*map(workload, runners))

@@ -103,7 +103,7 @@ async def _reconcile(run: Runner, crds: int, numbers: range, owner: JsonObject, 
     for number in numbers:
         obj = manifests.parcel(number % crds, number) | {"metadata": manifests.metadata(number, owner), "status": {}}
         creates.append(Call("POST", collection(number % crds), obj))
-    objects = [orjson.loads(body) for body in await run.measure(f"create{suffix}", creates)]
+    objects = [orjson.loads(body) for body in await run.measure(f"create{suffix}", creates, with_empty=True)]
     live = {f"{call.path}/{obj['metadata']['name']}": obj for call, obj in zip(creates, objects, strict=True)}
     await run.measure(f"get{suffix}", (Call("GET", url) for url in live))
     for obj in objects:
