@@ -67,6 +67,7 @@ class Reconciler(Controller):
         super().__init__(environment.registry)
         self.kind = kind or self.kind
         self.prefix = self.kind.prefix
+        self._is_workload = self.kind in WORKLOADS
         self.informers, self.clock, self._recorder = environment.informers, environment.clock, environment.recorder
         self.objects = self.informers[self.kind]
         self.setup()
@@ -108,7 +109,7 @@ class Reconciler(Controller):
             self.queue.add_after(key, _RETRY_SECONDS)
             if obj is not None and (error.status.get("reason") == "AlreadyExists" or not is_concurrent_change(error)):
                 self.warn(obj, error.reason if isinstance(error, RequestFailed) else "FailedSync", str(error))
-        if obj is not None and self.kind in WORKLOADS:
+        if obj is not None and self._is_workload:
             await self.pace(len(self.informers[POD].controlled_by(obj)))
 
     async def pace(self, pods: int) -> None:

@@ -22,6 +22,8 @@ LOG_VARIABLE: Final = "CRDKIT_ENVTEST_LOG"
 OLDER_SUITE: Final = "--older-suite"
 """The option that tells the fake kube-apiserver that the suite pins a release which crdkit cannot emulate."""
 POLL_SECONDS: Final = 0.1
+_WATCHDOG_SECONDS: Final = 1.0
+"""The time between checks for a test process that has crashed. Each check interrupts the server."""
 
 
 class StandIn:
@@ -64,7 +66,7 @@ class StandIn:
 
     def _terminate_after_run(self) -> None:
         while os.getppid() == self._parent and (self._log is None or Path(self._log_path).exists()):
-            time.sleep(POLL_SECONDS)
+            time.sleep(_WATCHDOG_SECONDS)
         os.kill(os.getpid(), signal.SIGTERM)
 
 

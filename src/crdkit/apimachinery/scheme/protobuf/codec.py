@@ -174,7 +174,7 @@ class RepeatedField(Field):
     @override
     def encoder(self) -> Encoder:
         encode_item = super().encoder()
-        return lambda items: b"".join([encode_item(item) for item in items])
+        return lambda items: b"".join(map(encode_item, items))
 
     @override
     def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:

@@ -23,6 +23,7 @@ _PORT_NAME: Final = re.compile(r"[-a-z0-9]+")
 _LETTER: Final = re.compile(r"[a-z]")
 
 
+@cache_short_strings
 def _parse_strictly(string: str) -> IPv4Address | IPv6Address | None:
     try:
         return None if "%" in string else ip_address(string)
