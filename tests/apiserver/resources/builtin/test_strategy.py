@@ -8,18 +8,20 @@ import pytest
 
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.version import V1_36
-from crdkit.apimachinery.scheme.kinds import all_kinds, find_kind
+from crdkit.apimachinery.scheme.kinds import BuiltinKind, all_kinds, find_kind, known_kinds
 from crdkit.apiserver.registry.admission import AdmissionChain
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.apiserver.registry.handlers.create import decode_new_object
 from crdkit.apiserver.registry.options import WriteOptions
 from crdkit.apiserver.registry.pipeline import prepare_write
-from crdkit.apiserver.registry.request import Request
+from crdkit.apiserver.registry.request import Request, ResponseFormat
+from crdkit.apiserver.registry.responses.response_formats import render_entry, render_object
 from crdkit.apiserver.resources.builtin import resource
 from crdkit.apiserver.resources.builtin.resource import BuiltinResource
 from crdkit.apiserver.resources.builtin.strategies import strategy_class
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy
+from crdkit.apiserver.storage.types import Entry, Revision
 from tests.support.apiserver.registry import Api, running
 
 DEPLOYMENTS = {"of": ("apps", "v1", "deployments"), "namespace": "default"}
@@ -58,6 +60,30 @@ async def api(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Api]:
 def test_every_kind_has_a_loadable_strategy() -> None:
     for kind in all_kinds(V1_36):
         assert BuiltinResource(kind, V1_36).main.table.columns
+
+
+@pytest.mark.parametrize(
+    "kind",
+    [kind for kind in known_kinds(V1_36) if "watch" in kind.verbs],
+    ids=lambda kind: f"{kind.api_version}/{kind.kind}",
+)
+async def test_table_shows_the_same_row_without_parsing_managed_fields(kind: BuiltinKind) -> None:
+    served = BuiltinResource(kind, V1_36)
+    managed_fields = [{"manager": "a", "operation": "Update", "apiVersion": kind.api_version, "fieldsV1": {"f:a": {}}}]
+    # Each kind drops the fields that it does not know.
+    pod_spec = {"containers": [{"name": "a"}]}
+    spec = pod_spec | {
+        "template": {"spec": pod_spec},
+        "parentRef": {"resource": "services", "name": "a"},
+        "cidrs": ["10.0.0.0/8"],
+    }
+    obj = {"metadata": {"name": "a", "managedFields": managed_fields}, "spec": spec, "template": {"spec": pod_spec}}
+    served.main.codec.decode_object(obj)
+    entry = Entry(f"{kind.prefix}a", (await served.encode(obj)).data, Revision(1))
+    request = Request("get", kind.group, kind.version, kind.plural, response_format=ResponseFormat("Table", "v1"))
+
+    expected = render_object(served.main, request, await served.read(entry))
+    assert await render_entry(served.main, request, entry) == expected
 
 
 async def test_default_strategy_checks_types_and_metadata(api: Api) -> None:

@@ -110,7 +110,10 @@ class EventStrategy(core_event.EventStrategy):
     @override
     def table(self) -> Table:
         core_table = super().table()
-        return Table(core_table.columns, lambda event: core_table.cells(self.to_storage(event)))
+        # The conversion visits every field.
+        return Table(
+            core_table.columns, lambda event: core_table.cells(self.to_storage(event)), reads_managed_fields=True
+        )
 
 
 def _validate_series(series: JsonObject | None) -> Iterator[FieldError]:
