@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import gc
+import weakref
 
 import pytest
 
@@ -61,6 +63,21 @@ def test_declared_schemas_are_not_confused():
     assert not Compiler(V1_36).add_variable("a", "object.size + 1").error
     assert "no matching overload" in error("string")
     assert not error("integer")
+
+
+def test_cache_keeps_no_compiled_patterns():
+    for source in ("'a'.matches('a')", "'a'.find('a') == ''", "'a'.findAll('a') == []"):
+        assert Compiler(V1_36).condition(source) is not Compiler(V1_36).condition(source)
+
+
+def test_cached_mutation_does_not_keep_the_variables():
+    compiler = Compiler(V1_36, has_variables=True)
+    program = compiler.add_variable("uncached", "'a'.matches(object.a)").program
+    variable = weakref.ref(program.root)
+    assert not compiler.mutation("Object{data: {'a': 'b'}}", "ApplyConfiguration").error
+    del compiler, program
+    gc.collect()
+    assert variable() is None
 
 
 async def test_event_loop_only_looks_up_a_few_cached_expressions():

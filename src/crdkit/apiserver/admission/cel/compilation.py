@@ -85,6 +85,8 @@ _ESCAPES: Final = str.maketrans({"/": "~1", "~": "~0"})
 _BYTES_PER_EXPRESSION: Final = 4096
 _BYTES_PER_CHARACTER: Final = 200
 """Estimates of the memory that a compiled expression takes."""
+_PATTERN_FUNCTIONS: Final = ("matches", "find")
+"""Expressions that may call these are not cached, because a short pattern can take megabytes once it is compiled."""
 _MAX_INLINE_LOOKUPS: Final = 500
 """The number of cached expressions that can be looked up in a few milliseconds."""
 
@@ -120,6 +122,13 @@ class _Key(NamedTuple):
 
 _compiled: Final[LRUCache[_Key, CompiledExpression]] = LRUCache(8 << 20)
 """Recently compiled expressions. Test suites create the same policies again for each test."""
+
+
+def _add_to_cache(key: _Key, compiled: CompiledExpression) -> None:
+    if any(name in key.source for name in _PATTERN_FUNCTIONS):
+        return
+    characters = len(key.source) + len(str(compiled.type))  # Each variable can double the size of a type.
+    _compiled.put(key, compiled, _BYTES_PER_EXPRESSION + _BYTES_PER_CHARACTER * characters + len(compiled.error))
 
 
 class Compiler:
@@ -221,9 +230,7 @@ class Compiler:
             raise BudgetExceeded
         if compiled is None:
             compiled = self._compile_anew(key, declarations)
-            characters = len(source) + len(str(compiled.type))  # Each variable can double the size of a type.
-            size = _BYTES_PER_EXPRESSION + _BYTES_PER_CHARACTER * characters + len(compiled.error)
-            _compiled.put(key, compiled, size)
+            _add_to_cache(key, compiled)
         return compiled
 
     def _compile_anew(self, key: _Key, declarations: Mapping[str, Type]) -> CompiledExpression:
@@ -303,7 +310,8 @@ class _MutationTypeProvider(_TypeProvider):
             return _PATCH_FIELDS.get(field, DYN)
         return super().find_field(type_name, field)
 
-    def make(self, type_name: str, fields: Mapping[str, Value]) -> Value:
+    @staticmethod  # A cached program keeps this function, and must not keep the policy's variables with it.
+    def make(type_name: str, fields: Mapping[str, Value]) -> Value:
         return mutation_types.construct(type_name, fields)
 
 
