@@ -1,6 +1,6 @@
-"""A server that does no more for a create than any server on crdkit's libraries must, as a lower limit.
+"""A server that knows nothing about Kubernetes, to show what crdkit's libraries cost.
 
-It has TLS, uvicorn, parsing and writing JSON, and one durable SQLite commit. It knows nothing about Kubernetes.
+A request has TLS, uvicorn, parsing and writing JSON, and one durable SQLite commit of its own.
 """
 
 from __future__ import annotations
