@@ -132,7 +132,7 @@ def _is_in_checkout(directory: Path, checkouts: Iterable[Path]) -> bool:
 def _is_shared(directory: Path) -> bool:
     if sys.platform == "win32":  # The directory is in the user's profile, and modes mean nothing there.
         return False
-    from crdkit.checkers.manifests import unix_permissions  # noqa: PLC0415 (only for Unix)
+    from crdkit.system import unix_permissions  # noqa: PLC0415 (only for Unix)
 
     return unix_permissions.is_shared(directory)
 
