@@ -25,6 +25,7 @@ from crdkit.apiserver.directories import CA_FILE, CERTIFICATE_FILE
 from crdkit.apiserver.http import certificates
 
 OBJECTS: Final = 100
+_MIN_CPU_SECONDS: Final = 0.05
 _READS: Final = {
     "get": "/p0",
     "get, resourceVersion=0": "/p0?resourceVersion=0",
@@ -103,12 +104,17 @@ def _populate(client: Client, conversion: dict[str, Any]) -> str:
 
 def _cpu_milliseconds(server: psutil.Process, client: Client, path: str, seconds: float) -> float:
     client.request("GET", path)  # Fill the caches.
-    before = server.cpu_times()
+    before = _cpu_seconds(server)
     end = time.perf_counter() + seconds
     count = 0
-    while not count or time.perf_counter() < end:
+    # The kernel reports CPU time in steps of 10 ms, so a short run goes on until it has used several.
+    while time.perf_counter() < end or _cpu_seconds(server) - before < _MIN_CPU_SECONDS:
         code, body = client.request("GET", path)
         assert code == HTTPStatus.OK, body
         count += 1
-    after = server.cpu_times()
-    return float((after.user - before.user) + (after.system - before.system)) / count * 1000
+    return (_cpu_seconds(server) - before) / count * 1000
+
+
+def _cpu_seconds(process: psutil.Process) -> float:
+    times = process.cpu_times()
+    return float(times.user + times.system)

@@ -24,7 +24,7 @@ def test_test_server_benchmark():
 
 
 def test_conversion_benchmark():
-    assert [row.value >= 0 for row in conversion.measure(SECONDS)] == [True] * 8
+    assert [row.value > 0 for row in conversion.measure(SECONDS)] == [True] * 8
 
 
 @Requirement.SHARED_DATA.skip_unless(gateway.available())
