@@ -23,7 +23,7 @@ from benchmarks.server import child_environment
 from crdkit.apiserver.directories import CERTIFICATE_FILE
 from crdkit.apiserver.endpoints.asgi import Receive, Scope, Send
 from crdkit.apiserver.http import certificates
-from crdkit.apiserver.malloc import tune_malloc
+from crdkit.system import SYSTEM
 
 
 class EmptyServer(NamedTuple):
@@ -62,7 +62,7 @@ async def _create(database: sqlite3.Connection, scope: Scope, receive: Receive, 
 
 
 def _serve(directory: Path) -> None:
-    tune_malloc()
+    SYSTEM.tune_malloc()
     certificates.generate(directory / "tls", ["127.0.0.1"])
     database = sqlite3.connect(directory / "state.db", isolation_level=None)
     database.executescript("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; CREATE TABLE objects (key, value)")

@@ -11,6 +11,7 @@ from contextlib import suppress
 import pytest
 
 from crdkit.checkers import limits
+from crdkit.system.windows import Windows
 
 
 def spin():
@@ -26,7 +27,7 @@ def test_the_time_limit_interrupts_any_work(work):
 
 
 def test_the_time_limit_needs_no_sigalrm(monkeypatch):
-    monkeypatch.setattr(limits, "_call_periodically", limits._simulate_alarms)
+    monkeypatch.setattr(limits, "SYSTEM", Windows())
     with pytest.raises(limits.OutOfTime), limits.enforce(time.monotonic()):
         spin()
 

@@ -20,12 +20,11 @@ from crdkit.apiserver.http import sockets
 from crdkit.checkers.manifests import files
 from crdkit.checkers.report import formats
 from crdkit.cli.main import main
+from crdkit.system.windows import Windows
 from tests.support.waiting import TIMEOUT, wait_until
 
-WINDOWS = SimpleNamespace(platform="win32")
-
 AS_ON_WINDOWS = """
-import fcntl, os, signal, socket, sys, types
+import fcntl, os, signal, socket, sys
 
 sys.modules.update(dict.fromkeys(["fcntl", "grp", "pwd", "resource", "termios", "uvloop"]))
 signal.SIGBREAK, socket.SO_EXCLUSIVEADDRUSE = signal.SIGUSR1, socket.SO_KEEPALIVE
@@ -34,13 +33,10 @@ def fsync(file):  # Windows flushes only writable descriptors, which excludes di
     assert fcntl.fcntl(file, fcntl.F_GETFL) & os.O_ACCMODE != os.O_RDONLY
 os.fsync = fsync
 
-from crdkit.cli import shell
-from crdkit.cli.main import main
-from crdkit.apiserver import process
-from crdkit.apiserver.http import sockets
-from crdkit.apiserver.storage.sqlite import connections
+import crdkit.system.windows
+crdkit.system.SYSTEM = crdkit.system.windows.Windows()
 
-shell.sys = process.sys = sockets.sys = connections.sys = types.SimpleNamespace(**vars(sys) | {"platform": "win32"})
+from crdkit.cli.main import main
 main()
 """
 
@@ -66,7 +62,7 @@ def test_serve_backup_and_restore_need_no_unix_calls_or_default_encoding(tmp_pat
 
 
 def test_port_is_bound_exclusively_on_windows(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(sockets, "sys", WINDOWS)
+    monkeypatch.setattr(sockets, "SYSTEM", Windows())
     monkeypatch.setattr(socket, "SO_EXCLUSIVEADDRUSE", socket.SO_KEEPALIVE, raising=False)
     with sockets.bind("127.0.0.1", 0) as sock:
         assert sock.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE)

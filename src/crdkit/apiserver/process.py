@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import gc
-import signal
 import sys
 from collections.abc import Callable, Coroutine
 from contextlib import AbstractAsyncContextManager, nullcontext, suppress
 from typing import Any, Final, TypeVar
 
-from crdkit.apiserver.malloc import tune_malloc
 from crdkit.apiserver.run import Address, Server
 from crdkit.apiserver.settings import Settings
 from crdkit.apiserver.warmup import warm_up
+from crdkit.system import SYSTEM
 
 T = TypeVar("T")
 Job = Callable[[Server, Address], Coroutine[Any, Any, T]]
@@ -24,16 +23,6 @@ GC_THRESHOLDS: Final = (10_000, 5, 200)
 """A collection pauses every request, so full collections are made rare."""
 SWITCH_INTERVAL: Final = 0.0005
 """Seconds that a worker thread keeps the GIL while the event loop waits for it. Each request waits several times."""
-
-
-def new_event_loop() -> asyncio.AbstractEventLoop:
-    """Return an event loop that can run a server: uvloop where it is available."""
-    if sys.platform == "win32":
-        return asyncio.SelectorEventLoop()  # the default loop lacks add_reader
-    import uvloop  # noqa: PLC0415 (not available on Windows)
-
-    loop: asyncio.AbstractEventLoop = uvloop.new_event_loop()
-    return loop
 
 
 def run(settings: Settings, on_ready: Callable[[Address], object], extension: Extension | None = None) -> None:
@@ -52,15 +41,15 @@ def run(settings: Settings, on_ready: Callable[[Address], object], extension: Ex
 
 def run_job(settings: Settings, job: Job[T]) -> T | None:
     """Serve while ``job`` runs, and return its result, or None if a signal cancelled it. Raises as `run` does."""
-    tune_malloc()
+    SYSTEM.tune_malloc()
     sys.setswitchinterval(SWITCH_INTERVAL)
-    with asyncio.Runner(loop_factory=new_event_loop) as runner:
+    with asyncio.Runner(loop_factory=SYSTEM.new_event_loop) as runner:
         return runner.run(_serve(settings, job))
 
 
 async def _serve(settings: Settings, job: Job[T]) -> T | None:
     stop = asyncio.Event()
-    _handle_signals(stop)
+    SYSTEM.on_stop_signal(asyncio.get_running_loop(), stop.set)
     server = Server(settings)
     address = await server.start()
     tuning = asyncio.create_task(_warm_up_and_tune_gc(settings), name="warm-up")
@@ -76,18 +65,6 @@ async def _serve(settings: Settings, job: Job[T]) -> T | None:
     finally:
         tuning.cancel()
         await server.stop(seconds=settings.shutdown_timeout)
-
-
-def _handle_signals(stop: asyncio.Event) -> None:
-    loop = asyncio.get_running_loop()
-    if sys.platform == "win32":  # where Ctrl-Break is how one process asks another to stop
-        for number in (signal.SIGINT, signal.SIGBREAK):
-            signal.signal(number, lambda *_: loop.call_soon_threadsafe(stop.set))
-    else:
-        for number in (signal.SIGINT, signal.SIGTERM):
-            loop.add_signal_handler(number, stop.set)
-        if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # as it is under nohup
-            loop.add_signal_handler(signal.SIGHUP, stop.set)
 
 
 async def _warm_up_and_tune_gc(settings: Settings) -> None:

@@ -5,19 +5,19 @@ This uses signal handlers, which Python runs only in the main thread. In other t
 
 from __future__ import annotations
 
-import _thread
 import asyncio
 import inspect
 import signal
-import sys
 import threading
 import time
-from collections.abc import Callable, Coroutine, Iterator
+from collections.abc import Coroutine, Iterator
 from contextlib import contextmanager
 from types import FrameType
 from typing import Any, Final, TypeVar
 
 from crdkit.apimachinery.meta.offload import has_event_loop
+from crdkit.system import SYSTEM
+from crdkit.system.base import handling
 
 TIME_LIMIT_SECONDS: Final = 300.0
 MEMORY_LIMIT_BYTES: Final = 1 << 30
@@ -45,7 +45,7 @@ def enforce(deadline: float) -> Iterator[None]:
     ``deadline`` is in the seconds of `time.monotonic`. The exception is raised again and again until the block ends.
     Under an event loop, it is raised in the task that is running, so a task that waits needs a timeout of its own.
     """
-    max_memory = _peak_memory() + MEMORY_LIMIT_BYTES
+    max_memory = SYSTEM.peak_memory() + MEMORY_LIMIT_BYTES
     is_asynchronous = has_event_loop()
     is_active = False
 
@@ -53,7 +53,7 @@ def enforce(deadline: float) -> Iterator[None]:
         # An exception must not break the event loop, or the code that starts and stops the timer.
         if not is_active or _module(frame) in (__name__, "contextlib") or (is_asynchronous and not _is_in_task(frame)):
             return
-        if _peak_memory() > max_memory:
+        if SYSTEM.peak_memory() > max_memory:
             raise OutOfMemory(f"the memory limit of {MEMORY_LIMIT_BYTES >> 20} MiB")
         if time.monotonic() > deadline:
             raise OutOfTime("the time limit")
@@ -61,7 +61,7 @@ def enforce(deadline: float) -> Iterator[None]:
     if threading.current_thread() is not threading.main_thread():
         yield
         return
-    with _call_periodically(check):
+    with SYSTEM.call_periodically(check, _CHECK_SECONDS):
         is_active = True
         try:
             yield
@@ -80,61 +80,6 @@ def _is_in_task(frame: FrameType | None) -> bool:
             return True
         frame = frame.f_back
     return False
-
-
-@contextmanager
-def _handling(number: int, handler: Callable[[int, Any], None]) -> Iterator[None]:
-    previous = signal.signal(number, handler)
-    try:
-        yield
-    finally:
-        signal.signal(number, previous)
-
-
-@contextmanager
-def _simulate_alarms(handler: Callable[[int, Any], None]) -> Iterator[None]:
-    """Call a signal handler periodically on a system without SIGALRM. This does not end a call that blocks."""
-    finished = threading.Event()
-
-    def interrupt() -> None:
-        while not finished.wait(_CHECK_SECONDS):
-            _thread.interrupt_main(signal.SIGTERM)  # Windows itself never sends this signal.
-
-    thread = threading.Thread(target=interrupt, daemon=True)
-    with _handling(signal.SIGTERM, handler):
-        thread.start()
-        try:
-            yield
-        finally:
-            finished.set()
-            thread.join()
-
-
-if sys.platform == "win32":
-    _call_periodically = _simulate_alarms
-
-    def _peak_memory() -> int:
-        """Return 0, since the standard library cannot measure memory on Windows."""
-        return 0
-
-else:
-
-    @contextmanager
-    def _call_periodically(handler: Callable[[int, Any], None]) -> Iterator[None]:
-        """Call a signal handler periodically. A timer that is already running, such as pytest's, is paused."""
-        with _handling(signal.SIGALRM, handler):
-            previous = signal.setitimer(signal.ITIMER_REAL, _CHECK_SECONDS, _CHECK_SECONDS)
-            try:
-                yield
-            finally:
-                signal.setitimer(signal.ITIMER_REAL, *previous)
-
-    def _peak_memory() -> int:
-        """Return the largest number of bytes that this process has had in memory."""
-        import resource  # noqa: PLC0415 (Unix only)
-
-        peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-        return peak if sys.platform == "darwin" else peak * 1024
 
 
 def run_interruptibly(coroutine: Coroutine[Any, Any, _Result]) -> _Result:
@@ -161,7 +106,7 @@ def run_interruptibly(coroutine: Coroutine[Any, Any, _Result]) -> _Result:
         loop = runner.get_loop()
         main = loop.create_task(coroutine)
         try:
-            with _handling(signal.SIGINT, interrupt):
+            with handling(signal.SIGINT, interrupt):
                 return loop.run_until_complete(main)
         finally:
             if is_interrupted:

@@ -13,12 +13,13 @@ from typing import Any, Final
 import click
 from click.core import ParameterSource
 
-from crdkit.checkers.manifests import loading, parallel
+from crdkit.checkers.manifests import loading
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.options import ReadOptions, Sandbox
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.sandbox import access
 from crdkit.cli import config, options, reporting
+from crdkit.system import SYSTEM
 
 
 def _check_variables(_ctx: click.Context, _param: click.Parameter, settings: tuple[str, ...]) -> tuple[str, ...]:
@@ -87,7 +88,7 @@ def read_options_without_jobs(command: Callable[..., Any]) -> Callable[..., Any]
         given["exclude_named"] = source_of("exclude") is ParameterSource.COMMANDLINE
         given["trusts_helm_values"] = source_of("helm_values") is ParameterSource.COMMANDLINE
         if "jobs" in given and given["jobs"] is None:
-            given["jobs"] = parallel.available_cores()
+            given["jobs"] = SYSTEM.available_cores()
         kube = getattr(values.get("flags"), "kube_version", None) or values.get("kube_version")
         kube = kube or min(values["kube_versions"])
         given["sandbox"] = Sandbox(given["sandbox"])

@@ -23,6 +23,7 @@ from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.cli import options
+from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
     from rich.progress import Progress as Bar
@@ -42,7 +43,7 @@ def fail(message: str) -> NoReturn:
 
 def require_unix(feature: str) -> None:
     """Exit with status 2 on Windows, after saying which systems a command or option needs."""
-    if sys.platform == "win32":
+    if not SYSTEM.is_unix:
         fail(f"{feature} needs Linux, macOS or WSL")
 
 

@@ -17,11 +17,11 @@ import click
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.directories import CERTIFICATES
-from crdkit.apiserver.malloc import tune_malloc
 from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.cli import options
 from crdkit.cli.etcd import etcd_options
+from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
     from crdkit.apiserver.http.tls import ServingCertificate
@@ -397,6 +397,6 @@ def _certificate(flags: ServerFlags, directory: Path) -> ServingCertificate | No
     if flags.tls_cert_file and flags.tls_private_key_file:
         return ProvidedCertificate(flags.tls_cert_file, flags.tls_private_key_file)
     certificate = GeneratedCertificate(directory / CERTIFICATES, flags.host)
-    tune_malloc()  # before the next line starts a thread
+    SYSTEM.tune_malloc()  # before the next line starts a thread
     certificate.prepare()
     return certificate

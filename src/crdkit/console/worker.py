@@ -20,6 +20,7 @@ from crdkit.checkers.diff.release.crds import diff_versions
 from crdkit.checkers.samples.sampler import sample
 from crdkit.console import playground
 from crdkit.console.analysis import analyze
+from crdkit.system import SYSTEM
 
 T = TypeVar("T")
 
@@ -28,7 +29,7 @@ MAX_MEMORY_BYTES: Final = 2 << 30
 
 def main() -> None:
     """Read the web console's analysis requests from standard input, one per line, and print a response to each."""
-    _limit_memory()
+    SYSTEM.limit_own_memory(MAX_MEMORY_BYTES)
     threading.Thread(target=_exit_with_parent, args=(os.getppid(),), daemon=True).start()
     for line in sys.stdin.buffer:
         sys.stdout.buffer.write(b"%d %b\n" % respond(line))
@@ -76,15 +77,6 @@ def _exit_with_parent(parent_pid: int) -> None:
     while os.getppid() == parent_pid:
         time.sleep(0.5)
     os._exit(1)
-
-
-def _limit_memory() -> None:
-    if sys.platform == "linux":
-        import resource  # noqa: PLC0415 (Unix only)
-
-        soft, hard = resource.getrlimit(resource.RLIMIT_DATA)
-        if soft == resource.RLIM_INFINITY:
-            resource.setrlimit(resource.RLIMIT_DATA, (MAX_MEMORY_BYTES, hard))
 
 
 if __name__ == "__main__":

@@ -6,21 +6,17 @@ import grp
 import os
 import pwd
 import stat
-import sys
 from pathlib import Path
-
-from crdkit.checkers.manifests import files
-
-assert sys.platform != "win32"
 
 
 def is_shared(directory: Path) -> bool:
     """Return whether another user could write in a directory, or put another one in its place."""
     try:
-        for parent in {*directory.absolute().parents, *files.real(directory).parents}:
+        real = Path(os.path.realpath(directory))
+        for parent in {*directory.absolute().parents, *real.parents}:
             if _others_can_write(parent, tolerates_sticky=True):
                 return True
-        paths = [directory, files.real(directory)]
+        paths = [directory, real]
         if directory.stat().st_mode & (stat.S_IXGRP | stat.S_IXOTH):
             paths += directory.rglob("*")
         return any(map(_others_can_write, paths))

@@ -14,10 +14,10 @@ from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.endpoints import target
 from crdkit.apiserver.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
-from crdkit.apiserver.process import new_event_loop
 from crdkit.apiserver.registry.chunked_body import ChunkedBody
 from crdkit.apiserver.run import Address, Server, Snapshot
 from crdkit.apiserver.settings import Settings
+from crdkit.system import SYSTEM
 from crdkit.testing.errors import NotReady
 from crdkit.testing.webhook_router import Route, WebhookRouter
 
@@ -175,7 +175,7 @@ class Backend:
             self.in_flight.remove(timeout)
 
     def _main(self, started: Future[Address]) -> None:
-        with asyncio.Runner(loop_factory=new_event_loop) as runner:
+        with asyncio.Runner(loop_factory=SYSTEM.new_event_loop) as runner:
             runner.run(self._serve(started))
 
     async def _serve(self, started: Future[Address]) -> None:

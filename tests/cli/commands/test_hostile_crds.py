@@ -225,7 +225,7 @@ def test_the_traceback_of_a_bug_is_escaped():
 def test_the_memory_limit_ends_the_test():
     # A new process starts with the peak of the one that started it.
     setup = "from crdkit.checkers import limits; import functions; limits.MEMORY_LIMIT_BYTES = 100 << 20\n"
-    setup += "functions.kept.append(b'x' * limits._peak_memory())"
+    setup += "functions.kept.append(b'x' * limits.SYSTEM.peak_memory())"
     code, output = finish("versions test crd.json --using functions:grow", setup)
     assert code == 1
     assert "the memory limit of 100 MiB ended the test [not-tested]" in output

@@ -19,6 +19,7 @@ from uvicorn.server import ServerState
 
 from crdkit.apiserver.http import sockets
 from crdkit.apiserver.http.protocol import HttpProtocol
+from crdkit.system import SYSTEM
 
 logger = logging.getLogger(__name__)
 
@@ -177,4 +178,4 @@ class Listener:
 
 
 def _is_flushed(connection: HttpProtocol) -> bool:
-    return connection.transport.is_closing() and sockets.is_send_queue_empty(connection.socket)
+    return connection.transport.is_closing() and SYSTEM.is_send_queue_empty(connection.socket)

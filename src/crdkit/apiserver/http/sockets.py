@@ -1,16 +1,15 @@
-"""Socket operations that differ between platforms."""
+"""The listening socket of a server, and the number of connections that it may have."""
 
 from __future__ import annotations
 
-import contextlib
 import socket
-import sys
 from typing import Final
+
+from crdkit.system import SYSTEM
 
 MAX_CONNECTIONS: Final = 16_384
 RESERVED_DESCRIPTORS: Final = 128
 """File descriptors kept free for storage, webhooks and imports."""
-WINDOWS_SELECT_LIMIT: Final = 512
 
 
 def bind(host: str, port: int) -> socket.socket:
@@ -20,10 +19,7 @@ def bind(host: str, port: int) -> socket.socket:
     family, kind, protocol, _, address = addresses[0]
     sock = socket.socket(family, kind, protocol)
     try:
-        if sys.platform == "win32":  # where SO_REUSEADDR would let two servers bind one port
-            sock.setsockopt(socket.SOL_SOCKET, socket.SO_EXCLUSIVEADDRUSE, 1)
-        else:
-            sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        SYSTEM.set_port_sharing(sock)
         sock.bind(address)
     except OSError:
         sock.close()
@@ -33,26 +29,5 @@ def bind(host: str, port: int) -> socket.socket:
 
 def max_connections() -> int:
     """Return how many connections the server can keep open, after trying to increase its file descriptor limit."""
-    if sys.platform == "win32":
-        return WINDOWS_SELECT_LIMIT - RESERVED_DESCRIPTORS
-    import resource  # noqa: PLC0415 (Unix only)
-
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if soft == resource.RLIM_INFINITY:
-        return MAX_CONNECTIONS
-    for limit in (65_536 if hard == resource.RLIM_INFINITY else hard, 10_240):  # macOS may allow only the latter
-        if soft < limit:
-            with contextlib.suppress(OSError, ValueError):
-                resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
-                soft = limit
-    return min(max(soft - RESERVED_DESCRIPTORS, soft // 2), MAX_CONNECTIONS)
-
-
-def is_send_queue_empty(sock: socket.socket) -> bool:
-    """Return whether the peer has acknowledged all data written to a socket; False if that is unknown."""
-    if sys.platform != "linux" or sock.fileno() < 0:
-        return False
-    import fcntl  # noqa: PLC0415 (Unix only)
-    import termios  # noqa: PLC0415
-
-    return not any(fcntl.ioctl(sock.fileno(), termios.TIOCOUTQ, bytes(4)))
+    limit = int(min(SYSTEM.raise_descriptor_limit(), MAX_CONNECTIONS + RESERVED_DESCRIPTORS))
+    return max(limit - RESERVED_DESCRIPTORS, limit // 2)

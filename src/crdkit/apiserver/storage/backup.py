@@ -18,6 +18,7 @@ from crdkit.apiserver.storage.errors import Corrupted, StorageError, UnknownForm
 from crdkit.apiserver.storage.lock import DirectoryLock
 from crdkit.apiserver.storage.sqlite import connections, queries
 from crdkit.apiserver.storage.types import ABSENT, INITIAL_REVISION, Conflict, Driver, Entry, Revision
+from crdkit.system import SYSTEM
 
 REVISION_BUMP: Final = 1_000_000
 """A restored store skips this many revisions, so that every client gets 410 and lists again."""
@@ -224,7 +225,7 @@ def _atomic_write(path: Path) -> Iterator[Path]:
             with temporary.open("r+b") as file:  # Windows cannot flush a read-only descriptor
                 os.fsync(file)
             temporary.replace(path)
-            connections.sync_directory(path.parent)
+            SYSTEM.sync_directory(path.parent)
         finally:
             temporary.unlink(missing_ok=True)
 

@@ -6,7 +6,6 @@ import contextlib
 import hashlib
 import marshal
 import os
-import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterable
@@ -17,6 +16,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import NoInput
+from crdkit.system import SYSTEM
 
 _DAY_SECONDS: Final = 24 * 60 * 60
 _MIN_YAML_BYTES: Final = 8 << 10
@@ -43,7 +43,11 @@ class Cache:
         import platformdirs  # noqa: PLC0415 (start-up time)
 
         self.root = platformdirs.user_cache_path("crdkit", appauthor=False)
-        if _is_in_checkout(self.root, checkouts) or not _make_directory(self.root) or _is_shared(self.root):
+        if (
+            _is_in_checkout(self.root, checkouts)
+            or not _make_directory(self.root)
+            or SYSTEM.is_shared_directory(self.root)
+        ):
             self.root = Path(_temporary_directory().name)
 
     def path(self, section: str, *key: bytes) -> Path:
@@ -127,14 +131,6 @@ def _is_in_checkout(directory: Path, checkouts: Iterable[Path]) -> bool:
         if files.Checkout.around(path).is_repository or any(map(path.is_relative_to, roots)):
             return True
     return False
-
-
-def _is_shared(directory: Path) -> bool:
-    if sys.platform == "win32":  # The directory is in the user's profile, and modes mean nothing there.
-        return False
-    from crdkit.system import unix_permissions  # noqa: PLC0415 (only for Unix)
-
-    return unix_permissions.is_shared(directory)
 
 
 def _make_directory(path: Path) -> bool:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import signal
-import sys
 import threading
 import time
 from collections.abc import Callable, Sequence
@@ -13,6 +12,7 @@ from typing import Any, Final, TypeVar
 
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.sandbox import processes
+from crdkit.system import SYSTEM
 
 _Result = TypeVar("_Result")
 _BATCHES_PER_JOB: Final = 16
@@ -22,16 +22,9 @@ _inherited: list[Callable[[], Any]] = []
 """In a worker process, the tasks of its parent."""
 
 
-def available_cores() -> int:
-    """Return the number of CPUs that this process may use."""
-    if sys.platform == "linux":
-        return len(os.sched_getaffinity(0))
-    return os.cpu_count() or 1
-
-
 def can_fork() -> bool:
     """Return whether worker processes can be forked safely, which needs Linux and a process without threads."""
-    return sys.platform == "linux" and threading.active_count() == 1
+    return SYSTEM.is_fork_safe and threading.active_count() == 1
 
 
 def run_all(
@@ -89,8 +82,7 @@ def _run_forked(tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Pro
 
 
 def _block_interrupts(*, blocked: bool) -> None:
-    if sys.platform != "win32":
-        signal.pthread_sigmask(signal.SIG_BLOCK if blocked else signal.SIG_UNBLOCK, [signal.SIGINT])
+    signal.pthread_sigmask(signal.SIG_BLOCK if blocked else signal.SIG_UNBLOCK, [signal.SIGINT])
 
 
 def _start_worker(tasks: Sequence[Callable[[], Any]]) -> None:

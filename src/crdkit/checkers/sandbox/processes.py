@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
-import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -17,6 +15,7 @@ from typing import IO, Any, Final, NamedTuple
 
 from crdkit.checkers.sandbox import access, variables
 from crdkit.checkers.sandbox.access import Access
+from crdkit.system import SYSTEM
 
 TIMEOUT_SECONDS: Final = 300
 _FATAL_SIGNALS: Final = ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT")
@@ -54,9 +53,8 @@ class Result(NamedTuple):
 
 def which(name: str) -> Path | None:
     """Return the path of a program. Unlike `shutil.which`, this never looks in the working directory."""
-    suffixes = os.environ.get("PATHEXT", ".exe").lower().split(";") if sys.platform == "win32" else [""]
     for directory in variables.search_path():
-        for suffix in suffixes:
+        for suffix in SYSTEM.program_suffixes():
             path = Path(directory, name + suffix)
             if os.access(path, os.X_OK) and path.is_file():
                 return path
@@ -97,7 +95,7 @@ def paused(command: Command) -> Iterator[int]:
 
     The program must print more than 8 KiB. Raises `ProcessError`.
     """
-    reading, writing = _narrow_pipe()
+    reading, writing = SYSTEM.narrow_pipe()
     with open(reading, "rb", buffering=0) as stream, ExitStack() as cleanup:  # noqa: PTH123 (a descriptor)
         with open(writing, "wb") as output:  # noqa: PTH123
             process = cleanup.enter_context(_started(command, subprocess.DEVNULL, output, subprocess.DEVNULL))
@@ -132,16 +130,6 @@ def cleanup_before_termination() -> Iterator[None]:
             signal.signal(number, signal.SIG_DFL)
         if received:
             signal.raise_signal(received[0])
-
-
-def _narrow_pipe() -> tuple[int, int]:
-    """Return the descriptors for reading and writing a channel that buffers about 4 KiB."""
-    if sys.platform == "win32":
-        return os.pipe()
-    reading, writing = socket.socketpair()
-    reading.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
-    writing.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 2048)
-    return reading.detach(), writing.detach()
 
 
 @contextmanager
@@ -192,17 +180,8 @@ def _started(
 
 def _limit_resources(pid: int) -> None:
     """Bound a process's memory and files. The limit on CPU time ends it even if crdkit itself is killed."""
-    if sys.platform == "linux":
-        import resource  # noqa: PLC0415 (only for Unix)
-
-        limits = {
-            resource.RLIMIT_DATA: _MAX_MEMORY_BYTES,
-            resource.RLIMIT_FSIZE: _MAX_FILE_BYTES,
-            resource.RLIMIT_CPU: 2 * int(TIMEOUT_SECONDS) + 1,
-        }
-        for kind, limit in limits.items():
-            with suppress(ProcessLookupError, PermissionError):  # The process has ended, or has a lower limit.
-                resource.prlimit(pid, kind, (limit, limit))
+    cpu_seconds = 2 * int(TIMEOUT_SECONDS) + 1
+    SYSTEM.limit_process(pid, memory_bytes=_MAX_MEMORY_BYTES, file_bytes=_MAX_FILE_BYTES, cpu_seconds=cpu_seconds)
 
 
 def _kill_descendants(pid: int) -> None:

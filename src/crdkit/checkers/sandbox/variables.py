@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Iterable
 from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Final
+
+from crdkit.system import SYSTEM
 
 EXTRA: Final = "CRDKIT_DOWNLOAD_VARIABLES"
 """The variable in which the user can list more variables for downloads, separated by commas."""
@@ -37,7 +38,7 @@ def for_renderer(temporary: Path) -> dict[str, str]:
     The closed proxy makes most downloads fail even where the kernel does not.
     """
     variables = _selected(_SYSTEM) | dict.fromkeys((*_HOME, *_TEMPORARY), str(temporary))
-    variables["PATH"] = str(Path(os.environ["SYSTEMROOT"], "System32")) if sys.platform == "win32" else os.defpath
+    variables["PATH"] = SYSTEM.default_search_path()
     variables |= dict.fromkeys(("HTTP_PROXY", "HTTPS_PROXY"), f"http://{CLOSED_PROXY}")
     return variables | {"GIT_ALLOW_PROTOCOL": "none"}
 

@@ -16,13 +16,13 @@ import click
 
 from crdkit.apimachinery.meta.paths import MalformedPath
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests import parallel
 from crdkit.checkers.manifests.identity import object_key
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
 from crdkit.checkers.report.findings import FailOn, Severity
 from crdkit.cli import inputs, options, reporting
 from crdkit.simulation.supervision.command import forwarded_signals
+from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
     from crdkit.explore.explorer import Jobs
@@ -303,7 +303,7 @@ def _setup(given: _RunOptions, ignore: list[str]) -> tuple[Setup, Jobs]:
             previous, rules = previous_pods(manifests, release, given.upgrade_from_program)
             programs += rules
     is_isolated = not asyncio.run(isolation_error())
-    cores = parallel.available_cores()
+    cores = SYSTEM.available_cores()
     jobs = Jobs(2 * cores, 4 * cores)
     if given.runs:
         jobs = Jobs(given.runs, given.runs)

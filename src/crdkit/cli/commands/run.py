@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
@@ -26,6 +25,7 @@ from crdkit.cli.server_options import ServerFlags, temporary_server_options
 from crdkit.simulation.supervision.command import run_in_foreground
 from crdkit.simulation.supervision.environment import client_environment
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
+from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
     from crdkit.simulation.components import SimulatedComponents
@@ -80,7 +80,7 @@ def run(  # noqa: PLR0913 (one parameter per option)
         reporting.require_unix("--exec")
     if fake_kind:
         reporting.require_unix("--fake-kind")
-    if in_cluster and sys.platform != "linux":
+    if in_cluster and not SYSTEM.has_namespaces:
         reporting.fail("--in-cluster needs Linux or WSL")
     if not command:
         raise click.UsageError("expected a command after --, as in: crdkit run config/crd -- pytest")

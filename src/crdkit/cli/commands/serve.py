@@ -12,8 +12,9 @@ from typing import TYPE_CHECKING, Final
 import click
 
 from crdkit.apiserver.directories import ADMIN_TOKEN, write_private
-from crdkit.cli import options, serving, shell
+from crdkit.cli import options, serving
 from crdkit.cli.server_options import ServerFlags, server_options
+from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
     from crdkit.apiserver.run import Address
@@ -87,7 +88,7 @@ def _announce(address: Address, console: Console | None, ready_file: Path | None
 
 def _banner(address: Address, settings: Settings, console: Console | None) -> str:
     if settings.certificate or not settings.rbac:
-        next_steps = f"""  {shell.export("KUBECONFIG", address.kubeconfig)}
+        next_steps = f"""  {SYSTEM.export_command("KUBECONFIG", address.kubeconfig)}
   kubectl apply -f your-crd.yaml
   kubectl get crds"""
     else:

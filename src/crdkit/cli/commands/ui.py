@@ -12,10 +12,11 @@ from crdkit.apiserver.run import Address
 from crdkit.apiserver.settings import Settings
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
-from crdkit.cli import inputs, options, reporting, serving, shell
+from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import ServerFlags, temporary_server_options
 from crdkit.console.run import Console
 from crdkit.console.watched_files import WatchedFiles
+from crdkit.system import SYSTEM
 
 
 @click.command(
@@ -69,6 +70,6 @@ def _announce(console: Console, address: Address, settings: Settings) -> None:
         click.echo(f"Applied {len(report.objects)} of {formats.counted(total, 'object')}.")
     click.echo(f"""{serving.introduction(address, settings, console)}
 For kubectl or an operator:
-  {shell.export("KUBECONFIG", address.kubeconfig)}
+  {SYSTEM.export_command("KUBECONFIG", address.kubeconfig)}
 
 Press Ctrl-C to stop.""")

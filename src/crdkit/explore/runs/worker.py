@@ -65,8 +65,6 @@ Message = Question | Trace | JobEnded
 
 def main(connection: Connection, setup: Setup) -> None:
     """Perform the jobs that arrive over a connection, until it is closed."""
-    if sys.platform == "win32":
-        raise NotImplementedError
     os.setsid()  # Ctrl-C would otherwise kill the operators, which would look like crashes.
     signal.signal(signal.SIGTERM, _exit)
     gc.freeze()  # As in a server process, collections need not scan the imported modules.

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.meta.records import record
+from crdkit.system import SYSTEM
 
 CommandLine: TypeAlias = "str | os.PathLike[str] | Sequence[str | os.PathLike[str]]"
 """A string that is split as a shell would, the path of a program, or a list of words."""
@@ -72,7 +73,7 @@ class Programs:
 
 def resolve_commands(commands: Mapping[str, CommandLine]) -> list[tuple[str, list[str]]]:
     """Return each image pattern with the words of its command, whose program is looked up. Raises `ValueError`."""
-    if commands and os.name != "posix":
+    if commands and not SYSTEM.is_unix:
         raise ValueError("running programs in pods needs Linux, macOS or WSL")
     return [(image, _resolve_command(image, command)) for image, command in commands.items()]
 

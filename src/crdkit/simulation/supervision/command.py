@@ -113,15 +113,11 @@ async def run_in_foreground(
 
 def forwarded_signals() -> list[int]:
     """Return the signals that ask a program to stop, except those that are ignored, as under nohup."""
-    if sys.platform == "win32":
-        raise NotImplementedError
     numbers = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT)
     return [number for number in numbers if signal.getsignal(number) != signal.SIG_IGN]
 
 
 def _has_come_from_terminal(number: int) -> bool:
-    if sys.platform == "win32":
-        raise NotImplementedError
     if number not in (signal.SIGINT, signal.SIGQUIT):
         return False
     try:

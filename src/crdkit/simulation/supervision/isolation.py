@@ -42,8 +42,6 @@ def isolated(
 
 def main(request_file: str) -> int:
     """Become the program in a file from `isolated`. Return an exit status if that fails."""
-    if sys.platform == "win32":
-        raise NotImplementedError
     request = json.loads(Path(request_file).read_bytes())
     try:
         if request["network_of"] or request["mounts"]:

@@ -1,10 +1,9 @@
-"""The messages between crdkit and its container runtime: JSON objects with open files, on Unix packet sockets."""
+"""The messages between crdkit and its container runtime: JSON objects with open files, on Linux's packet sockets."""
 
 from __future__ import annotations
 
 import json
 import socket
-import sys
 from array import array
 from collections.abc import Sequence
 from typing import Any, Final, NamedTuple
@@ -21,28 +20,23 @@ class Message(NamedTuple):
 
 
 def new_channel() -> tuple[socket.socket, socket.socket]:
-    """Return the two ends of a new channel. Raises `OSError`, as on any other system than Linux."""
-    if sys.platform != "linux":
-        raise OSError(f"{sys.platform} has no namespaces")
+    """Return the two ends of a new channel. Raises `OSError`."""
     return socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
 
 
 def send(channel: socket.socket, fields: dict[str, Any], descriptors: Sequence[int] = ()) -> None:
     """Send a message, with copies of some open files. Raises `OSError`."""
-    if sys.platform != "linux":
-        raise NotImplementedError
     socket.send_fds(channel, [json.dumps(fields).encode()], descriptors)
 
 
 def receive(channel: socket.socket) -> Message | None:
     """Return the next message, or None if the other end has been closed."""
-    if sys.platform != "linux":
-        raise NotImplementedError
     descriptors = array("i")
     space = socket.CMSG_SPACE(_MAX_DESCRIPTORS * descriptors.itemsize)
+    flags = socket.MSG_CMSG_CLOEXEC  # type: ignore[attr-defined, unused-ignore]
     for _ in range(2):  # Linux reports a reset first, and then what the other end sent before it closed.
         try:
-            data, attachments, _, _ = channel.recvmsg(_MAX_BYTES, space, socket.MSG_CMSG_CLOEXEC)
+            data, attachments, _, _ = channel.recvmsg(_MAX_BYTES, space, flags)
         except ConnectionResetError:
             continue
         for _, _, content in attachments:

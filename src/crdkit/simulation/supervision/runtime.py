@@ -12,6 +12,7 @@ import json
 import os
 import socket
 import subprocess
+import sys
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
@@ -23,6 +24,7 @@ from crdkit.simulation.supervision import messages, pipes
 from crdkit.simulation.supervision.isolation import helper_command
 from crdkit.simulation.supervision.network import Network
 from crdkit.simulation.supervision.specs import ContainerSpec
+from crdkit.system import SYSTEM
 
 KILLED: Final = 137
 """The exit status of a process after SIGKILL."""
@@ -43,6 +45,8 @@ class Runtime:
     @classmethod
     async def start(cls, temporary: Path | None = None) -> Self:
         """Start a runtime, which deletes the directory ``temporary`` if crdkit dies. Needs Linux user namespaces."""
+        if not SYSTEM.has_namespaces:
+            raise OSError(f"{sys.platform} has no namespaces")
         channel, theirs = messages.new_channel()
         channel.settimeout(_SEND_SECONDS)
         with theirs:

@@ -8,7 +8,6 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable, Sequence
@@ -110,8 +109,6 @@ class _RunLog:
             self._seen.add(line)
 
     def _try_lock(self) -> bool:
-        if sys.platform == "win32":
-            raise NotImplementedError
         try:
             fcntl.flock(self._file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:

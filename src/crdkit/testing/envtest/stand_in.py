@@ -40,7 +40,7 @@ class StandIn:
         self._log: int | None = None
         if self._log_path:
             self._log = os.open(self._log_path, os.O_WRONLY | os.O_APPEND)
-            _lock(self._log)
+            fcntl.flock(self._log, fcntl.LOCK_SH)
             if program == "kube-apiserver":
                 os.write(self._log, b"\n")  # shows that the tests used crdkit
         threading.Thread(target=self._terminate_after_run, name="envtest-watchdog", daemon=True).start()
@@ -70,13 +70,5 @@ class StandIn:
         os.kill(os.getpid(), signal.SIGTERM)
 
 
-def _lock(descriptor: int) -> None:
-    if sys.platform == "win32":
-        raise NotImplementedError
-    fcntl.flock(descriptor, fcntl.LOCK_SH)
-
-
 def _open_existing(path: str, flags: int) -> int:
-    if sys.platform == "win32":
-        raise NotImplementedError
     return os.open(path, flags & ~os.O_CREAT | os.O_NONBLOCK)  # a pipe may have no reader

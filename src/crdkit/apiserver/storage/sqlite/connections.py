@@ -5,13 +5,13 @@ from __future__ import annotations
 import errno
 import os
 import sqlite3
-import sys
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from crdkit.apiserver.storage.errors import Corrupted, DiskFull, ReadOnly, StorageError, UnknownFormat
 from crdkit.apiserver.storage.sqlite import queries
+from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -82,18 +82,7 @@ def make_directory(directory: Path) -> None:
     if directory.is_dir():
         return
     directory.mkdir(mode=0o700, parents=True, exist_ok=True)
-    sync_directory(directory.parent)
-
-
-def sync_directory(directory: Path) -> None:
-    """Flush a directory's entries to disk, except on Windows, which cannot open directories."""
-    if sys.platform == "win32":
-        return
-    descriptor = os.open(directory, os.O_RDONLY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
+    SYSTEM.sync_directory(directory.parent)
 
 
 @contextmanager

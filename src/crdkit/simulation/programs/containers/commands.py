@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import os
-import sys
 from contextlib import ExitStack, suppress
 from io import FileIO
 from typing import Final
@@ -57,8 +56,6 @@ def _open_pipes(our_files: ExitStack, their_files: ExitStack) -> tuple[list[File
 
 def _open_terminal(our_files: ExitStack, their_files: ExitStack) -> tuple[list[FileIO], list[int]]:
     """Return the input and the output of a new terminal, and the command's end of it for each of three streams."""
-    if sys.platform == "win32":
-        raise NotImplementedError
     controller, terminal = os.openpty()
     their_files.callback(os.close, terminal)
     output = our_files.enter_context(_open(controller, "r"))
@@ -66,8 +63,6 @@ def _open_terminal(our_files: ExitStack, their_files: ExitStack) -> tuple[list[F
 
 
 def _open(descriptor: int, mode: str) -> FileIO:
-    if sys.platform == "win32":
-        raise NotImplementedError
     os.set_blocking(descriptor, False)
     return FileIO(descriptor, mode)
 

@@ -6,7 +6,6 @@ import asyncio
 import logging
 import os
 import signal
-import sys
 from collections.abc import Awaitable, Callable, Coroutine
 from functools import partial
 from typing import Any, Final, NamedTuple, Protocol
@@ -199,8 +198,6 @@ class Process:
         program.send_signal(signal.Signals.__members__.get(name, signal.SIGTERM))
 
     async def _kill(self, program: RunningProgram) -> None:
-        if sys.platform == "win32":
-            raise NotImplementedError
         await self._should_die.wait()
         program.send_signal(signal.SIGKILL)
 

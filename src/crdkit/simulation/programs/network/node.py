@@ -6,8 +6,6 @@ Linux routes the traffic between pods. Every other address belongs to the Node, 
 from __future__ import annotations
 
 import asyncio
-import os
-import sys
 import tempfile
 from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack
@@ -26,6 +24,7 @@ from crdkit.simulation.services import cluster_ip
 from crdkit.simulation.supervision.network import Network, Streams, assign_addresses, describe_error
 from crdkit.simulation.supervision.runtime import PrivateNetwork, RunningContainer, Runtime
 from crdkit.simulation.supervision.specs import GATEWAY, SHARED_MEMORY, ContainerSpec, Mount
+from crdkit.system import SYSTEM
 
 
 class Node:
@@ -143,10 +142,6 @@ class Node:
             raise OSError(f"--exec-allow {route.name}:{route.port} cannot be set up: {error.strerror}") from error
 
 
-def _can_set_sysctls() -> bool:
-    return sys.platform == "linux" and not os.statvfs("/proc/sys").f_flag & os.ST_RDONLY
-
-
 async def detect_isolation(directory: Path) -> Isolation:
     """Return how far this machine can isolate pods that have their files in a directory."""
     try:
@@ -163,7 +158,7 @@ async def detect_isolation(directory: Path) -> Isolation:
             container = await runtime.run(spec, network, output=2)
             await container.wait()
             # A sysctl of the pod's network opens the low ports, and Docker lets no sysctl be set.
-            has_low_ports = _can_set_sysctls()
+            has_low_ports = SYSTEM.can_set_sysctls()
             return Isolation(has_owners=await runtime.can_keep_owners(directory), has_low_ports=has_low_ports)
     except OSError as error:
         return Isolation(error=str(error))

@@ -1,0 +1,79 @@
+"""What Linux offers beyond other Unix systems."""
+
+from __future__ import annotations
+
+# ruff: noqa: PLC0415 (every command imports this module, and uses little of it)
+import os
+import socket
+import sys
+from contextlib import suppress
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.system.unix import Unix
+
+assert sys.platform == "linux"
+
+_MMAP_THRESHOLD_BYTES: Final = 320 * 1024
+_TRIM_THRESHOLD_BYTES: Final = 2 * 1024 * 1024
+"""malloc thresholds. Both exceed the 256 KiB that a TLS read allocates, which saves three system calls per read."""
+
+# Parameters of mallopt(3).
+_M_TRIM_THRESHOLD: Final = -1
+_M_MMAP_THRESHOLD: Final = -3
+_M_ARENA_MAX: Final = -8
+
+
+class Linux(Unix):
+    """Linux, including WSL."""
+
+    has_namespaces = True
+    is_fork_safe = True
+
+    @override
+    def is_send_queue_empty(self, sock: socket.socket) -> bool:
+        import fcntl
+        import termios
+
+        return sock.fileno() >= 0 and not any(fcntl.ioctl(sock.fileno(), termios.TIOCOUTQ, bytes(4)))
+
+    @override
+    def tune_malloc(self) -> None:
+        """Make glibc's malloc share one pool among threads, and return large freed blocks to the kernel."""
+        import ctypes
+
+        mallopt = getattr(ctypes.CDLL(None), "mallopt", None)
+        if mallopt is not None:
+            mallopt(_M_MMAP_THRESHOLD, _MMAP_THRESHOLD_BYTES)
+            mallopt(_M_TRIM_THRESHOLD, _TRIM_THRESHOLD_BYTES)
+            mallopt(_M_ARENA_MAX, 1)
+
+    @override
+    def can_set_sysctls(self) -> bool:
+        return not os.statvfs("/proc/sys").f_flag & os.ST_RDONLY
+
+    @override
+    def available_cores(self) -> int:
+        return len(os.sched_getaffinity(0))
+
+    @override
+    def limit_own_memory(self, max_bytes: int) -> None:
+        import resource
+
+        soft, hard = resource.getrlimit(resource.RLIMIT_DATA)
+        if soft == resource.RLIM_INFINITY:
+            resource.setrlimit(resource.RLIMIT_DATA, (max_bytes, hard))
+
+    @override
+    def limit_process(self, pid: int, *, memory_bytes: int, file_bytes: int, cpu_seconds: int) -> None:
+        import resource
+
+        limits = {
+            resource.RLIMIT_DATA: memory_bytes,
+            resource.RLIMIT_FSIZE: file_bytes,
+            resource.RLIMIT_CPU: cpu_seconds,
+        }
+        for kind, limit in limits.items():
+            with suppress(ProcessLookupError, PermissionError):  # The process has ended, or has a lower limit.
+                resource.prlimit(pid, kind, (limit, limit))

@@ -1,0 +1,61 @@
+"""The choice of the operating system's module, and the operations that can be tried on any system."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+import crdkit
+from crdkit.apiserver.http import sockets
+from crdkit.system.macos import MacOS
+from crdkit.system.unix import Unix
+from crdkit.system.windows import Windows
+
+SOURCE = Path(crdkit.__file__).parent
+PLATFORM_CHECK = re.compile(r"(?<!assert )sys\.platform(?: [!=]=| in |\.startswith)|\bos\.name\b|platform\.system")
+
+
+def test_only_a_few_modules_check_the_platform():
+    found = {
+        path.relative_to(SOURCE).as_posix()
+        for path in SOURCE.rglob("*.py")
+        if PLATFORM_CHECK.search(path.read_text(encoding="utf-8"))
+    }
+    assert found == {
+        "system/__init__.py",
+        # These choose a larger module for one system, beside them.
+        "checkers/sandbox/access.py",
+        "simulation/supervision/command.py",
+        "simulation/supervision/isolation.py",
+        # This runs as a script, and cannot import crdkit.
+        "simulation/supervision/reaper.py",
+    }
+
+
+@pytest.mark.parametrize(("platform", "name"), [("darwin", "MacOS"), ("win32", "Windows"), ("freebsd14", "Unix")])
+def test_system_follows_the_platform(platform, name):
+    code = f"import sys; sys.platform = {platform!r}; from crdkit.system import SYSTEM; print(type(SYSTEM).__name__)"
+    assert subprocess.check_output([sys.executable, "-c", code], text=True).strip() == name
+
+
+def test_exported_value_is_quoted():
+    assert Unix().export_command("A", "ann's") == """export A='ann'"'"'s'"""
+    assert Windows().export_command("A", "ann's") == "$env:A = 'ann''s'"
+
+
+def test_macos_counts_memory_in_bytes(monkeypatch):
+    resource = pytest.importorskip("resource")
+    monkeypatch.setattr(resource, "getrusage", lambda _: resource.struct_rusage((0, 0, 3, *[0] * 13)))
+    assert (MacOS().peak_memory(), Unix().peak_memory()) == (3, 3072)
+
+
+@pytest.mark.parametrize(
+    ("descriptors", "expected"), [(100, 50), (512, 384), (1 << 20, 16_384), (float("inf"), 16_384)]
+)
+def test_connections_leave_descriptors_for_other_uses(monkeypatch, descriptors, expected):
+    monkeypatch.setattr(sockets.SYSTEM, "raise_descriptor_limit", lambda: descriptors)
+    assert sockets.max_connections() == expected
