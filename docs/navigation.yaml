@@ -116,6 +116,21 @@ subtrees:
   entries:
   - file: CONTRIBUTING
   - file: docs/architecture
+  - file: docs/design/index
+    entries:
+    - file: docs/design/real-server
+    - file: docs/design/write-pipeline
+    - file: docs/design/cel
+    - file: docs/design/built-in-types
+    - file: docs/design/libraries
+    - file: docs/design/one-process
+    - file: docs/design/watch-cache
+    - file: docs/design/stores
+    - file: docs/design/no-compiler
+    - file: docs/design/speed
+    - file: docs/design/simulation
+    - file: docs/design/sandbox
+    - file: docs/design/explore
   - file: docs/development/adding-a-kind
   - file: docs/development/built-in-types
   - file: docs/development/recording
