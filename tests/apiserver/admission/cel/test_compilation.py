@@ -70,6 +70,17 @@ def test_cache_keeps_no_compiled_patterns():
         assert Compiler(V1_36).condition(source) is not Compiler(V1_36).condition(source)
 
 
+def test_cache_counts_the_size_after_macro_expansion():
+    def compile_chain(number: int) -> object:
+        return Compiler(V1_36).condition(f"object.?a{number}{'.optMap(x, x)' * 8}.hasValue()")
+
+    first = compile_chain(0)
+    assert compile_chain(0) is first
+    for number in range(1, 12):  # Each takes almost 2 MB.
+        compile_chain(number)
+    assert compile_chain(0) is not first
+
+
 def test_cached_mutation_does_not_keep_the_variables():
     compiler = Compiler(V1_36, has_variables=True)
     program = compiler.add_variable("uncached", "'a'.matches(object.a)").program

@@ -15,6 +15,7 @@ from crdkit.apimachinery.meta.offload import BudgetExceeded, has_event_loop
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.admission.cel import mutation_types
+from crdkit.cel.ast import walk
 from crdkit.cel.declarations import Library
 from crdkit.cel.environment import Environment, environment
 from crdkit.cel.errors import CompileError, ProgramError
@@ -84,6 +85,7 @@ _ESCAPES: Final = str.maketrans({"/": "~1", "~": "~0"})
 
 _BYTES_PER_EXPRESSION: Final = 4096
 _BYTES_PER_CHARACTER: Final = 200
+_BYTES_PER_NODE: Final = 700
 """Estimates of the memory that a compiled expression takes."""
 _PATTERN_FUNCTIONS: Final = ("matches", "find")
 """Expressions that may call these are not cached, because a short pattern can take megabytes once it is compiled."""
@@ -107,6 +109,8 @@ class CompiledExpression:
     program: Program | None = None
     type: Type = DYN
     error: str = ""
+    nodes: int = 0
+    """The size of the syntax tree. Macros can make it far larger than the source."""
 
 
 class _Key(NamedTuple):
@@ -128,7 +132,8 @@ def _add_to_cache(key: _Key, compiled: CompiledExpression) -> None:
     if any(name in key.source for name in _PATTERN_FUNCTIONS):
         return
     characters = len(key.source) + len(str(compiled.type))  # Each variable can double the size of a type.
-    _compiled.put(key, compiled, _BYTES_PER_EXPRESSION + _BYTES_PER_CHARACTER * characters + len(compiled.error))
+    size = _BYTES_PER_EXPRESSION + _BYTES_PER_CHARACTER * characters + _BYTES_PER_NODE * compiled.nodes
+    _compiled.put(key, compiled, size + len(compiled.error))
 
 
 class Compiler:
@@ -240,7 +245,8 @@ class Compiler:
             expression = key.environment.compile(source, declarations, provider)
             if key.results and expression.type not in key.results:
                 return CompiledExpression(source, error=_result_type_error(expression.type, key.results))
-            return CompiledExpression(source, expression.program(), expression.type)
+            nodes = sum(1 for _ in walk(expression.root))
+            return CompiledExpression(source, expression.program(), expression.type, nodes=nodes)
         except CompileError as error:
             return CompiledExpression(source, error=f"compilation failed: {error}")
         except ProgramError as error:
