@@ -1,4 +1,4 @@
-"""What Linux offers beyond other Unix systems."""
+"""The operations that are specific to Linux."""
 
 from __future__ import annotations
 

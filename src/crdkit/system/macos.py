@@ -1,4 +1,4 @@
-"""Where macOS differs from other Unix systems."""
+"""The operations that are specific to macOS."""
 
 from __future__ import annotations
 

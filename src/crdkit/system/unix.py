@@ -1,4 +1,4 @@
-"""What Linux, macOS and other Unix systems have in common."""
+"""The operations that are common to Linux, macOS and other Unix systems."""
 
 from __future__ import annotations
 
