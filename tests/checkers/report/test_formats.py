@@ -65,7 +65,7 @@ def test_junit_has_a_suite_for_each_file_and_a_case_for_each_object(report: Repo
     suites = ET.fromstring(formats.render(report, Output.JUNIT).split("\n", 1)[1])
     assert suites.attrib == {"tests": "5", "failures": "2"}
     first, second = suites
-    assert first.attrib == {"name": "a.yaml", "tests": "4", "failures": "1", "skipped": "2"}
+    assert first.attrib == {"name": "a.yaml", "tests": "4", "failures": "1", "errors": "0", "skipped": "2"}
     good, bad, skipped, _ = first
     assert (skipped[0].tag, skipped[0].attrib) == ("skipped", {"message": "no CRD for Pod"})
     assert (good.attrib["name"], len(good)) == ("CronTab default/good", 0)

@@ -258,6 +258,7 @@ def _junit(report: Report, failing: Severity) -> str:
         element.set("tests", str(len(element.findall(".//testcase"))))
         element.set("failures", str(len(element.findall(".//testcase[failure]"))))
     for suite in root:
+        suite.set("errors", "0")  # The schema of Jenkins' xUnit plugin requires this attribute.
         suite.set("skipped", str(len(suite.findall("testcase[skipped]"))))
     return escaping.junit(root)
 
