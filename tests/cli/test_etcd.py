@@ -94,7 +94,7 @@ def test_endpoint_without_a_scheme_uses_the_tls_options(etcd: Etcd, tmp_path: Pa
 def test_missing_grpc_library_gives_an_install_hint(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "grpc", None)
     monkeypatch.delitem(sys.modules, "crdkit.apiserver.storage.etcd.client", raising=False)
-    with pytest.raises(StorageError, match=r"pip install '\.\[etcd\]'"):
+    with pytest.raises(StorageError, match=r"crdkit, install '\.\[etcd\]' in place of"):
         importlib.import_module("crdkit.apiserver.storage.etcd.client")
 
 

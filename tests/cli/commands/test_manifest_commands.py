@@ -237,6 +237,4 @@ def test_upgrade_without_its_extra_says_how_to_install_it(crds: Path) -> None:
     command = [sys.executable, "-c", code, "versions", "upgrade-v1beta1", crds]
     result = subprocess.run(command, capture_output=True, text=True, check=False)
     assert result.returncode == 2
-    assert (
-        result.stderr == "crdkit: this command needs ruamel.yaml: run pip install '.[upgrade]' in a clone of crdkit\n"
-    )
+    assert result.stderr.endswith("needs ruamel.yaml: in a clone of crdkit, install '.[upgrade]' in place of '.'\n")

@@ -19,7 +19,7 @@ try:
 except ImportError as error:  # pragma: no cover - installed with the extra
     from crdkit.apiserver.storage.errors import StorageError as _StorageError
 
-    raise _StorageError("etcd support is not installed: run pip install '.[etcd]' in a clone of crdkit") from error
+    raise _StorageError("etcd support is missing: in a clone of crdkit, install '.[etcd]' in place of '.'") from error
 
 from crdkit.apiserver.storage.errors import DiskFull, StorageClosed, StorageError, Unavailable
 from crdkit.apiserver.storage.etcd import messages

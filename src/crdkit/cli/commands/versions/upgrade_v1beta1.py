@@ -44,7 +44,7 @@ def upgrade_v1beta1(
     try:
         from crdkit.checkers.versions.upgrade import manifests  # noqa: PLC0415 (needs an extra)
     except ModuleNotFoundError:
-        reporting.fail("this command needs ruamel.yaml: run pip install '.[upgrade]' in a clone of crdkit")
+        reporting.fail("this command needs ruamel.yaml: in a clone of crdkit, install '.[upgrade]' in place of '.'")
     if not paths:
         reporting.fail("no files given")
     failed, is_first = False, True
