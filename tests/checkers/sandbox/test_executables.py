@@ -86,7 +86,7 @@ def test_a_renderer_gets_few_variables_and_an_empty_home(tmp_path: Path, monkeyp
     listed = set(message.partition("<> ")[2].partition(" (")[0].split()) - {"PWD", "OLDPWD", "SHLVL", "_"}
     assert listed == {
         *("HOME", "USERPROFILE", "APPDATA", "LOCALAPPDATA", "TMPDIR", "TMP", "TEMP", "PATH"),
-        *("HTTP_PROXY", "HTTPS_PROXY", "GIT_ALLOW_PROTOCOL"),
+        *("HTTP_PROXY", "HTTPS_PROXY", "GIT_ALLOW_PROTOCOL", "GOGC", "GOMEMLIMIT"),
     }
 
 

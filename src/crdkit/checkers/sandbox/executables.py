@@ -56,22 +56,26 @@ def find(name: str, *, is_sandboxed: bool = True) -> Executable | None:
     path = processes.which(name)
     if path is None:
         return None
-    return _find(path, path.stat().st_mtime_ns, Path.cwd(), is_sandboxed=is_sandboxed)
+    pin = _pinned_version(path.stem, Path.cwd())
+    return _find(path, path.stat().st_mtime_ns, pin, is_sandboxed=is_sandboxed)
 
 
 @cache
-def _find(path: Path, _modified: int, directory: Path, *, is_sandboxed: bool) -> Executable:
+def _find(path: Path, _modified: int, pin: str, *, is_sandboxed: bool) -> Executable:
     if not is_sandboxed:
         return Executable(path, version=_version(Command([str(path), *_version_arguments(path)], os.environ)))
-    for candidate in _candidates(path, directory):
+    for candidate in _candidates(path, pin):
         with candidate.command(_version_arguments(path)) as command:
             if version := _version(command):
                 return candidate._replace(version=version)
     return Executable(path, _SYSTEM_PROGRAMS)
 
 
-def _candidates(path: Path, directory: Path) -> Iterator[Executable]:
-    """Yield the ways to run a program, beginning with those for which it needs the fewest rights to be inspected."""
+def _candidates(path: Path, pin: str) -> Iterator[Executable]:
+    """Yield the ways to run a program, beginning with those for which it needs the fewest rights to be inspected.
+
+    ``pin`` is the version that a version manager should choose, or "" for its default.
+    """
     is_script = _is_script(path)
     if not is_script and path.resolve().stem == path.stem:
         yield Executable(path)
@@ -79,7 +83,6 @@ def _candidates(path: Path, directory: Path) -> Iterator[Executable]:
     environment = os.environ | {"PATH": os.pathsep.join(variables.search_path())}
     root = Path(path.anchor)
     with temporary_directory() as temporary:
-        pin = _pinned_version(path.stem, directory)
         (temporary / _PIN_FILES[0]).write_text(f"{path.stem} {pin}\n", encoding="ascii")
         access = Access(executable=[root], writable=[temporary, Path(os.devnull)])
         confined = Command(arguments, environment | {"TMPDIR": str(temporary)}, temporary if pin else root, access)
