@@ -7,6 +7,7 @@ server has its own comparisons for ratcheting and for managedFields, which must 
 from __future__ import annotations
 
 import enum
+import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
@@ -25,6 +26,7 @@ CONVERTIBLE_METADATA: Final = ("labels", "annotations")
 """The only metadata that a conversion can change."""
 _UNDECLARED: Final = Structural(preserve_unknown_fields=True)
 _ZERO_TIME: Final = "0001-01-01T00:00:00Z"
+_DIGIT: Final = re.compile(r"[0-9]")
 
 
 class Outcome(enum.Enum):
@@ -302,7 +304,7 @@ def _parse_alike(parse: Callable[[str], object], before: Json, after: Json) -> b
 
 def _quantity(value: Json) -> Quantity | None:
     # Kubernetes reads a unit alone, such as "m", as zero.
-    if type(value) not in (str, int, float) or not any(map(str.isdigit, str(value))):
+    if type(value) not in (str, int, float) or not _DIGIT.search(str(value)):
         return None
     try:
         return parse_quantity(str(value))
