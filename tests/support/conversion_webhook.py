@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import socket
 import ssl
 import tempfile
 import threading
@@ -32,8 +33,18 @@ def _review(function: Function, review: dict[str, Any]) -> dict[str, Any]:
 def conversion_webhook(function: Function) -> Iterator[dict[str, Any]]:
     """Serve ``function(obj, api_version)``, and provide the ``spec.conversion`` of a CRD that uses it."""
 
+    connections: list[socket.socket] = []
+
     class Handler(BaseHTTPRequestHandler):
+        # Without keep-alive, the TLS handshakes take several times as long as the conversions.
+        protocol_version = "HTTP/1.1"
         disable_nagle_algorithm = True
+        wbufsize = -1
+
+        def handle(self) -> None:
+            connections.append(self.connection)
+            with suppress(OSError):  # The client may have given up.
+                super().handle()
 
         def do_POST(self) -> None:
             review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
@@ -42,8 +53,7 @@ def conversion_webhook(function: Function) -> Iterator[dict[str, Any]]:
             self.send_header("Content-Type", "application/json")
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
-            with suppress(OSError):  # The client may have given up.
-                self.wfile.write(body)
+            self.wfile.write(body)
 
         def log_message(self, *_arguments: Any) -> None:
             """Keep the output of tests quiet."""
@@ -68,3 +78,6 @@ def conversion_webhook(function: Function) -> Iterator[dict[str, Any]]:
         finally:
             server.shutdown()
             thread.join()
+            for connection in connections:
+                with suppress(OSError):  # The client has closed it already.
+                    connection.shutdown(socket.SHUT_RDWR)
