@@ -22,7 +22,7 @@ os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
 # Trade some memory for less garbage collection, in kubectl and Helm and in this process.
 os.environ.setdefault("GOGC", "400")
-gc.set_threshold(20_000)
+gc.set_threshold(100_000, 20, 100)
 # A script's background job ignores SIGINT, and so would every program that a test starts and interrupts.
 # Unlike SIG_IGN, a handler is not inherited.
 if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:

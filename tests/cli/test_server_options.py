@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
+from tests.support.cli.commands import crdkit
 from tests.support.connection import connected
 from tests.support.server_process import server_process
 
@@ -25,11 +24,9 @@ from tests.support.server_process import server_process
     ],
 )
 def test_invalid_values_are_reported(option: str, message: str, tmp_path: Path) -> None:
-    command = [sys.executable, "-m", "crdkit", "serve", "--http", "--port=0", f"--data-dir={tmp_path}", option]
-    result = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
-    assert result.returncode != 0
+    result = crdkit("serve", "--http", "--port=0", f"--data-dir={tmp_path}", option)
+    assert result.exit_code != 0
     assert message in result.stderr
-    assert "Traceback" not in result.stderr
 
 
 async def test_options_reach_the_server(tmp_path: Path) -> None:

@@ -8,7 +8,7 @@ import crdkit
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.comparison import show
 from crdkit.checkers.versions.tester.problems import Rule, Verb
-from tests.support.checkers.conversions import BROKEN, QUESTIONABLE, by_spec
+from tests.support.checkers.conversions import BROKEN, QUESTIONABLE, by_spec, found
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.differential import Cluster
 
@@ -124,10 +124,10 @@ def test_a_client_runs_into_every_finding(server, name):
         versions = case.manifest()["spec"]["versions"]
         cluster.install(*versions, conversion=conversion)
         crd = crdkit.load(cluster.installed, server.kube)
-        findings = crdkit.check_conversion(crd, case.function).findings
-        assert case.rule in {finding.rule for finding in findings}
+        report = crdkit.check_conversion(crd, case.function)
+        assert (case.rule, case.field) in found(report, "error" if name in BROKEN else "warning")
         storage = "v1"
-        for number, finding in enumerate(finding for finding in findings if finding.rule != "not-tested"):
+        for number, finding in enumerate(finding for finding in report.findings if finding.rule != "not-tested"):
             first = finding.steps[0]
             if (wanted := first.version if first.verb is Verb.STORE else "v1") != storage:
                 storage = wanted

@@ -11,6 +11,7 @@ from pathlib import Path
 import psutil
 import pytest
 
+from tests.support.cli.commands import crdkit
 from tests.support.explore.kites import CRDKIT, run_explore
 from tests.support.waiting import wait_until
 
@@ -191,8 +192,8 @@ def test_the_death_of_a_worker_keeps_the_other_results(scenario: Path) -> None:
 )
 def test_settings_that_cannot_work_are_rejected(scenario: Path, options: list[str], message: str) -> None:
     scenario.write_text(f"inCluster: true\n{SCENARIO}")
-    result = run_explore(str(scenario), *options)
-    assert (result.returncode, message in result.stderr) == (2, True)
+    result = crdkit("explore", scenario, *options)
+    assert (result.exit_code, message in result.stderr) == (2, True)
 
 
 @pytest.mark.slow

@@ -20,6 +20,7 @@ from crdkit.explore.report.timeline import decisive_write
 from crdkit.explore.traces import archive
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Failure, Line, StepTrace
+from tests.support.cli.commands import crdkit
 from tests.support.explore.builders import (
     config,
     edit,
@@ -33,7 +34,7 @@ from tests.support.explore.builders import (
     timeout_reference,
     trace,
 )
-from tests.support.explore.kites import RECORDINGS, run_explore
+from tests.support.explore.kites import RECORDINGS
 
 
 def load(name: str, *options: str) -> Result:
@@ -80,8 +81,8 @@ def test_a_wrong_field_is_accepted_by_its_path() -> None:
 )
 def test_a_malformed_path_is_rejected_before_any_run(setting: str, option: str, tmp_path: Path) -> None:
     (tmp_path / "scenario.yaml").write_text(f"steps: [{{advance: 1s}}]\n{setting}")
-    result = run_explore("scenario.yaml", option, "--", "touch", "started", directory=tmp_path)
-    assert result.returncode == 2
+    result = crdkit("explore", tmp_path / "scenario.yaml", option, "--", "touch", tmp_path / "started")
+    assert result.exit_code == 2
     assert result.stderr.startswith("crdkit: invalid field path 'spec..a'")
     assert not (tmp_path / "started").exists()
 

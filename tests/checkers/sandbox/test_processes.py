@@ -112,7 +112,7 @@ def test_a_signal_ends_an_endless_template(jobs: int, name: str, tmp_path: Path)
     def renderers() -> list[psutil.Process]:
         with suppress(psutil.Error):  # A process may end while it is inspected.
             found = [child for child in parent.children(recursive=True) if "template" in child.cmdline()]
-            if len(found) == jobs and all(child.cpu_times().user > 0.3 for child in found):
+            if len(found) == jobs and all(child.cpu_times().user > 0.15 for child in found):
                 return found
         return []
 

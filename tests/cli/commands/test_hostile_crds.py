@@ -25,18 +25,24 @@ import itertools, pathlib, time
 calls = itertools.count()
 kept = []
 
-def spin(obj, api_version):
+def begin():
+    # Advance the clock past a time limit of one minute and its grace period.
+    monotonic = time.monotonic
+    time.monotonic = lambda: monotonic() + 61
     pathlib.Path("started").touch()
+
+def spin(obj, api_version):
+    begin()
     while True:
         pass
 
 def sleep(obj, api_version):
-    pathlib.Path("started").touch()
+    begin()
     time.sleep(600)
 
 def sleep_later(obj, api_version):
     if next(calls) > 3:
-        time.sleep(600)
+        sleep(obj, api_version)
     return obj | {"apiVersion": api_version}
 
 def grow(obj, api_version):
@@ -155,8 +161,8 @@ def requiring(schema, *names):
 def test_a_schema_that_needs_huge_values_ends_without_a_pass(name, arguments, text):
     write("crd.json", requiring(OVERSIZED[name]))
     write("new.json", requiring(OVERSIZED[name], "other"))
-    code, output = finish(arguments)
-    assert (code, text in output) == (1, True), output
+    result = run(arguments)
+    assert (result.exit_code, text in result.output) == (1, True), result.output
 
 
 def test_defaults_that_make_an_object_too_large_cause_no_traceback():
@@ -171,22 +177,22 @@ def test_defaults_that_make_an_object_too_large_cause_no_traceback():
 def test_the_fields_beside_a_huge_one_are_tested():
     spec = struct({"huge": OVERSIZED["minItems"], "size": integer()})
     write("crd.json", crd_with(spec, spec))
-    code, output = finish("versions test crd.json")
-    assert code == 0
-    assert "not exercised in widgets.example.com: v1 spec.huge[*], v2 spec.huge[*]\n" in output
+    result = run("versions test crd.json")
+    assert result.exit_code == 0
+    assert "not exercised in widgets.example.com: v1 spec.huge[*], v2 spec.huge[*]\n" in result.output
 
 
 @pytest.mark.parametrize(("fields", "versions"), [(20_000, 2), (1, 2000)])
 def test_the_time_limit_ends_the_test_of_a_huge_crd_without_a_pass(fields, versions):
     spec = struct({f"field{number}": string() for number in range(fields)})
     write("crd.json", crd_with(*[spec] * versions))
-    code, output = finish("versions test crd.json --time-limit 1s")
-    assert (code != 0, "the time limit" in output) == (True, True), output
+    result = run("versions test crd.json --time-limit 100ms")
+    assert (result.exit_code != 0, "the time limit" in result.output) == (True, True), result.output
 
 
 @pytest.mark.parametrize("function", ["spin", "sleep", "sleep_later"])
 def test_the_time_limit_ends_a_function_that_never_returns(function):
-    code, output = finish(f"versions test crd.json --using functions:{function} --time-limit 4s")
+    code, output = finish(f"versions test crd.json --using functions:{function} --time-limit 1m")
     assert code == 1
     assert "the conversion function did not return within the time limit [not-tested]" in output
 
@@ -208,7 +214,8 @@ def test_the_time_limit_ends_a_match_in_the_input():
 @pytest.mark.parametrize("command", ["validate", "generate sample"])
 def test_ctrl_c_ends_a_match(command):
     write("crd.json", with_endless_match())
-    setup = "import pathlib; from crdkit.apimachinery.gocompat import regexp; call = regexp._call_interruptibly\n"
+    setup = "from crdkit.cli import main; main._EXIT_SECONDS = 0.2\n"
+    setup += "import pathlib; from crdkit.apimachinery.gocompat import regexp; call = regexp._call_interruptibly\n"
     setup += "regexp._call_interruptibly = lambda match: call(lambda: pathlib.Path('started').touch() or match())"
     with start(f"{command} crd.json", setup) as process:
         wait_until_started()
@@ -318,5 +325,5 @@ def test_a_url_on_loopback_needs_no_ca_bundle(host):
         url = conversion["webhook"]["clientConfig"]["url"]
         conversion["webhook"]["clientConfig"] = {"url": url.replace("127.0.0.1", host)}
         write("crd.json", crd_with(SIZE, SIZE, conversion=conversion))
-        code, output = finish("versions convert crd.json objects.json --to v2 --allow-remote")
-    assert (code, output.count("apiVersion: example.com/v2")) == (0, 3), output
+        result = run("versions convert crd.json objects.json --to v2 --allow-remote")
+    assert (result.exit_code, result.output.count("apiVersion: example.com/v2")) == (0, 3), result.output

@@ -18,11 +18,12 @@ from pathlib import Path
 import pytest
 
 from crdkit.apiserver.http import certificates
+from tests.support.cli.commands import crdkit
 from tests.support.server_process import get, server_process
 from tests.support.waiting import TIMEOUT
 
 
-def test_serves_tls_and_writes_a_private_kubeconfig(tmp_path: Path) -> None:
+def test_serves_tls_and_shows_a_private_kubeconfig(tmp_path: Path) -> None:
     with server_process(tmp_path, "--memory") as server:
         assert get(server, "/healthz", ca_file=tmp_path / "certificates" / "ca.crt") == (200, b"ok")
         kubeconfig = Path(server.kubeconfig)
@@ -30,6 +31,10 @@ def test_serves_tls_and_writes_a_private_kubeconfig(tmp_path: Path) -> None:
         config = json.loads(kubeconfig.read_text())
         assert config["clusters"][0]["cluster"]["server"] == server.url
         assert config["users"][0]["user"]["token"] == server.token
+        output, errors = server.stop(signal.SIGTERM)
+    assert (server.process.returncode, errors) == (0, "")
+    assert f"Kubeconfig: {server.kubeconfig}" in output
+    assert f"export KUBECONFIG={server.kubeconfig}" in output
 
 
 def test_objects_and_credentials_survive_a_restart(tmp_path: Path) -> None:
@@ -57,15 +62,6 @@ def test_users_come_from_a_token_file(tmp_path: Path) -> None:
             'namespaces is forbidden: User "alice" cannot list resource "namespaces" in API group "" at the cluster scope',
         )
         assert get(server, "/version", token="nobody")[0] == 401
-
-
-def test_banner_shows_the_kubeconfig(tmp_path: Path) -> None:
-    with server_process(tmp_path, "--memory") as server:
-        output, errors = server.stop(signal.SIGTERM)
-        assert server.process.returncode == 0
-        assert errors == ""
-        assert f"Kubeconfig: {server.kubeconfig}" in output
-        assert f"export KUBECONFIG={server.kubeconfig}" in output
 
 
 @pytest.mark.parametrize(("mode", "step"), [("RBAC", "curl -H"), ("AlwaysAllow", "kubectl get crds")])
@@ -103,9 +99,7 @@ def test_json_is_one_line(tmp_path: Path) -> None:
 def test_stale_ready_file_is_removed(tmp_path: Path) -> None:
     old = tmp_path / "ready.json"
     old.write_text("{}")
-    command = [sys.executable, "-m", "crdkit", "serve", "--ready-file", str(old), "--data-dir", str(tmp_path)]
-    done = subprocess.run([*command, "--service-resolver", "foo"], capture_output=True, timeout=TIMEOUT, check=False)
-    assert done.returncode == 2
+    assert crdkit("serve", "--ready-file", old, "--data-dir", tmp_path, "--service-resolver", "foo").exit_code == 2
     assert not old.exists()
 
 
@@ -140,11 +134,6 @@ def test_locked_data_directory_is_reported(tmp_path: Path) -> None:
             ["--token-file", "{tmp}/broken.csv"],
             "token file '{tmp}/broken.csv' must have at least 3 columns (token, user name, user uid), found 1",
         ),
-        (["--port", "{taken}"], "cannot serve on 127.0.0.1:{taken}: the address is in use; choose another with --port"),
-        (
-            ["--port", "0", "--audit-log-path", "{tmp}/none/audit.log"],
-            "cannot serve: {tmp}/none/audit.log: No such file or directory",
-        ),
         (
             ["--ready-file", "{tmp}/none/ready"],
             "Invalid value for --ready-file: directory {tmp}/none does not exist",
@@ -157,6 +146,24 @@ def test_locked_data_directory_is_reported(tmp_path: Path) -> None:
         (["--http", "--client-ca-file", "{tmp}/broken.csv"], "--http cannot be used with"),
         (["--runtime-config", "x"], "group version x has not been registered"),
         (["--feature-gates", "X=true"], "unrecognized feature gate: X"),
+    ],
+)
+def test_invalid_options_are_reported(tmp_path: Path, options: list[str], message: str) -> None:
+    (tmp_path / "broken.csv").write_text("token\n")
+    arguments = [option.format(tmp=tmp_path) for option in options]
+    result = crdkit("serve", "--memory", "--data-dir", tmp_path / "other", *arguments)
+    assert result.exit_code != 0
+    assert message.format(tmp=tmp_path) in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        (["--port", "{taken}"], "cannot serve on 127.0.0.1:{taken}: the address is in use; choose another with --port"),
+        (
+            ["--port", "0", "--audit-log-path", "{tmp}/none/audit.log"],
+            "cannot serve: {tmp}/none/audit.log: No such file or directory",
+        ),
         (
             ["--port", "0", "--client-ca-file", "{tmp}/broken.csv"],
             "cannot serve: {tmp}/broken.csv: no PEM certificates found",

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import gc
 import json
+import signal
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +16,15 @@ TOO_LOW = "spec.replicas: Invalid value: 0: spec.replicas in body should be grea
 
 
 def crdkit(*arguments: str | Path, stdin: str | None = None) -> Result:
-    return CliRunner().invoke(main, [str(argument) for argument in arguments], input=stdin, catch_exceptions=False)
+    """Run a command, and undo the changes that ``serve`` and ``explore`` make to the process before they fail."""
+    handlers = {number: signal.getsignal(number) for number in signal.Signals}
+    try:
+        return CliRunner().invoke(main, [str(argument) for argument in arguments], input=stdin, catch_exceptions=False)
+    finally:
+        gc.enable()
+        for number, handler in handlers.items():
+            if signal.getsignal(number) != handler:
+                signal.signal(number, handler)
 
 
 def validate(*arguments: str) -> dict[str, Any]:

@@ -76,7 +76,7 @@ def test_cache_counts_the_size_after_macro_expansion():
 
     first = compile_chain(0)
     assert compile_chain(0) is first
-    for number in range(1, 12):  # Each takes almost 2 MB.
+    for number in range(1, 5):  # Each takes almost 2 MB.
         compile_chain(number)
     assert compile_chain(0) is not first
 

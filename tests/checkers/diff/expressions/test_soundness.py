@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from itertools import product
+from itertools import islice, product
 
 import pytest
 
@@ -139,6 +139,10 @@ def assert_sound(fields, values, atoms, count=50, old_values=(None,)):
         accepted[parse_term(rule)] = {
             repr(pair) for pair in product(values, old_values) if not ruled.count_errors(*pair)
         }
-    implied = [(old, new) for old, new in product(accepted, repeat=2) if is_implied(new, [old], node)]
-    assert len(implied) > 1.5 * len(accepted)
-    assert [(old, new) for old, new in implied if not accepted[old] <= accepted[new]] == []
+    pairs = list(product(accepted, repeat=2))
+    refuted = [(old, new) for old, new in pairs if not accepted[old] <= accepted[new]]
+    assert [(old, new) for old, new in refuted if is_implied(new, [old], node)] == []
+    # An implementation that proves nothing would be sound too.
+    proven = (new for old, new in pairs if accepted[old] <= accepted[new] and is_implied(new, [old], node))
+    enough = int(1.5 * len(accepted)) + 1
+    assert len(list(islice(proven, enough))) == enough

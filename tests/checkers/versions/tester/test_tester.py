@@ -23,11 +23,11 @@ from tests.support.checkers.conversions import (
 from tests.support.checkers.widgets import PRESERVE, array, integer, manifest, string, struct, version, widget
 
 
-@pytest.mark.parametrize("seed", [0, 1])
 @pytest.mark.parametrize("name", BROKEN)
-def test_a_broken_conversion_has_an_error(name, seed):
+def test_a_broken_conversion_has_an_error(name):
+    """tests/differential/test_version_conversions.py checks the same with the default seed."""
     case = BROKEN[name]
-    assert (case.rule, case.field) in found(case.check(seed=seed), "error")
+    assert (case.rule, case.field) in found(case.check(seed=1), "error")
 
 
 @pytest.mark.parametrize("name", QUESTIONABLE)
