@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from typing import Final, TypeAlias
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.errors import TooComplex
 from crdkit.cel.values import Value
 
@@ -13,7 +13,7 @@ ACCUMULATOR: Final = "@result"
 """The name of the hidden variable in which a macro such as ``all`` or ``map`` builds its result."""
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class Literal:
     """A literal constant."""
 
@@ -22,7 +22,7 @@ class Literal:
     value: Value
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class Ident:
     """A variable or type name in a CEL expression. ``name`` keeps the leading dot of an absolute name like ``.x``."""
 
@@ -31,7 +31,7 @@ class Ident:
     name: str
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class Select:
     """A field selection ``operand.field``, or with ``test_only`` the presence test ``has(operand.field)``."""
 
@@ -42,7 +42,7 @@ class Select:
     test_only: bool = False
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class Call:
     """A call of a CEL function or operator, such as ``size(x)`` or ``a + b``. In ``x.size()``, ``x`` is the target."""
 
@@ -57,7 +57,7 @@ class Call:
         return self.arguments if self.target is None else [self.target, *self.arguments]
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class ListLiteral:
     """A list literal such as ``[a, ?b]``; ``optional`` holds the indexes of the elements marked ``?``."""
 
@@ -67,7 +67,7 @@ class ListLiteral:
     optional: frozenset[int] = frozenset()
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class Entry:
     """One ``key: value`` entry of a map literal."""
 
@@ -76,7 +76,7 @@ class Entry:
     optional: bool
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class MapLiteral:
     """A CEL map literal, such as ``{'a': 1, 'b': 2}``."""
 
@@ -85,7 +85,7 @@ class MapLiteral:
     entries: list[Entry]
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class FieldValue:
     """One ``field: value`` initializer of an object literal."""
 
@@ -95,7 +95,7 @@ class FieldValue:
     optional: bool
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class ObjectLiteral:
     """An object literal such as ``Name{field: value}``."""
 
@@ -105,7 +105,7 @@ class ObjectLiteral:
     fields: list[FieldValue]
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class Comprehension:
     """The loop that a CEL macro such as ``list.all(x, x > 0)`` expands to.
 
@@ -138,7 +138,7 @@ class Comprehension:
         )
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class ErrorNode:
     """A placeholder for input that could not be parsed."""
 

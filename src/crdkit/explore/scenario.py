@@ -5,12 +5,13 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import duration, json, yaml
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Wildcard, get, parse
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -123,7 +124,7 @@ class Condition(NamedTuple):
         return f"{self.kind}/{self.name} {self.expression}".strip()
 
 
-@dataclass
+@record(frozen=False)
 class Step:
     """Something that a user does, and the conditions to wait for afterwards. Step 0 has no action."""
 
@@ -192,7 +193,7 @@ class Release(NamedTuple):
         return [obj for obj in self.manifests if needs_operator(obj, kube)]
 
 
-@dataclass
+@record(frozen=False)
 class Scenario:
     """The input of an exploration. The first of the ``steps`` is the start of the operator."""
 

@@ -8,12 +8,13 @@ import inspect
 import socket
 import ssl
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import partial
 from pathlib import Path
 from typing import Any, TypeAlias
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, deep_equal
 from crdkit.apiserver.directories import CA_FILE, CERTIFICATE_FILE, write_private
@@ -25,7 +26,7 @@ from crdkit.testing.errors import Denied, WaitTimeout
 from crdkit.testing.webhook_router import ReviewFunction, Route
 
 
-@dataclass
+@record(frozen=False)
 class AdmissionRequest:
     """The request passed to a function registered with ``server.webhooks.validate`` or ``server.webhooks.mutate``.
 
@@ -46,7 +47,7 @@ class AdmissionRequest:
 AdmissionFunction: TypeAlias = Callable[[AdmissionRequest], Any]
 
 
-@dataclass(frozen=True)
+@record
 class WebhookEndpoint:
     """Where to run your own webhook server in a test, as returned by ``server.webhooks.service``.
 

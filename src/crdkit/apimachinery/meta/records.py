@@ -13,21 +13,25 @@ T = TypeVar("T")
 @overload
 def record(cls: type[T], /) -> type[T]: ...
 @overload
-def record(*, frozen: bool = True, kw_only: bool = False) -> Callable[[type[T]], type[T]]: ...
+def record(
+    *, frozen: bool = True, eq: bool = True, slots: bool = True, kw_only: bool = False
+) -> Callable[[type[T]], type[T]]: ...
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
 def record(
-    cls: type[T] | None = None, /, *, frozen: bool = True, kw_only: bool = False
+    cls: type[T] | None = None, /, *, frozen: bool = True, eq: bool = True, slots: bool = True, kw_only: bool = False
 ) -> type[T] | Callable[[type[T]], type[T]]:
-    """Turn a class into a slotted dataclass, with about a sixth of the import time of ``dataclass(frozen=True)``.
+    """Turn a class into a dataclass that is frozen and has slots by default. The options are those of `dataclass`.
 
-    The time is saved by generating code only for ``__init__``. As a result, only mypy enforces ``frozen``.
+    `dataclass` compiles the code of ``__eq__``, ``__hash__`` and ``__repr__`` for each class, which this avoids.
     """
 
     def define(cls: type[T]) -> type[T]:
-        slotted = dataclass(slots=True, eq=False, repr=False, kw_only=kw_only)(cls)
-        _add_equality(slotted, hashable=frozen)
-        _add_repr(slotted)
-        return slotted
+        defined = dataclass(frozen=frozen, slots=slots, eq=False, repr=False, kw_only=kw_only)(cls)
+        if eq:
+            _add_equality(defined, hashable=frozen)
+        if "__repr__" not in vars(defined):
+            _add_repr(defined)
+        return defined
 
     return define if cls is None else define(cls)
 

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import time
 from contextvars import ContextVar
-from dataclasses import dataclass
 from functools import lru_cache
 from typing import Final
 
+from crdkit.apimachinery.meta.records import record
 
-@dataclass
+
+@record(frozen=False)
 class Offset:
     """How far a server's clock is ahead of the real time. Only the clock of a simulated cluster ever is."""
 

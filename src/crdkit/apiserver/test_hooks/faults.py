@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Final
 from weakref import WeakKeyDictionary
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.offload import SMALL_YAML, run_in_thread_if
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import GroupResource, StatusError, conflict, failure
 from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.request_info import RequestInfo
@@ -36,7 +36,7 @@ _REASONS: Final = {
 }
 
 
-@dataclass(eq=False)
+@record(frozen=False, eq=False)
 class Fault:
     """An error, delay or dropped response to inject into the next ``times`` matching requests (None for all).
 

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from fnmatch import fnmatchcase
 from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import json, yaml
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.protobuf import envelope
@@ -37,7 +38,7 @@ def with_created_name(info: RequestInfo, body: bytes, content_type: str, kube: K
     return replace(info, name=string_at(obj, "metadata", "name") or string_at(obj, "metadata", "generateName"))
 
 
-@dataclass(frozen=True, kw_only=True)
+@record(slots=False, kw_only=True)
 class RequestMatcher:
     """Selects API requests, to inject faults into them or to find them in a recording.
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections import deque
-from dataclasses import dataclass
 from typing import Any, Final
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.auth.user import ANONYMOUS
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
@@ -22,7 +22,7 @@ class RecordingOverflow(RuntimeError):
     """The request recorder reached its memory limit and discarded old requests, so results would be incomplete."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True, repr=False)
+@record(kw_only=True)
 class RecordedRequest:
     """A request and its outcome. ``info`` has the verb, group, version, resource, subresource, namespace and name."""
 

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final
 
 from crdkit.apimachinery.meta.paths import SPEC, FieldPath, format_path
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.diff.expressions.terms import Term
 from crdkit.checkers.samples.hints import Hints
@@ -41,7 +42,7 @@ class Aspect(enum.Enum):
     CONSTRAINT = enum.auto()
 
 
-@dataclass(frozen=True)
+@record
 class Proof:
     """Evidence that a CRD change is breaking: an ``example`` that the old CRD accepts and the new one does not.
 
@@ -55,7 +56,7 @@ class Proof:
     subresource: str = ""
 
 
-@dataclass(frozen=True)
+@record
 class Change:
     """One difference between two revisions of a CRD, with its verdict, as ``crdkit diff`` reports it.
 
@@ -108,7 +109,7 @@ class Change:
         return result
 
 
-@dataclass(frozen=True)
+@record
 class Probe:
     """Instructions for finding an example value which proves that a schema change breaks the field at ``path``.
 
@@ -130,7 +131,7 @@ class Probe:
     rules: Sequence[Term] = ()
 
 
-@dataclass(frozen=True)
+@record
 class Difference:
     """A change to one field's schema, such as a lower maxLength, with a provisional ``verdict`` on its compatibility.
 

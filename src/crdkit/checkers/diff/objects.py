@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from crdkit.apimachinery.meta.paths import format_path
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.checkers.comparison import compare, removed_fields, show
@@ -18,7 +19,7 @@ from crdkit.checkers.manifests.documents import Document, NoInput, parse, parsed
 from crdkit.checkers.versions.migration.managed_fields import entry_versions
 
 
-@dataclass(frozen=True)
+@record
 class AffectedObject:
     """An existing custom resource that a CRD change makes invalid, or causes to lose or gain fields.
 
@@ -60,7 +61,7 @@ class AffectedObject:
             yield f"metadata.managedFields: names {version}, which needs the removed conversion webhook; {remedy}"
 
 
-@dataclass
+@record(frozen=False)
 class ObjectReport:
     """The result of checking existing custom resources against changed CRDs.
 

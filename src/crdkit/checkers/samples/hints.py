@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json
 from crdkit.cel import ast
 from crdkit.cel.openapi.escaping import unescape
 from crdkit.cel.parser.parser import parse
 
 
-@dataclass
+@record(frozen=False)
 class Hints:
     """The field names, constants and regexes that a schema's constraints mention, used to generate example values.
 

@@ -8,13 +8,13 @@ import sys
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import closing
-from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 import click
 
 from crdkit.apimachinery.meta.paths import MalformedPath
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.identity import object_key
 from crdkit.checkers.manifests.options import ReadOptions
@@ -40,7 +40,7 @@ _WITH_LOAD: Final = (*_REPORTING, "load", "ignore", "no_exemption")
 _INTERRUPTED: Final = 128 + signal.SIGINT
 
 
-@dataclass
+@record(frozen=False)
 class _RunOptions:
     """The arguments and options that say how to run the operator."""
 
@@ -59,7 +59,7 @@ class _RunOptions:
     kube_version: KubeVersion
 
 
-@dataclass
+@record(frozen=False)
 class _Outcome:
     """The evaluator with the traces, and whether the user has stopped the runs."""
 

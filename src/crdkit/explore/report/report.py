@@ -5,9 +5,10 @@ from __future__ import annotations
 import shlex
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Final
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject, field_text
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.unchecked import Reason, Unchecked
@@ -35,7 +36,7 @@ Accepts = Callable[[list[Finding]], list[bool]]
 """Returns whether a baseline accepts each of some entries."""
 
 
-@dataclass
+@record(frozen=False)
 class FailureGroup:
     """The histories that have failed for one cause, with the evidence for it. The first has been confirmed."""
 

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import ClassVar, Final
 
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.traces.keys import describe, fits, is_custom, key_of, place_of
@@ -58,7 +59,7 @@ class _History:
         return False
 
 
-@dataclass(frozen=True)
+@record
 class ReferenceRun(_History):
     """One of the runs that follow the scenario and nothing else."""
 
@@ -74,7 +75,7 @@ class ReferenceRun(_History):
         return "The operator follows the scenario, without any fault or edit."
 
 
-@dataclass(frozen=True)
+@record
 class TimeoutReference(_History):
     """A reference that waits for the whole recovery timeout after a step. It shows what changes by itself."""
 
@@ -90,7 +91,7 @@ class TimeoutReference(_History):
         return f"Nothing happens for a long time after step {self.step}."
 
 
-@dataclass(frozen=True)
+@record
 class Edit(_History):
     """A change to one field of a sample or of a dependency, which is then undone. ``step`` creates the last sample."""
 
@@ -130,7 +131,7 @@ class Edit(_History):
         return f"An edit of {self.sample.group_kind.kind} {self.sample.name}{moment}: {self.description}."
 
 
-@dataclass(frozen=True)
+@record
 class Deletion(_History):
     """The deletion of one of the operator's objects after a step. The name in ``key`` ends in ``*`` if it is random."""
 
@@ -157,7 +158,7 @@ class Deletion(_History):
         return f"Someone deletes {describe(self.key)}."
 
 
-@dataclass(frozen=True)
+@record
 class ManualChange(_History):
     """A change by hand to one field of one of the operator's objects, after a step."""
 
@@ -185,7 +186,7 @@ class ManualChange(_History):
         return f"Someone changes {format_path(self.path)} in {describe(self.key)}."
 
 
-@dataclass(frozen=True)
+@record
 class Addition(_History):
     """Another client adds an ``annotation`` or a ``container`` to some of the operator's objects, after a step."""
 
@@ -224,7 +225,7 @@ class Addition(_History):
         return "Another client annotates the operator's objects and pod templates, as kubectl rollout restart does."
 
 
-@dataclass(frozen=True)
+@record
 class Injection(_History):
     """A webhook adds a container to each object of some ``kinds``, while the steps up to ``step`` are performed."""
 
@@ -239,7 +240,7 @@ class Injection(_History):
         return "A webhook adds a container to pods and pod templates, as a service mesh does."
 
 
-@dataclass(frozen=True)
+@record
 class NamespaceDeletion(_History):
     """The deletion of a ``namespace`` in which the ``manifests`` of each step up to ``step`` have been applied."""
 
@@ -255,7 +256,7 @@ class NamespaceDeletion(_History):
         return f"The samples are created in the namespace {self.namespace}, which is then deleted."
 
 
-@dataclass(frozen=True)
+@record
 class CascadingDeletion(_History):
     """The deletion of the ``samples`` after a step, in the foreground or with their children left as orphans."""
 
@@ -290,7 +291,7 @@ class CascadingDeletion(_History):
         return f"The samples are deleted with --cascade={self.topic}{delay}."
 
 
-@dataclass(frozen=True)
+@record
 class LateDependency(_History):
     """A Secret, ConfigMap or custom resource that a sample refers to is created only after the steps up to ``step``."""
 
@@ -311,7 +312,7 @@ class LateDependency(_History):
         return f"{describe(self.key)} is created after the samples that refer to it."
 
 
-@dataclass(frozen=True)
+@record
 class ExistingObject(_History):
     """A user's object already has the name of one that the operator creates in the steps up to ``step``."""
 
@@ -335,7 +336,7 @@ class ExistingObject(_History):
         return f"A user already has {describe(self.key)}. The samples are created and deleted."
 
 
-@dataclass(frozen=True)
+@record
 class Neighbor(_History):
     """A copy of the samples, which differs in its ``name`` or its ``namespace``, comes and goes beside them."""
 
@@ -364,7 +365,7 @@ class Neighbor(_History):
         return f"{copy}: first it is older than the samples, and then younger."
 
 
-@dataclass(frozen=True)
+@record
 class Renaming(_History):
     """The steps up to ``step``, with a valid but unusual ``name`` for one ``sample``."""
 
@@ -394,7 +395,7 @@ class Renaming(_History):
         return f"{self.sample.group_kind.kind} {self.sample.name} is created under a name with {self.description}."
 
 
-@dataclass(frozen=True)
+@record
 class InjectedFault(_History):
     """One of the `FAULT_TYPES` at one request in a step."""
 
@@ -425,7 +426,7 @@ class InjectedFault(_History):
         return f"{preposition} step {self.step}: {sentence}"
 
 
-@dataclass(frozen=True)
+@record
 class Upgrade(_History):
     """The switch from the previous release to the current one, after a step."""
 

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import NamedTuple
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.histories import History, InjectedFault, PlannedHistory
@@ -69,7 +70,7 @@ class Failure(NamedTuple):
     """Whether the operator has exited."""
 
 
-@dataclass
+@record(frozen=False)
 class Snapshot:
     """The objects that have been written since the setup, at one moment.
 
@@ -91,7 +92,7 @@ class Snapshot:
     """A placeholder for each UID and IP address in the objects that the cluster has assigned."""
 
 
-@dataclass
+@record(frozen=False)
 class StepTrace:
     """The record of one step. Times are in seconds since the start of the run."""
 
@@ -132,7 +133,7 @@ class StepTrace:
         return any(request.changed for request in self.requests)
 
 
-@dataclass
+@record(frozen=False)
 class Trace:
     """One attempt at a history."""
 
@@ -171,7 +172,7 @@ class StepOutline(NamedTuple):
     entries: list[JsonObject]
 
 
-@dataclass
+@record(frozen=False)
 class Exploration:
     """Everything that verdicts and reports are based on, apart from the user's choice of what to accept."""
 

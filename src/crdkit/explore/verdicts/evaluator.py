@@ -6,9 +6,10 @@ import enum
 import logging
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.report.findings import Severity
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import Edit, History, InjectedFault, ReferenceRun, TimeoutReference
@@ -39,7 +40,7 @@ class Status(enum.StrEnum):
     """The user ignores the history, or a baseline has its differences."""
 
 
-@dataclass(eq=False)
+@record(frozen=False, eq=False)
 class Result:
     """The outcome of all attempts at a history. ``verdict`` is that of the attempt which decides it."""
 
@@ -67,7 +68,7 @@ class Result:
         return [entry for step in steps for entry in step.exempted]
 
 
-@dataclass
+@record(frozen=False)
 class Candidate:
     """The histories that have failed for the same cause. It becomes a finding once it `is_confirmed`."""
 

@@ -5,13 +5,14 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import cached_property
 from itertools import takewhile, zip_longest
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, value_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
@@ -32,7 +33,7 @@ _KOPF_PROGRESS: Final = ('"success":false', '"failure":false')
 _GENERATED_LENGTH: Final = 5
 
 
-@dataclass(frozen=True)
+@record
 class Masks:
     """The names and fields that vary between runs with the same input."""
 
@@ -184,10 +185,10 @@ class State:
             records = dict(annotations_of(self.first(key)))
             progress = value_at(self.first(key), "status", "kopf", "progress")
             if isinstance(progress, dict):
-                records |= {name: json.encode(record).decode() for name, record in progress.items()}
-            for name, record in records.items():
-                if all(text in record for text in _KOPF_PROGRESS):
-                    handlers[key, name] = record
+                records |= {name: json.encode(entry).decode() for name, entry in progress.items()}
+            for name, entry in records.items():
+                if all(text in entry for text in _KOPF_PROGRESS):
+                    handlers[key, name] = entry
         return handlers
 
     def pending_pods(self) -> list[JsonObject]:

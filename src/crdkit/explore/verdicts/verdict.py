@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.findings import Severity
@@ -43,7 +44,7 @@ class Policy(NamedTuple):
     """These two are as in `Exploration`."""
 
 
-@dataclass
+@record(frozen=False)
 class StepVerdict:
     """The differences of one step that no exemption has removed, the likely cause first."""
 
@@ -76,7 +77,7 @@ class StepVerdict:
         return bool(self.differences) and not self.inconclusive
 
 
-@dataclass
+@record(frozen=False)
 class Verdict:
     """The verdicts on the steps of a trace. ``incomplete`` says why it lacks a step that matters."""
 

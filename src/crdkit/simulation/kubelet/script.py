@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from fnmatch import fnmatchcase
 from typing import Any, Final, Generic, NamedTuple, Protocol, TypeAlias, TypeVar
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.pod_status import containers_of
@@ -20,7 +21,7 @@ MAX_BYTES: Final = 32 * 1024 * 1024
 """Limits on the rules of one sort, such as logs."""
 
 
-@dataclass(frozen=True, kw_only=True)
+@record(slots=False, kw_only=True)
 class PodMatcher:
     """Selects pods and their containers. A field that is None matches anything.
 
@@ -95,7 +96,7 @@ def fixed_output(stdout: str, stderr: str, exit_code: int) -> ExecHandler:
     return handle
 
 
-@dataclass
+@record(frozen=False)
 class Rule(Generic[T]):
     """A value that applies to the containers which a matcher selects."""
 
@@ -106,7 +107,7 @@ class Rule(Generic[T]):
     """Whether the rule is part of a checkpoint, so that it need not match in each test."""
 
 
-@dataclass
+@record(frozen=False)
 class Rules(Generic[T]):
     """Values that apply to the pods which a matcher selects, in the order in which they were added."""
 

@@ -6,9 +6,10 @@ They give the type of each field, which maps and lists are atomic, and which key
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final, TypeAlias
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json
 
 
@@ -21,7 +22,7 @@ class Scalar(enum.Enum):
     UNTYPED = (str, int, float, bool)
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class MapType:
     """The server-side apply schema of a JSON object.
 
@@ -35,7 +36,7 @@ class MapType:
     atomic: bool = False
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class ListType:
     """The server-side apply schema of a list.
 
@@ -53,7 +54,7 @@ class ListType:
 Atom: TypeAlias = MapType | ListType | Scalar
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class Type:
     """The server-side apply schema of a value: a scalar, a list, a map or, for untyped fields, any of the three.
 

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.resources.batch.indexes import IndexesError, parse_indexes
@@ -35,7 +35,7 @@ from crdkit.apiserver.resources.builtin.rules import (
 )
 
 
-@dataclass
+@record(frozen=False)
 class _JobScope(Scope):
     spec: JsonObject
     container_names: set[str]

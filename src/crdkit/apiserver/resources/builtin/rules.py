@@ -14,18 +14,18 @@ This module combines checks for objects and lists. The checks of single values a
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 
 
-@dataclass
+@record(frozen=False)
 class Scope:
     """The context that every validation check receives. It holds the Kubernetes version being emulated.
 
@@ -35,7 +35,7 @@ class Scope:
     kube: KubeVersion
 
 
-@dataclass
+@record(frozen=False)
 class SpecScope(Scope):
     """A validation context that includes the stored spec, so that checks can let an update keep existing values."""
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass
 from typing import Final
 
 from typing_extensions import override
@@ -11,6 +10,7 @@ from typing_extensions import override
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import SPEC, FieldPath
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
@@ -26,7 +26,7 @@ _PEER_FIELDS: Final = {"ingress": "from", "egress": "to"}
 _POLICY_TYPES: Final = ("Ingress", "Egress")
 
 
-@dataclass
+@record(frozen=False)
 class _PolicyScope(Scope):
     stored_cidrs: Collection[str] = ()
     """The CIDRs of the old object, which an earlier release may have accepted."""

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
 from typing import Final
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import STATUS, FieldPath
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
@@ -48,7 +48,7 @@ _ONE_TYPE: Final = "exactly one of `exactly` or `firstAvailable` is required"
 _UUID: Final = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 
 
-@dataclass
+@record(frozen=False)
 class _ClaimScope(Scope):
     requests: set[str]
     """The names of the claim's requests, and of its subrequests as ``request/subrequest``."""

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from typing import Final
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.storage.sqlite.queries import Row, make_row
 from crdkit.apiserver.storage.types import ABSENT, Change, Conflict, Entry, Precondition, Revision
 
@@ -18,7 +18,7 @@ SIZE: Final = 8 * 1024 * 1024
 """Limits on a batch, in writes and in bytes of values."""
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class Write:
     """A put or delete that is waiting to be committed to SQLite. Its caller awaits ``future`` for the new revision."""
 
@@ -30,7 +30,7 @@ class Write:
     future: asyncio.Future[Revision]
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class _Rejection:
     """A write that lost its compare-and-swap because ``key`` was at revision ``actual``, not the expected one."""
 

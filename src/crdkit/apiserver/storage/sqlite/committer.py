@@ -10,19 +10,19 @@ import asyncio
 import sqlite3
 import threading
 from collections.abc import Callable
-from dataclasses import dataclass
 from pathlib import Path
 from queue import SimpleQueue
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.storage.sqlite import queries
 from crdkit.apiserver.storage.sqlite.batches import Batch
 from crdkit.apiserver.storage.sqlite.connections import storage_error
 from crdkit.apiserver.storage.types import Revision
 
 
-@dataclass(slots=True, eq=False)
+@record(frozen=False, eq=False)
 class Job:
     """A maintenance task, such as compaction, to run on the SQLite write connection between two transactions."""
 

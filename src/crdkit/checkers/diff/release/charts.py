@@ -13,11 +13,11 @@ It ignores all other hooks and the ``crds`` directory. The delete policy of a ho
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from pathlib import PurePosixPath
 from typing import Final
 
 from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.checkers.diff.changes import Change, Verdict
@@ -30,7 +30,7 @@ _RESOURCE_POLICY: Final = "helm.sh/resource-policy"
 _DIRECTORIES: Final = ("crds", "templates")
 
 
-@dataclass(frozen=True)
+@record
 class ChartUpgrade:
     """The manifests of the CRD ``name`` in the ``old`` and the ``new`` version of one chart. Either may have none.
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable
-from dataclasses import dataclass
 from typing import NamedTuple
 
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.diff.changes import Change
 
@@ -28,7 +28,7 @@ class Place(NamedTuple):
         return f"{self.heading}: {format_path(self.path)}" if self.path else self.heading
 
 
-@dataclass(frozen=True)
+@record
 class Entry:
     """The ``changes`` that a report shows as one, since they are the same change at different places."""
 

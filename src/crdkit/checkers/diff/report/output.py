@@ -5,12 +5,13 @@ from __future__ import annotations
 import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict
 from itertools import dropwhile, groupby, takewhile
 from typing import Final
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, format_path
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.diff.changes import Change, Proof, Verdict
 from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
@@ -35,7 +36,7 @@ _SEVERAL_CRDS: Final = "Several CRDs"
 """A heading that sorts before the names of CRDs, which are in lower case."""
 
 
-@dataclass(frozen=True)
+@record
 class DiffReport:
     """The result of ``crdkit diff``: the manifests of the compared CRDs by name, and a change for each place.
 
@@ -47,7 +48,7 @@ class DiffReport:
     objects: ObjectReport | None = None
     ignored: int = 0
     """The number of places that filters or a baseline left out."""
-    fail_on: FailOn = FailOn()  # noqa: RUF009 (a tuple)
+    fail_on: FailOn = FailOn()
     unchecked: Sequence[Finding] = ()
     """With ``--fail-on unchecked``, the errors about input that was skipped or not rendered."""
 

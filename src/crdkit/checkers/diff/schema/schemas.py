@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Final
 
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, STATUS, FieldPath, Step, Wildcard
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.diff.changes import Aspect, Difference, Probe, Verdict, compatible_if
@@ -43,7 +44,7 @@ def type_name(schema: Structural) -> str:
     return "int-or-string" if schema.int_or_string else schema.type or "any"
 
 
-@dataclass
+@record(frozen=False)
 class _Comparison:
     """Compares the old and the new schema of the field at ``path``, and of everything nested in it.
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import field
 from itertools import pairwise
 from typing import Final, NamedTuple
 
@@ -11,6 +11,7 @@ from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
@@ -40,7 +41,7 @@ class Failure(NamedTuple):
     message: str
 
 
-@dataclass
+@record(frozen=False)
 class RoundTripResult:
     """The results of converting one object along a `RoundTrip`."""
 

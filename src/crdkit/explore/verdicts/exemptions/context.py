@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule
 
 
-@dataclass(frozen=True)
+@record
 class Context:
     """A comparison, and what the user has said."""
 

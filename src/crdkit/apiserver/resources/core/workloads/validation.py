@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 from typing import Final
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT, STATUS, FieldPath
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.error_values import error_value
@@ -19,7 +19,7 @@ from crdkit.apiserver.resources.core.pod.template import validate_template
 _SELECTOR_TYPE: Final = "*meta.v1.LabelSelector"
 
 
-@dataclass
+@record(frozen=False)
 class WorkloadScope(SpecScope):
     """The context of the checks of a workload's spec, including whether the cluster allows privileged containers."""
 

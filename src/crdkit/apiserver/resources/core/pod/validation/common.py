@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import cached_property
 from typing import Final
 
@@ -11,6 +11,7 @@ from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.builtin.checks import MAX_INT32, between, invalid_if, one_of
 from crdkit.apiserver.resources.builtin.rules import Check, Scope, all_of
@@ -24,7 +25,7 @@ TRIMMED_IMAGE: Final = invalid_if(
 )
 
 
-@dataclass
+@record(frozen=False, slots=False)
 class PodScope(Scope):
     """The context passed to every check of a Pod or pod template, so that it can look at the rest of the spec.
 
