@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
+import atexit
 import json
-import subprocess
-import sys
 import tempfile
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from typing import Final
 
-from scripts.compat.case_files import BASE_VERSION, CASES, Recordings, kubectl_keys, recordings_by_key
+from scripts.compat.case_files import BASE_VERSION, CASES, Recordings, kubectl_keys, load_cases, recordings_by_key
 from scripts.compat.known_failures import known_failures
+from scripts.compat.runner import Target, run_cases
 from tests.support import ROOT
 from tests.support.programs import KUBECTL_VERSIONS
 from tests.support.server_process import server_process
@@ -119,28 +120,21 @@ def replay(run: Run, cases: Collection[str]) -> dict[str, bool]:
     # The recorded kube-controller-manager ran without its root CA publisher.
     options.append("--no-publish-root-ca" if run.area in WITH_CONTROLLERS else "--no-controllers")
     options += SERVER_FLAGS.get((run.kube, run.area), ())
-    with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options) as server:
-        command = [
-            sys.executable,
-            "-m",
-            "scripts.compat.replay_area",
-            server.url,
-            server.kubeconfig,
-            run.kube,
-            run.area,
-        ]
-        result = subprocess.run(
-            [*command, str(run.kubectl or "")],
-            input="\n".join(cases),
-            cwd=ROOT,
-            capture_output=True,
-            text=True,
-            timeout=900,
-            check=False,
-        )
-    assert result.returncode == 0, result.stderr[-4000:]
-    matches = json.loads(result.stdout)
+    with server_process(Path(_data_directory().name), *options) as server:
+        # The sleeps in that area wait for kube-apiserver to publish a CRD in discovery and OpenAPI. crdkit needs none.
+        sleeps = run.area != "kubectl"
+        target = Target(server.url, "admintoken", server.kubeconfig, kubectl=str(run.kubectl or ""), sleeps=sleeps)
+        results = run_cases(target, list(load_cases(CASES, run.area, keys=cases)))
+    matches = {case.key: not case.mismatch(run.kube, actual) for case, actual in results.items()}
     return {case: matches.get(case, False) for case in cases}
+
+
+@cache
+def _data_directory() -> tempfile.TemporaryDirectory[str]:
+    """Return the directory in which this process's servers find their certificates, so that only one generates them."""
+    directory = tempfile.TemporaryDirectory()
+    atexit.register(directory.cleanup)
+    return directory
 
 
 def replay_with_retries(run: Run, cases: Collection[str]) -> dict[str, bool]:
