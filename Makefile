@@ -3,12 +3,14 @@ VENV   := .venv
 BIN    := $(VENV)/bin
 STAMP  := $(VENV)/.installed
 LOCK   := requirements-dev.lock
-PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
-# Four workers even on two cores, because many tests wait for other processes. The tests of `make test` wait
-# less, so three workers keep both cores busy.
+PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile
+# More workers than cores, because tests wait for other processes: those of `make test` a little, the slow ones a lot.
 PYTEST := pytest -n 4 --dist worksteal
+QUEUE  := pytest -n 6 --dist loadgroup --no-loadscope-reorder
 PASSED := build/passed-tests.txt
-# make test COVERAGE=FILE lists the lines that the tests did not run. It does not follow subprocesses, unlike make coverage.
+# make test COVERAGE=FILE lists the lines that the tests did not run, and fails if they ran less than FLOOR percent.
+# It does not follow subprocesses, unlike make coverage.
+FLOOR  := 90
 MEASURE = python -m $(if $(COVERAGE),slipcover --source src/crdkit --out '$(COVERAGE)' -m)
 EXTRAS := etcd,upgrade
 SHARED ?= ../shared
@@ -29,13 +31,16 @@ help: ## List the targets
 test: $(STAMP) $(if $(COVERAGE),$(VENV)/.coverage) ## Lint, check types and run the tests that are not slow, with the programs that this machine has
 	$(MAKE) --no-print-directory --jobs=2 types lint helm $(VENV)/.cached
 	$(BIN)/$(MEASURE) $(PYTEST) -n 3 -m 'not slow' --write-passed=$(PASSED)
+ifdef COVERAGE
+	@awk '$$1 == "(summary)" {share = $$4} END {print "The tests ran " share "% of the lines, and must run $(FLOOR)%."; exit share < $(FLOOR)}' '$(COVERAGE)'
+endif
 
 test-all: test ## Do the same, then install the programs that the tests use and run the rest; needs micromamba
 	$(MAKE) --no-print-directory test-remaining
 
 test-remaining: $(STAMP) tools ## Install those programs, and run the tests that did not pass in the last make test
 	$(MAKE) --no-print-directory console/node_modules
-	$(BIN)/$(PYTEST) --deselect-passed=$(PASSED)
+	$(BIN)/$(QUEUE) --deselect-passed=$(PASSED)
 
 lint: $(STAMP) ## Check style, formatting and import contracts
 	$(BIN)/ruff check
@@ -51,7 +56,7 @@ docs: $(VENV)/.docs ## Build the documentation site in build/site; a broken link
 	@echo "Open build/site/index.html. For excerpts in search results, serve it: python3 -m http.server -b 127.0.0.1 -d build/site"
 
 quick-starts: $(STAMP) ## Follow each quick start in a fresh copy of the repository, including installation
-	CRDKIT_DOCS_INSTALL=1 PIP_COMPILE=0 $(BIN)/$(PYTEST) tests/docs -k quick-starts
+	$(BIN)/pytest tests/docs/test_quick_starts.py
 
 console: console/node_modules ## Format and rebuild the web console's front end; needs Node
 	cd console && npm run --silent format && npm run --silent build

@@ -15,7 +15,7 @@ pytest.register_assert_rewrite("tests.support", "scripts")
 
 from tests.support.etcd import Etcd, running  # noqa: E402 (its assertions must be rewritten too)
 
-pytest_plugins = ["tests.support.skips"]
+pytest_plugins = ["tests.support.longest_first", "tests.support.skips"]
 
 # Many container images turn bytecode caching off. Each of the hundreds of subprocesses would then compile crdkit again.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
