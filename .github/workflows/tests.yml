@@ -14,13 +14,19 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # A newcomer's first command, on a machine that has only some of the programs.
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 20
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.11", "3.12", "3.13", "3.14"]
+        include:
+          - {python: "3.11", make: test COVERAGE=build/coverage.txt}
+          - {python: "3.11", make: test-lowest}
+          - {python: "3.12", make: test}
+          - {python: "3.13", make: test}
+          - {python: "3.14", make: test}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -28,20 +34,24 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: ${{ matrix.python }}
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: examples/go-operator/go.mod
-          cache-dependency-path: examples/go-operator/go.mod
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # Ubuntu 24.04 restricts unprivileged user namespaces. .ci/run fails if the isolation tests are skipped.
-      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: bash .ci/run
+      - run: make ${{ matrix.make }}
 
-  lowest-dependencies:
+  # Every test, with all programs, on one Python. The job smoke runs tests/smoke.
+  all-tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        tests:
+          - tests/compat tests/differential
+          - tests/docs tests/explore
+          - >-
+            --ignore=tests/compat --ignore=tests/differential
+            --ignore=tests/docs --ignore=tests/explore --ignore=tests/smoke
     steps:
       - uses: actions/checkout@v6
         with:
@@ -49,7 +59,33 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
-      - run: make test-lowest
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: examples/go-operator/go.mod
+          cache-dependency-path: examples/go-operator/go.mod
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # Ubuntu 24.04 restricts unprivileged user namespaces, which --require-programs insists on.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: make test-remaining
+        env:
+          PYTEST_ADDOPTS: --require-programs -rfEs ${{ matrix.tests }}
+
+  docs-and-scripts:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: make tools lint-workflows console-check docs
 
   dist:
     runs-on: ubuntu-24.04

@@ -1,4 +1,4 @@
-name: Newest dependencies
+name: Long checks
 
 on:
   schedule:
@@ -9,14 +9,29 @@ permissions:
   contents: read
 
 jobs:
-  test:
+  check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {python: "3.14", make: test-newest}
+          - {python: "3.11", make: tools compat}
+          - {python: "3.11", make: differential}
+          - {python: "3.11", make: differential-gitops}
+          - {python: "3.11", make: fuzz}
+          - {python: "3.11", make: soak}
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.14"
-      - run: make test-newest
+          python-version: ${{ matrix.python }}
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # Ubuntu 24.04 restricts unprivileged user namespaces, which differential-gitops needs.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: make ${{ matrix.make }}
