@@ -39,9 +39,9 @@ def _location(error: BaseException) -> tuple[str, int] | None:
 
     That is the deepest traceback frame in the function's own file, so frames in libraries are skipped.
     """
-    frames = traceback.extract_tb(error.__traceback__)[1:]
-    own = [frame for frame in frames if frame.filename == frames[0].filename != json.__file__]
-    return (own[-1].filename, own[-1].lineno or 1) if own else None
+    places = [(frame.f_code.co_filename, line or 1) for frame, line in traceback.walk_tb(error.__traceback__)][1:]
+    own = [(file, line) for file, line in places if file == places[0][0] != json.__file__]
+    return own[-1] if own else None
 
 
 class FunctionConverter:
