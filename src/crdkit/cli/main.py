@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import importlib
 import io
 import logging
@@ -20,8 +19,6 @@ from crdkit.checkers.report import escaping
 from crdkit.cli import options
 
 _EXIT_SECONDS: Final = 2.0
-_GC_THRESHOLD: Final = 200_000
-"""The allocations between garbage collections. At the default, a command collects a hundred times as it imports."""
 SECTIONS: Final = {
     "Run a server": {
         "serve": "Run the API server.",
@@ -107,7 +104,6 @@ class _LazyGroup(click.Group):
     def __call__(self, *args: Any, **kwargs: Any) -> Any:
         """Run a command as the main program of the process."""
         sys.excepthook = _print_traceback
-        gc.set_threshold(_GC_THRESHOLD)
         self._is_interrupted = False
         try:
             return super().__call__(*args, **kwargs)
