@@ -26,7 +26,7 @@ from crdkit.testing.errors import Denied, WaitTimeout
 from crdkit.testing.webhook_router import ReviewFunction, Route
 
 
-@record(frozen=False)
+@record(frozen=False, slots=False)
 class AdmissionRequest:
     """The request passed to a function registered with ``server.webhooks.validate`` or ``server.webhooks.mutate``.
 
@@ -47,7 +47,7 @@ class AdmissionRequest:
 AdmissionFunction: TypeAlias = Callable[[AdmissionRequest], Any]
 
 
-@record
+@record(slots=False)
 class WebhookEndpoint:
     """Where to run your own webhook server in a test, as returned by ``server.webhooks.service``.
 

@@ -36,7 +36,7 @@ _REASONS: Final = {
 }
 
 
-@record(frozen=False, eq=False)
+@record(frozen=False, eq=False, slots=False)
 class Fault:
     """An error, delay or dropped response to inject into the next ``times`` matching requests (None for all).
 
