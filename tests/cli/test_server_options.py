@@ -20,7 +20,6 @@ from tests.support.server_process import server_process
         ("--disable-admission-plugins=Typo", "are unknown: Typo"),
         ("--disable-admission-plugins=MutatingAdmissionWebhook", "cannot be disabled"),
         ("--enable-admission-plugins=EventRateLimit", "are not implemented: EventRateLimit"),
-        (f"--service-account-key-file={__file__}", "no RSA or ECDSA key found"),
     ],
 )
 def test_invalid_values_are_reported(option: str, message: str, tmp_path: Path) -> None:

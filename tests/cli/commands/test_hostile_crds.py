@@ -11,12 +11,15 @@ from contextlib import contextmanager, suppress
 from functools import reduce
 from pathlib import Path
 
+import psutil
 import pytest
 
 from tests.support.checkers.conversions import SIZE, by_spec, crd_with
 from tests.support.checkers.widgets import array, integer, mapping, string, struct, widget
 from tests.support.cli.diff import run, write
 from tests.support.conversion_webhook import conversion_webhook
+
+resource = pytest.importorskip("resource", reason="needs Unix")
 
 TIMEOUT = 60
 FUNCTIONS = """
@@ -125,6 +128,20 @@ def finish(arguments, setup=""):
     return process.returncode, output
 
 
+def run_bounded(arguments):
+    """Run crdkit in this process, with the limits on memory and time that `finish` has."""
+    limits = resource.getrlimit(resource.RLIMIT_DATA)
+    if sys.platform == "linux":
+        resource.setrlimit(resource.RLIMIT_DATA, (psutil.Process().memory_info().data + 2**31, limits[1]))
+    deadline = time.monotonic() + TIMEOUT
+    try:
+        result = run(arguments)
+    finally:
+        resource.setrlimit(resource.RLIMIT_DATA, limits)
+    assert time.monotonic() < deadline
+    return result
+
+
 def wait_until_started():
     deadline = time.monotonic() + TIMEOUT
     while not Path("started").exists():
@@ -161,7 +178,7 @@ def requiring(schema, *names):
 def test_a_schema_that_needs_huge_values_ends_without_a_pass(name, arguments, text):
     write("crd.json", requiring(OVERSIZED[name]))
     write("new.json", requiring(OVERSIZED[name], "other"))
-    result = run(arguments)
+    result = run_bounded(arguments)
     assert (result.exit_code, text in result.output) == (1, True), result.output
 
 
@@ -177,7 +194,7 @@ def test_defaults_that_make_an_object_too_large_cause_no_traceback():
 def test_the_fields_beside_a_huge_one_are_tested():
     spec = struct({"huge": OVERSIZED["minItems"], "size": integer()})
     write("crd.json", crd_with(spec, spec))
-    result = run("versions test crd.json")
+    result = run_bounded("versions test crd.json")
     assert result.exit_code == 0
     assert "not exercised in widgets.example.com: v1 spec.huge[*], v2 spec.huge[*]\n" in result.output
 
@@ -186,7 +203,7 @@ def test_the_fields_beside_a_huge_one_are_tested():
 def test_the_time_limit_ends_the_test_of_a_huge_crd_without_a_pass(fields, versions):
     spec = struct({f"field{number}": string() for number in range(fields)})
     write("crd.json", crd_with(*[spec] * versions))
-    result = run("versions test crd.json --time-limit 100ms")
+    result = run_bounded("versions test crd.json --time-limit 100ms")
     assert (result.exit_code != 0, "the time limit" in result.output) == (True, True), result.output
 
 

@@ -168,6 +168,7 @@ def test_invalid_options_are_reported(tmp_path: Path, options: list[str], messag
             ["--port", "0", "--client-ca-file", "{tmp}/broken.csv"],
             "cannot serve: {tmp}/broken.csv: no PEM certificates found",
         ),
+        (["--port", "0", "--service-account-key-file", "{tmp}/broken.csv"], "no RSA or ECDSA key found"),
     ],
 )
 def test_startup_errors_have_no_traceback(tmp_path: Path, options: list[str], message: str) -> None:

@@ -16,7 +16,10 @@ TOO_LOW = "spec.replicas: Invalid value: 0: spec.replicas in body should be grea
 
 
 def crdkit(*arguments: str | Path, stdin: str | None = None) -> Result:
-    """Run a command, and undo the changes that ``serve`` and ``explore`` make to the process before they fail."""
+    """Run a command, and undo the changes that ``serve`` and ``explore`` make to the process before they fail.
+
+    A command that gets as far as starting a server needs a process of its own.
+    """
     handlers = {number: signal.getsignal(number) for number in signal.Signals}
     try:
         return CliRunner().invoke(main, [str(argument) for argument in arguments], input=stdin, catch_exceptions=False)
