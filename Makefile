@@ -141,7 +141,8 @@ check-macos: $(STAMP) ## Check the types as on macOS, and that all dependencies 
 			--python-platform aarch64-apple-darwin --python-version $$python >/dev/null || exit; \
 	done
 
-lock: ## Update the lock files after changing dependencies in pyproject.toml
+lock: $(BIN)/python ## Update the lock files after changing dependencies in pyproject.toml
+	$(PIP) --constraint $(LOCK) uv
 	$(BIN)/uv pip compile --quiet --universal --python-version 3.11 --no-annotate --custom-compile-command 'make lock' \
 		pyproject.toml --all-extras --group dev --group clients --group coverage --group docs --output-file $(LOCK)
 	$(BIN)/uv pip compile --quiet --universal --python-version 3.13 --no-annotate --custom-compile-command 'make lock' \
