@@ -11,6 +11,7 @@ from contextlib import suppress
 import pytest
 
 from crdkit.checkers import limits
+from crdkit.system.base import handling
 from crdkit.system.windows import Windows
 
 
@@ -62,3 +63,18 @@ def test_other_threads_run_without_limits():
 
     with ThreadPoolExecutor() as pool:
         assert pool.submit(limits.run_interruptibly, work()).result() == sys.platform
+
+
+def test_ctrl_c_just_before_a_future_completes_logs_no_error(caplog):
+    def complete(future):
+        signal.raise_signal(signal.SIGINT)
+        future.set_result(None)
+
+    async def wait():
+        future = asyncio.get_running_loop().create_future()
+        future.get_loop().call_soon(complete, future)
+        await future
+
+    with handling(signal.SIGINT, signal.default_int_handler), pytest.raises(KeyboardInterrupt):
+        limits.run_interruptibly(wait())
+    assert caplog.records == []

@@ -92,6 +92,7 @@ def run_interruptibly(coroutine: Coroutine[Any, Any, _Result]) -> _Result:
     def interrupt(_number: int, frame: FrameType | None) -> None:
         nonlocal is_interrupted
         is_interrupted = True
+        loop.set_exception_handler(_report_unless_cancelled_meanwhile)
         for task in asyncio.all_tasks(loop):
             task.cancel()
         loop.call_soon_threadsafe(lambda: None)  # This wakes the loop.
@@ -111,3 +112,9 @@ def run_interruptibly(coroutine: Coroutine[Any, Any, _Result]) -> _Result:
         finally:
             if is_interrupted:
                 raise KeyboardInterrupt
+
+
+def _report_unless_cancelled_meanwhile(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    """Report an error in a callback, unless Ctrl-C has cancelled a future just before the callback completed it."""
+    if not isinstance(context.get("exception"), asyncio.InvalidStateError):
+        loop.default_exception_handler(context)
