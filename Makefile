@@ -30,7 +30,7 @@ help: ## List the targets
 
 test: $(STAMP) $(if $(COVERAGE),$(VENV)/.coverage) ## Lint, check types and run the tests that are not slow, with the programs that this machine has
 	$(MAKE) --no-print-directory --jobs=2 types lint helm $(VENV)/.cached
-	$(BIN)/$(MEASURE) $(PYTEST) -n 3 -m 'not slow' --write-passed=$(PASSED)
+	$(BIN)/$(MEASURE) $(PYTEST) -n 3 -m 'not slow' $(if $(COVERAGE),-p tests.immediate_coverage) --write-passed=$(PASSED)
 ifdef COVERAGE
 	@awk '$$1 == "(summary)" {share = $$4} END {print "The tests ran " share "% of the lines, and must run $(FLOOR)%."; exit share < $(FLOOR)}' '$(COVERAGE)'
 endif
