@@ -41,7 +41,7 @@ def clone(tmp_path_factory: pytest.TempPathFactory) -> Clone:
     return Clone(tmp_path_factory.mktemp("clone"))
 
 
-# The pages that install the fewest packages run first, so that they cannot rely on those of the others.
+# A page can use the packages of the pages before it, so those that install the fewest run first.
 @pytest.mark.parametrize("page", sorted(QUICK_STARTS, key=lambda page: len(installation(page).split())))
 def test_quick_start(page: str, clone: Clone, tmp_path: Path) -> None:
     with reader_terminal(tmp_path) as terminal:

@@ -129,7 +129,7 @@ def finish(arguments, setup=""):
 
 
 def run_bounded(arguments):
-    """Run crdkit in this process, with the limits on memory and time that `finish` has."""
+    """Run crdkit in this process with 2 GiB of additional memory, and check afterwards that it ended in time."""
     limits = resource.getrlimit(resource.RLIMIT_DATA)
     if sys.platform == "linux":
         resource.setrlimit(resource.RLIMIT_DATA, (psutil.Process().memory_info().data + 2**31, limits[1]))

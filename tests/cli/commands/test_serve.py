@@ -1,4 +1,4 @@
-"""``crdkit serve`` as a process."""
+"""``crdkit serve`` as a process, and the options that it rejects before it starts."""
 
 from __future__ import annotations
 
