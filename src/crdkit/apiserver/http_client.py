@@ -45,14 +45,20 @@ class _Stream:
     """Adapts asyncio's streams to ``httpcore2.AsyncNetworkStream``, for one request. It sets no timeouts."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, allowed_bytes: float) -> None:
-        self.writer = writer
         self.allowed_bytes = allowed_bytes
         self.received_bytes = 0
         self.beginning = b""
         self.is_at_eof = False
         self.is_closed = False
         self._reader = reader
+        self._writer = writer
         self._unsent: list[bytes] = []
+
+    async def start_unverified_tls(self) -> None:
+        tcp_transport = self._writer.transport
+        await self._writer.start_tls(unverified_tls_context())
+        # A full reader must pause TCP. Newer Pythons pause TLS instead, which loses its buffer if the server closes.
+        self._reader._transport = tcp_transport  # type: ignore[attr-defined]  # noqa: SLF001
 
     async def write(self, buffer: bytes, timeout: float | None = None) -> None:  # noqa: ASYNC109
         self._unsent.append(buffer)  # The headers and the body are sent together.
@@ -74,9 +80,9 @@ class _Stream:
         return data
 
     def _send(self) -> None:
-        if self.writer.is_closing():
+        if self._writer.is_closing():
             raise ConnectionError("EOF")
-        self.writer.write(b"".join(self._unsent))
+        self._writer.write(b"".join(self._unsent))
         self._unsent.clear()
 
     async def aclose(self) -> None:
@@ -119,7 +125,7 @@ class Exchange:
 
     async def start_tls(self) -> None:
         """Encrypt the connection. Like a kubelet and kube-apiserver, this does not verify a pod's certificate."""
-        await self._stream.writer.start_tls(unverified_tls_context())
+        await self._stream.start_unverified_tls()
 
     async def send(
         self,
