@@ -4,7 +4,6 @@ import json
 import ssl
 import urllib.error
 import urllib.request
-from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -59,7 +58,11 @@ def send_requests(url: str) -> None:
         content_type = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": f"Bearer {user}token", "User-Agent": "probe", "Content-Type": content_type}
         request = urllib.request.Request(url + path, body and json.dumps(body).encode(), headers, method=method)
-        with suppress(urllib.error.HTTPError), urllib.request.urlopen(request, context=context) as response:
+        try:
+            response = urllib.request.urlopen(request, context=context)
+        except urllib.error.HTTPError as error:
+            response = error
+        with response:
             response.read()
 
 
