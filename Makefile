@@ -6,7 +6,7 @@ LOCK   := requirements-dev.lock
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile
 # More workers than cores, because tests wait for other processes: those of `make test` a little, the slow ones a lot.
 PYTEST := pytest -n 4 --dist worksteal
-QUEUE  := pytest -n 6 --dist loadgroup --no-loadscope-reorder
+QUEUE  := pytest -n 6 --dist loadgroup --no-loadscope-reorder --max-worker-restart 2
 PASSED := build/passed-tests.txt
 # make test COVERAGE=FILE lists the lines that the tests did not run, and fails if they ran less than FLOOR percent.
 # It does not follow subprocesses, unlike make coverage.
