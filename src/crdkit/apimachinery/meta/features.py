@@ -1,7 +1,7 @@
 """Every behaviour that differs between Kubernetes releases. Test for one with ``kube.has(Feature.WATCH_LIST)``.
 
-No other module compares versions. To support a new release, add it to `version` and add its changes here. The built-in
-kinds, fields and feature gates of each release are in the data files of `crdkit.apimachinery.scheme`.
+No other module compares versions. The built-in kinds, fields and feature gates of each release are in the data files
+of `crdkit.apimachinery.scheme`. ``docs/development/releases.md`` describes how to add a release.
 """
 
 from __future__ import annotations
@@ -9,11 +9,31 @@ from __future__ import annotations
 import enum
 from typing import Final, NamedTuple
 
+Release = tuple[int, ...]
+"""The numbers of a release, such as ``(1, 36)`` or ``(1, 36, 3)``."""
+
+
+class Change:
+    """The releases that first had a change to Kubernetes, oldest first, such as ``"1.35.4 1.36.1 1.37"``.
+
+    Every release from the last one on has the change. Each other one is a backport, which only the later patch
+    releases of the same minor release have too.
+    """
+
+    def __init__(self, releases: str) -> None:
+        *self._backports, self._first = (tuple(map(int, release.split("."))) for release in releases.split())
+
+    def is_in(self, release: Release) -> bool:
+        """Return whether a release has the change."""
+        if release >= self._first:
+            return True
+        return any(release[:2] == backport[:2] and release >= backport for backport in self._backports)
+
 
 class Feature(enum.Enum):
     """A behaviour of kube-apiserver that only some Kubernetes releases have.
 
-    Each member gives the first release that has it, a description and, optionally, the release that removed it.
+    Each member gives the `Change` that added the behaviour, a description and, optionally, the one that removed it.
     """
 
     # Error messages
@@ -122,7 +142,7 @@ class Feature(enum.Enum):
     STATUS_RESETS_ALL_VERSIONS = "1.35", "The reset fields of /status cover managers of every CRD version."
     STATUS_RESETS_METADATA = "1.36", "Writers of a custom resource's /status do not own metadata fields."
     CRD_STATUS_TRACKS_METADATA = "1.36", "Writers of a CRD's /status own the metadata fields that they change."
-    APPLY_KEEPS_EMPTY_CONTAINERS = "1.36", "A map or list emptied by an apply does not become null.", "1.37"
+    APPLY_KEEPS_EMPTY_CONTAINERS = "1.36", "A map or list emptied by an apply does not become null.", "1.36.3"
     APPLY_ERRORS_SAY_PATCH = "1.37", "Errors in decoding an applied body call it a patch instead of YAML."
 
     # Admission and authorization
@@ -135,10 +155,16 @@ class Feature(enum.Enum):
     STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."
     STATIC_ADMISSION_NAMES_REJECTED = "1.37", "Names reserved for manifest-based admission are rejected on create."
 
-    def __init__(self, release: str, description: str, removed_in: str = "") -> None:
-        self.since = tuple(map(int, release.split(".")))
-        self.before = tuple(map(int, removed_in.split("."))) if removed_in else None
+    def __init__(self, added_in: str, description: str, removed_in: str = "") -> None:
+        self._added = Change(added_in)
+        self._removed = Change(removed_in) if removed_in else None
         self.description = description
+
+    def is_default_in(self, release: Release) -> bool:
+        """Return whether a release has the feature if no feature gate is changed."""
+        if self._removed is not None and self._removed.is_in(release):
+            return False
+        return self._added.is_in(release)
 
 
 GATES: Final = {

@@ -3,38 +3,51 @@
 from __future__ import annotations
 
 import re
+import warnings
+from collections.abc import Callable
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.features import GATES, SCHEME_NAMES, Feature, SchemeNames
 
+_VERSION: Final = r"v?([0-9]{1,9})\.([0-9]{1,9})(?:\.(?:x|([0-9]{1,9})(?:[-+][0-9A-Za-z.+-]+)?))?"
+
 
 class KubeVersion(NamedTuple):
-    """A Kubernetes minor release whose behaviour crdkit emulates, such as ``KubeVersion(1, 34)``.
+    """A Kubernetes release whose behaviour crdkit emulates, such as ``KubeVersion(1, 34, 3)``.
 
-    `scheme.runtime_config.configure` returns one whose feature gates or APIs differ from the defaults.
+    ``KubeVersion(1, 34)`` is 1.34.0, whereas ``KubeVersion.parse("1.34")`` is the newest patch release that crdkit
+    knows. ``str()`` gives the minor release.
     """
 
     major: int
     minor: int
+    patch: int = 0
     flipped_gates: frozenset[str] = frozenset()
     """The feature gates that have the opposite of their default value."""
     apis: frozenset[tuple[str, bool]] = frozenset()
     """The resources that ``--runtime-config`` turns on or off, such as ``("batch/v1/jobs", True)``."""
-    patch: int = 0
-    """The patch level that the server reports. It changes no behaviour."""
+    in_place_of: str = ""
+    """The release that was asked for, such as ``1.99``, if crdkit does not know it and emulates this one instead."""
 
     def __str__(self) -> str:
         return f"{self.major}.{self.minor}"
 
     @property
+    def release(self) -> str:
+        """The full number of the release, such as ``1.34.3``."""
+        return f"{self}.{self.patch}"
+
+    @property
     def git_version(self) -> str:
         """The version as a server reports it and as charts see it, such as ``v1.34.3``."""
-        return f"v{self}.{self.patch}"
+        return f"v{self.release}"
 
     def has(self, feature: Feature) -> bool:
         """Return whether this release, with its feature gates, has the feature."""
-        by_default = self >= feature.since and (feature.before is None or self < feature.before)
-        return by_default != (GATES.get(feature) in self.flipped_gates) if self.flipped_gates else by_default
+        by_default = feature.is_default_in(self[:3])
+        if self.flipped_gates and GATES.get(feature) in self.flipped_gates:
+            return not by_default
+        return by_default
 
     @property
     def scheme_names(self) -> SchemeNames:
@@ -47,20 +60,40 @@ class KubeVersion(NamedTuple):
         return KubeVersion(self.major, self.minor - 1)
 
     @classmethod
-    def parse(cls, value: str) -> KubeVersion:
-        """Parse ``1.34``, ``v1.34.3`` or ``1.34.x``. Raises `ValueError` if unsupported."""
-        match = re.fullmatch(r"v?([0-9]+\.[0-9]+)(?:\.(?:x|([0-9]{1,9})(?:[-+][0-9A-Za-z.+-]+)?))?", value)
-        for version in SUPPORTED:
-            if match and match[1] == str(version):
-                return version._replace(patch=int(match[2] or 0))
-        supported = ", ".join(str(version) for version in SUPPORTED)
-        raise ValueError(f"unsupported Kubernetes version {value!r}: supported versions are {supported}")
+    def parse(cls, value: str | KubeVersion, warn: Callable[[str], object] = warnings.warn) -> KubeVersion:
+        """Return the release that crdkit emulates for a version such as ``1.34``, ``1.34.x`` or ``v1.34.3``.
+
+        A version without a patch number means the newest patch release that crdkit knows. For an unknown release,
+        the result is the nearest known one, and ``warn`` is called with a message that names both. Raises
+        `ValueError` if ``value`` is not a version.
+        """
+        if isinstance(value, KubeVersion):
+            known = cls.parse(value.release, warn)
+            return known._replace(flipped_gates=value.flipped_gates, apis=value.apis) if known.in_place_of else value
+        if not (match := re.fullmatch(_VERSION, value)):
+            raise ValueError(f"{value!r} is not a Kubernetes version, such as {DEFAULT} or {DEFAULT.release}")
+        wanted = tuple(int(number) for number in match.groups() if number is not None)
+        nearest = _nearest(wanted)
+        if nearest[: len(wanted)] == wanted:
+            return nearest
+        in_place_of = ".".join(map(str, wanted))
+        warn(f"crdkit does not know Kubernetes {in_place_of}, and emulates {nearest.release} instead")
+        return nearest._replace(in_place_of=in_place_of)
 
 
-V1_33: Final = KubeVersion(1, 33)
-V1_34: Final = KubeVersion(1, 34)
-V1_35: Final = KubeVersion(1, 35)
-V1_36: Final = KubeVersion(1, 36)
-V1_37: Final = KubeVersion(1, 37)
+def _nearest(wanted: tuple[int, ...]) -> KubeVersion:
+    """Return the known release that is nearest to a major, a minor and an optional patch number."""
+    for kube in SUPPORTED:
+        if kube[:2] == wanted[:2]:
+            return kube._replace(patch=min((kube.patch, *wanted[2:])))
+    return SUPPORTED[0] if wanted < SUPPORTED[0][:2] else SUPPORTED[-1]
+
+
+V1_33: Final = KubeVersion(1, 33, 13)
+V1_34: Final = KubeVersion(1, 34, 10)
+V1_35: Final = KubeVersion(1, 35, 8)
+V1_36: Final = KubeVersion(1, 36, 3)
+V1_37: Final = KubeVersion(1, 37, 3)
 SUPPORTED: Final = (V1_33, V1_34, V1_35, V1_36, V1_37)
+"""The newest known patch release of each minor release, oldest first. All earlier patch releases are known too."""
 DEFAULT: Final = V1_36
