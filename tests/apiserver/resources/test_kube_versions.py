@@ -5,7 +5,9 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_35, V1_36, V1_37
+from tests.support.apiserver.objects import Objects
 from tests.support.apiserver.registry import CRDS, MERGE, Api, Json, kiln, kiln_crd
+from tests.support.apiserver.resources import create_errors, resource_of
 
 CRD_NAME = "kilns.example.com"
 on_1_37 = pytest.mark.parametrize("kube", [V1_37], ids=str)
@@ -128,3 +130,56 @@ async def test_pod_template_keeps_certificate_projections_and_drops_alpha_fields
     response = await api.request("create", body=body, of=("", "v1", "podtemplates"), namespace="default")
     (volume,) = response.body["template"]["spec"]["volumes"]
     assert volume["projected"] == {"defaultMode": 0o644, "sources": [{"clusterTrustBundle": bundle}]}
+
+
+TARGET = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "a"}
+
+
+@pytest.mark.parametrize(
+    ("kind", "obj", "path", "detail"),
+    [
+        (
+            "Role",
+            {"rules": [{"apiGroups": [""], "resources": ["pods"]}]},
+            "rules[0].verbs",
+            "verbs must contain at least one value",
+        ),
+        (
+            "autoscaling/v2/HorizontalPodAutoscaler",
+            {"spec": {"scaleTargetRef": TARGET}},
+            "spec.maxReplicas",
+            "must be set and greater than 0",
+        ),
+        (
+            "ValidatingAdmissionPolicyBinding",
+            {"spec": {"policyName": "a"}},
+            "spec.validationActions",
+            "at least one validation action is required",
+        ),
+    ],
+)
+def test_declarative_validation_omits_details(kind: str, obj: Json, path: str, detail: str) -> None:
+    assert create_errors(kind, obj, V1_36)[0] == f"{path}: Required value: {detail}"
+    assert create_errors(kind, obj, V1_37)[0] == f"{path}: Required value"
+
+
+@on_1_37
+async def test_observed_generation_of_an_autoscaler_condition_is_not_negative(objects: Objects) -> None:
+    await objects.create("HorizontalPodAutoscaler", spec={"scaleTargetRef": TARGET, "maxReplicas": 1})
+    conditions = [{"type": "AbleToScale", "status": "True", "observedGeneration": -1}]
+    response = await objects.patch("HorizontalPodAutoscaler", status={"conditions": conditions})
+    assert response.message == (
+        'HorizontalPodAutoscaler.autoscaling "a" is invalid: status.conditions[0].observedGeneration: '
+        "Invalid value: -1: must be greater than or equal to 0"
+    )
+
+
+@pytest.mark.parametrize(("kube", "code"), [(V1_36, 400), (V1_37, 200)])
+async def test_resource_slices_can_be_selected_by_pool(objects: Objects, code: int) -> None:
+    assert (await objects.request("list", "ResourceSlice", "", query="fieldSelector=spec.pool.name=a")).code == code
+
+
+@pytest.mark.parametrize("kind", ["MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding"])
+def test_storage_version_of_mutating_policies(kind: str) -> None:
+    assert resource_of(kind, V1_36).strategy.kind.stored_as == "admissionregistration.k8s.io/v1beta1"
+    assert resource_of(kind, V1_37).strategy.kind.stored_as == "admissionregistration.k8s.io/v1"

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_33, V1_36
+from crdkit.apimachinery.meta.version import V1_33, V1_36, V1_37, KubeVersion
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.openapi.decl_types import DeclType, schema_decl_type
 from crdkit.cel.openapi.escaping import escape, unescape
@@ -234,3 +234,32 @@ def test_set_of_converted_items_does_not_equal_itself(items: dict, item: object)
     assert Rule(schema, "self == self").value([item]) is False
     assert Rule(schema, "size(self + self)").value([item]) == 2
     assert Rule(schema, "self[0] in self && [self[0]] == self").value([item]) is True
+
+
+@pytest.mark.parametrize(("kube", "expected"), [(V1_36, True), (V1_37, False)])
+@pytest.mark.parametrize("expression", ["self.set == ['a', 'a']", "self.map == [self.map[0], self.map[0]]"])
+def test_equality_with_a_list_that_has_duplicates(kube: KubeVersion, expression: str, expected: bool) -> None:
+    assert Rule(ANY, expression, kube).value({"set": ["a", "b"], "map": [{"k": "a"}, {"k": "b"}]}) is expected
+
+
+@pytest.mark.parametrize(
+    ("items", "values"),
+    [
+        ({"type": "string", "format": "date-time"}, ["2020-01-01T00:00:00Z", "2021-01-01T00:00:00Z"]),
+        ({"type": "string", "format": "duration"}, ["1h", "2h"]),
+        ({"type": "string", "format": "byte"}, ["YQ==", "Yg=="]),
+        ({"type": "number"}, [1, 2.5]),
+    ],
+)
+def test_sets_compare_converted_items_from_1_37(items: dict, values: list[object]) -> None:
+    schema = {"type": "array", "x-kubernetes-list-type": "set", "items": items}
+    assert Rule(schema, "self == self && self + self == [self[1], self[0]]", V1_37).value(values) is True
+
+
+@pytest.mark.parametrize("expression", ["self == self", "size(self + self) == 1"])
+@pytest.mark.parametrize(
+    ("items", "item"), [({"type": "object"}, {}), ({"type": "array", "items": {"type": "integer"}}, [1])]
+)
+def test_set_operations_need_scalars_from_1_37(expression: str, items: dict, item: object) -> None:
+    rule = Rule({"type": "array", "x-kubernetes-list-type": "set", "items": items}, expression, V1_37)
+    assert rule.failure([item]) == "listSet operations are only supported on lists of scalar values"

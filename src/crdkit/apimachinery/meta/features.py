@@ -46,6 +46,7 @@ class Feature(enum.Enum):
     RULE_ERRORS_SHOW_VALUE = "1.35", "A failed validation rule shows the value instead of its type."
     INDEXED_OWNER_ERRORS = "1.37", "Owner reference errors have an index and report empty fields as required."
     REQUIRED_CONDITION_FIELDS = "1.37", "Conditions report empty fields as required, and duplicates by item."
+    DECLARATIVE_REQUIRED_ERRORS = "1.37", "The errors for missing verbs, maxReplicas or actions have no detail."
 
     # CRDs and schemas
     CRD_OBSERVED_GENERATION = "1.36", "The observedGeneration in a CRD's status and conditions is kept."
@@ -54,6 +55,7 @@ class Feature(enum.Enum):
     SYMMETRIC_INTEGER_TOLERANCE = "1.36", "The tolerance for floats that count as integers applies on both sides."
     STRUCTURAL_DOCUMENTATION = "1.36", "Structural schemas keep, and OpenAPI publishes, example and externalDocs."
     UNKNOWN_FORMAT_WARNINGS = "1.34", "Writing a CRD with an unrecognized format returns a warning."
+    FORMAT_WARNINGS_IGNORE_TYPE = "1.34", "Every format but those of strings causes a warning, even int32.", "1.34.1"
     NON_SCALAR_SET_WARNINGS = "1.37", "Writing a CRD with a set of objects or arrays returns a warning."
     CRD_TABLE_COLUMNS = "1.37", "The table of CRDs shows their scope, versions and names."
     MIGRATION_UPDATES_CRD = "1.36", "A storage version migration updates the CRD's conditions and storedVersions."
@@ -70,7 +72,9 @@ class Feature(enum.Enum):
     CEL_BOUNDED_INT_OR_STRING = "1.34", "Cost estimates use the maxLength of an int-or-string field."
     CEL_EMPTY_LAST_INDEX_OF = "1.34", "lastIndexOf on an empty string returns -1 instead of failing."
     CEL_NULL_PROPERTY_EQUALITY = "1.34", "An object with a null property can equal another object."
+    CEL_STRICT_LIST_TYPES = "1.37", "Sets compare CEL values, and no set or map list equals a list with duplicates."
     STRICT_URL_PORTS = "1.36", "A URL's host may contain only one colon (Go 1.26)."
+    STRICT_URL_BRACKETS = "1.33.6 1.34.2", "Brackets in a URL's host may enclose only an IPv6 address (Go 1.24.8)."
 
     # Requests
     OMIT_NULL_CREATION_TIMESTAMP = "1.34", "An unset creationTimestamp is omitted instead of null."
@@ -79,6 +83,8 @@ class Feature(enum.Enum):
     EXACT_LIST_WAITS = "1.34", "A list at an exact future resourceVersion waits for it before failing."
     BAD_DELETE_OPTIONS_ARE_400 = "1.35", "An undecodable DeleteOptions body is 400 instead of 500."
     NOT_FOUND_BEFORE_UID_CHECK = "1.34", "Updating a missing object is 404 even if the request has a UID."
+    UPDATE_WITHOUT_NAMESPACE = "1.37", "An object can be updated after its namespace has been removed."
+    CREATE_ON_UPDATE_WIPES_METADATA = "1.37", "An apply or PUT that creates an object ignores its deletionTimestamp."
     JSON_PATCH_REJECTS_SCALAR_ROOT = (
         "1.35",
         "Replacing the whole document with a scalar fails instead of being ignored.",
@@ -108,15 +114,30 @@ class Feature(enum.Enum):
     POD_LEVEL_RESIZE = "1.36", "Pod-level resources can be resized."
     INIT_CONTAINER_RESIZE = "1.36", "Init containers other than sidecars can be resized."
     STRICT_IP_VALIDATION = "1.36", "Ambiguous IP addresses and CIDRs are rejected instead of causing a warning."
+    TEMPLATE_IMAGE_VOLUME_REFERENCE = "1.37", "An image volume needs a reference in a pod template too."
+    EMPTY_POD_RESOURCES_IGNORED = "1.37", "Empty pod-level resources do not determine the QoS class."
+    LATE_POD_LEVEL_DEFAULTS = "1.37", "Pod-level requests and limits are defaulted after admission, and never dropped."
+    RESIZE_WITH_CLAIMS = "1.37", "A container that uses resource claims can be resized."
+    SELINUX_MOUNT_OPTION = "1.37", "A pod's seLinuxChangePolicy can be MountOption."
+    UNSIGNED_STATUS_UID = "1.37", "The user ID in a container's status can be any unsigned 32-bit integer."
+    STATUS_KEEPS_CLAIMS = "1.37", "A status update that omits the statuses of a pod's resource claims keeps them."
+    BINDING_VALIDATES_NODE_NAME = "1.37", "The target of a Binding must be a valid node name."
+    BINDING_VALIDATES_METADATA = "1.37.3", "A Binding's labels and annotations are validated as those of a pod."
+    FORBIDDEN_EVICTION_CAUSE = "1.37", "An eviction that is forbidden by a budget's pending evictions has a cause."
 
     # Nodes and their policies
     RUNTIME_HANDLER_REQUIRED = "1.36", "An empty RuntimeClass handler is a required value instead of an invalid one."
     QUOTA_LIMIT_WARNINGS = "1.35", "Creating a quota whose requests exceed its limits returns a warning."
+    SCHEDULER_HIDES_TAINTS = "1.34.2", "The message about an unschedulable pod does not name the untolerated taints."
 
     # Workloads and autoscalers
     STATEFUL_SET_VALIDATES_TEMPLATES = "1.34", "The pod spec and claim templates of a StatefulSet are validated."
-    STATEFUL_SET_MAX_UNAVAILABLE = "1.37", "The rolling update of a StatefulSet has maxUnavailable."
+    ON_DELETE_UPDATE_COMPLETES = "1.37", "A StatefulSet's currentRevision advances with the OnDelete strategy too."
+    STATEFUL_SET_IMMUTABLE_FIELDS = "1.37", "Each changed immutable field of a StatefulSet has an error of its own."
     MUTABLE_SUSPENDED_JOBS = "1.36", "A suspended Job's placement and resources may change, even after it has run."
+    JOB_CHANGES_NEED_CONDITION = "1.36", "A Job's template can change only with the Suspended condition.", "1.36.2"
+    JOB_RESUME_RESETS_START_TIME = "1.33.6 1.34.2", "The status update that resumes a Job may change its startTime."
+    JOB_COMPLETES_UNSTARTED = "1.33.3", "A suspended Job with 0 completions can finish without a startTime."
     JOB_START_TIME_WORDING = "1.36", "Changing a Job's startTime is an invalid value instead of a required one."
     HPA_VALIDATES_API_VERSION = "1.34", "The apiVersion of an object that an autoscaler refers to is validated."
     HPA_MAX_REPLICAS_REQUIRED = "1.36", "An autoscaler's maxReplicas of 0 is reported as a required value."
@@ -126,6 +147,7 @@ class Feature(enum.Enum):
     # Networking and storage
     PREFER_SAME_TRAFFIC_DISTRIBUTION = "1.34", "Services can prefer the same zone or node; endpoints have node hints."
     HEADLESS_SERVICE_WARNINGS = "1.34", "Fields that a headless Service ignores cause warnings."
+    HEADLESS_SERVICE_ALWAYS_WARNS = "1.34", "Even a headless Service's sessionAffinity None causes a warning.", "1.34.2"
     PREFER_CLOSE_DEPRECATED = "1.35", "The traffic distribution PreferClose causes a warning."
     EXTERNAL_IPS_DEPRECATED = "1.36", "A Service's externalIPs cause a warning."
     RELAXED_SERVICE_NAMES = "1.36", "The name of a Service may begin with a digit."
@@ -136,6 +158,7 @@ class Feature(enum.Enum):
     DEVICE_ERROR_PATHS = "1.35", "Duplicates are reported at the list item, and invalid map keys at the map."
     SEPARATE_COUNTER_SLICES = "1.35", "Shared counters have ResourceSlices of their own, with other limits."
     DEVICE_TAINT_EFFECT_NONE = "1.35", "A device can have 16 taints instead of 4, and their effect can be None."
+    SLICE_POOL_SELECTOR = "1.37", "ResourceSlices can be selected by spec.pool.name."
 
     # Server-side apply
     PARTIAL_LIST_MAP_KEYS = "1.34", "An item of a map list may omit some of its keys."
@@ -148,6 +171,7 @@ class Feature(enum.Enum):
     # Admission and authorization
     IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
     WEBHOOKS_SKIP_REVIEWS = "1.37", "Admission webhooks are not called for token reviews and access reviews."
+    AUDIT_ALL_POLICY_FAILURES = "1.37", "The audit annotation lists up to 50 failed validations instead of the first."
     TYPE_CHECK_UNKNOWN_PARAMS = "1.36", "Type checking declares params even if the schema of its kind is unknown."
     UPGRADE_NEEDS_CREATE = "1.35", "Exec and port-forward need the create permission even over a WebSocket."
     CONSTRAINED_IMPERSONATION = "1.36", "The constrained impersonation verbs are tried before the legacy verb."
@@ -172,11 +196,13 @@ GATES: Final = {
     Feature.CONSTRAINED_IMPERSONATION: "ConstrainedImpersonation",
     Feature.CONTAINER_RESTART_RULES: "ContainerRestartRules",
     Feature.CRD_OBSERVED_GENERATION: "CRDObservedGenerationTracking",
+    Feature.EMPTY_POD_RESOURCES_IGNORED: "PodLevelResourcesFixKubeletQOSClass",
     Feature.ENV_FILES: "EnvFiles",
     Feature.HPA_GENERATION: "HPAGeneration",
     Feature.HPA_SCALE_TO_ZERO: "HPAScaleToZero",
     Feature.IMAGE_VOLUMES: "ImageVolume",
     Feature.INIT_CONTAINER_RESIZE: "InPlacePodVerticalScalingInitContainers",
+    Feature.LATE_POD_LEVEL_DEFAULTS: "PodLevelResourcesFixDefaulting",
     Feature.MIGRATION_API_BY_DEFAULT: "StorageVersionMigrator",
     Feature.MUTABLE_CSI_NODE_ALLOCATABLE: "MutableCSINodeAllocatableCount",
     Feature.POD_LEVEL_RESIZE: "InPlacePodLevelResourcesVerticalScaling",
@@ -184,10 +210,11 @@ GATES: Final = {
     Feature.PREFER_SAME_TRAFFIC_DISTRIBUTION: "PreferSameTrafficDistribution",
     Feature.RELAXED_SERVICE_NAMES: "RelaxedServiceNameValidation",
     Feature.RESTART_ALL_CONTAINERS: "RestartAllContainersOnContainerExits",
+    Feature.SELINUX_MOUNT_OPTION: "SELinuxMount",
     Feature.SPREAD_SELECTOR_MERGE: "MatchLabelKeysInPodTopologySpreadSelectorMerge",
-    Feature.STATEFUL_SET_MAX_UNAVAILABLE: "MaxUnavailableStatefulSet",
     Feature.STRICT_IP_VALIDATION: "StrictIPCIDRValidation",
     Feature.WATCH_LIST: "WatchList",
+    Feature.WEBHOOKS_SKIP_REVIEWS: "ExcludeAdmissionWebhookVirtualResources",
 }
 """The feature gate that turns each feature on or off, if it has one."""
 IMPLEMENTED_GATES: Final = frozenset((
@@ -195,7 +222,7 @@ IMPLEMENTED_GATES: Final = frozenset((
     "DRAExtendedResource", "DRAPartitionableDevices", "DRAPrioritizedList", "DRAResourceClaimDeviceStatus",
     "DeploymentReplicaSetTerminatingReplicas", "DynamicResourceAllocation", "HPAConfigurableTolerance",
     "HostnameOverride", "MutatingAdmissionPolicy", "OpenAPIEnums", "PodObservedGenerationTracking",
-    "DRADeviceTaintRules", "VolumeAttributesClass",
+    "DRADeviceTaintRules", "MaxUnavailableStatefulSet", "VolumeAttributesClass",
 ))  # fmt: skip
 """The gates that act as in kube-apiserver. Changing any other only keeps or drops fields, and causes a warning."""
 

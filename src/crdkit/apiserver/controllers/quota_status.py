@@ -78,5 +78,5 @@ class QuotaStatusController(Controller):
         self._counted_prefixes[key] = tuple(prefixes.values())
         for name, prefix in prefixes.items():
             async for entry in time_sliced(self.cache.list(prefix).entries):
-                charging.count(used, quota, name, json.decode(entry.value))
+                charging.count(used, quota, name, json.decode(entry.value), self.registry.kube)
         return used

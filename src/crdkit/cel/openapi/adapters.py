@@ -19,7 +19,7 @@ from crdkit.cel.comparison import equal
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.openapi.escaping import escape, unescape
 from crdkit.cel.openapi.formats import adapt_bytes, adapt_date, adapt_date_time, adapt_duration
-from crdkit.cel.openapi.lists import Adapter, MapList, SetList, UnstructuredList
+from crdkit.cel.openapi.lists import Adapter, MapList, SetList, StrictSetList, UnstructuredList
 from crdkit.cel.openapi.unstructured import PreservedUnknown, Unstructured
 from crdkit.cel.values import MAPS, MISSING, MapValue, Value, find
 
@@ -125,10 +125,13 @@ def _array_adapter(schema: JsonObject, kube: KubeVersion) -> Adapter:
     if not isinstance(items, dict):
         return _without_items
     list_type, adapt = schema.get("x-kubernetes-list-type"), value_adapter(items, kube)
+    is_strict = kube.has(Feature.CEL_STRICT_LIST_TYPES)
     if list_type == "map":
         keys = [escape(key) or key for key in schema.get("x-kubernetes-list-map-keys") or ()]
-        return lambda raw: MapList(_expect_array(raw), adapt, keys)
-    kind = SetList if list_type == "set" else UnstructuredList
+        return lambda raw: MapList(_expect_array(raw), adapt, keys, is_strict=is_strict)
+    kind = UnstructuredList
+    if list_type == "set":
+        kind = StrictSetList if is_strict else SetList
     return lambda raw: kind(_expect_array(raw), adapt)
 
 

@@ -65,8 +65,9 @@ class UnstructuredList(ListValue, Unstructured):
 class SetList(UnstructuredList):
     """A CEL list with ``x-kubernetes-list-type: set``. ``==`` ignores order, and ``+`` gives the union.
 
-    As in kube-apiserver, both operators compare the left list's JSON values with the right list's CEL values. So a
-    set of ``date-time`` items does not equal itself: they are strings on the left and timestamps on the right.
+    As in kube-apiserver before 1.37, both operators compare the left list's JSON values with the right list's CEL
+    values. So a set of ``date-time`` items does not equal itself: they are strings on the left and timestamps on the
+    right.
     """
 
     __slots__ = ()
@@ -92,6 +93,31 @@ class SetList(UnstructuredList):
                 seen.add(key)
                 result.append(value)
         return SetList(result, lambda value: value)
+
+
+class StrictSetList(UnstructuredList):
+    """A CEL list with ``x-kubernetes-list-type: set`` from 1.37 on, whose ``==`` and ``+`` compare CEL values."""
+
+    __slots__ = ()
+
+    def equals(self, other: Value) -> bool:
+        """Implement CEL's ``==`` for a set: the lists have the same length and the same elements in any order."""
+        if not isinstance(other, LISTS):
+            raise no_such_overload()
+        return len(self.raw) == len(other) and set(map(_scalar_key, self)) == set(map(_scalar_key, other))
+
+    def plus(self, other: Value) -> Value:
+        """Return the union: this list, followed by the elements of ``other`` that are not in this list."""
+        present = set(map(_scalar_key, self))
+        added = {key: value for value in other if (key := _scalar_key(value)) not in present}
+        return StrictSetList([*self, *added.values()], lambda value: value)
+
+
+def _scalar_key(value: Value) -> tuple[type, Value]:
+    """Return a hashable form of an item of a `StrictSetList`. Raises `EvaluationError` for an object or array."""
+    if isinstance(value, (*LISTS, *MAPS)):
+        raise EvaluationError("listSet operations are only supported on lists of scalar values")
+    return _hash_key(value)
 
 
 def _set_key(value: Value) -> tuple[type, Value]:
@@ -121,11 +147,13 @@ def _hash_key(value: Value) -> tuple[type, Value]:
 class MapList(UnstructuredList):
     """A CEL list with ``x-kubernetes-list-type: map``. ``==`` and ``+`` match its elements by their key fields."""
 
-    __slots__ = ("keys",)
+    __slots__ = ("is_strict", "keys")
 
-    def __init__(self, raw: list[Json], adapt: Adapter, keys: Sequence[str]) -> None:
+    def __init__(self, raw: list[Json], adapt: Adapter, keys: Sequence[str], *, is_strict: bool) -> None:
         super().__init__(raw, adapt)
         self.keys = keys
+        self.is_strict = is_strict
+        """Whether ``==`` requires the other list to have every key, so that repeating an element does not count."""
 
     def _key(self, element: Json) -> Value:
         if not isinstance(element, dict):
@@ -139,11 +167,13 @@ class MapList(UnstructuredList):
         if len(self.raw) != len(other):
             return False
         present = {self._key(raw): raw for raw in self.raw}
+        matched = set()
         for value in other:
-            raw = present.get(self._key(underlying_json(value)), MISSING)
-            if raw is MISSING or not equal(self.adapt(raw), value):
+            key = self._key(underlying_json(value))
+            if key not in present or not equal(self.adapt(present[key]), value):
                 return False
-        return True
+            matched.add(key)
+        return not self.is_strict or len(matched) == len(present)
 
     def plus(self, other: Value) -> Value:
         """Implement CEL's ``+`` by merging two lists on their key fields.
@@ -159,7 +189,7 @@ class MapList(UnstructuredList):
             else:
                 indexes[key] = len(result)
                 result.append(value)
-        return _MergedMapList(result, self.keys)
+        return _MergedMapList(result, self.keys, is_strict=self.is_strict)
 
     def _value_key(self, value: Value) -> Value:
         if isinstance(value, Unstructured) and isinstance(value.raw, dict):
@@ -174,8 +204,8 @@ class _MergedMapList(MapList):
 
     __slots__ = ()
 
-    def __init__(self, values: list[Value], keys: Sequence[str]) -> None:
-        super().__init__(values, lambda value: value, keys)
+    def __init__(self, values: list[Value], keys: Sequence[str], *, is_strict: bool) -> None:
+        super().__init__(values, lambda value: value, keys, is_strict=is_strict)
 
     def _key(self, element: Json) -> Value:
         return self._value_key(element)

@@ -11,8 +11,10 @@ from typing import NamedTuple
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.controllers.revisions import REVISION_LABEL, RevisionController, template_of
 from crdkit.simulation.objects import (
@@ -145,13 +147,14 @@ def claim_owners(stateful_set: JsonObject, pod: JsonObject, claim: JsonObject) -
 
 
 def status_of(
-    stateful_set: JsonObject, pods: Sequence[JsonObject], current: str, latest: str, now: float
+    stateful_set: JsonObject, pods: Sequence[JsonObject], current: str, latest: str, now: float, *, kube: KubeVersion
 ) -> JsonObject:
     """Return the status of a StatefulSet. ``current`` and ``latest`` name the revisions before and after the update."""
     spec = stateful_set["spec"]
     revisions = [labels_of(pod).get(REVISION_LABEL) for pod in pods if not is_deleted(pod)]
     ready = sum(map(is_ready, pods))
-    if spec["updateStrategy"]["type"] == "RollingUpdate" and min(revisions.count(latest), ready) >= spec["replicas"]:
+    can_complete = spec["updateStrategy"]["type"] == "RollingUpdate" or kube.has(Feature.ON_DELETE_UPDATE_COMPLETES)
+    if can_complete and min(revisions.count(latest), ready) >= spec["replicas"]:
         current = latest
     status: JsonObject = stateful_set["status"] | {
         "observedGeneration": stateful_set["metadata"]["generation"],
@@ -195,7 +198,8 @@ class StatefulSetController(RevisionController):
         finally:
             now, pods = self.clock.now(), self.informers[POD].controlled_by(obj)
             self.wake_at(obj, next_available(pods, obj["spec"].get("minReadySeconds", 0), now))
-            await self.update_status(STATEFUL_SET, obj, status_of(obj, pods, name_of(current), name_of(latest), now))
+            status = status_of(obj, pods, name_of(current), name_of(latest), now, kube=self.registry.kube)
+            await self.update_status(STATEFUL_SET, obj, status)
         in_use = {name_of(current), name_of(latest), *(labels_of(pod).get(REVISION_LABEL, "") for pod in pods)}
         await self.truncate_history(obj, in_use)
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_36
+from crdkit.apimachinery.meta.version import V1_36, V1_37, KubeVersion
 from crdkit.apiserver.admission.cel.authorizer import BoundAuthorizer
 from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.auth.authorization import Decision
@@ -353,3 +353,16 @@ def test_service_account_authorizer_is_not_in_the_authenticated_group() -> None:
     authorizer = BoundAuthorizer(GuestAuthorizer(), ANONYMOUS).as_service_account("a", "b")
     assert isinstance(authorizer, BoundAuthorizer)
     assert authorizer.user.groups == ("system:serviceaccounts", "system:serviceaccounts:a")
+
+
+@pytest.mark.parametrize(("kube", "indexes"), [(V1_36, [0]), (V1_37, [0, 1])])
+async def test_audit_annotation_lists_all_failures_from_1_37(kube: KubeVersion, indexes: list[int]) -> None:
+    request = Request("create", "example.com", "v1", "kilns", namespace="default", content_type="application/json")
+    request.body = json.dumps(kiln()).encode()
+    async for api in admission_api(kube, [version("v1", storage=True)]):
+        await api.install(
+            policy({"expression": "false"}, {"expression": "1 == 2"}), binding(validationActions=["Audit"])
+        )
+        await api.registry.handle(request)
+    failures = json.loads(request.annotations["validation.policy.admission.k8s.io/validation_failure"])
+    assert [failure["expressionIndex"] for failure in failures] == indexes

@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import V1_36, V1_37
+from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
 from tests.support.apiserver.registry import CRDS, GROUP, Api, kiln, kiln_crd
 
 
@@ -166,3 +168,18 @@ async def test_dry_run_table_has_no_resource_version(api: Api) -> None:
     await api.create_crd()
     table = (await api.request("create", body=kiln(), query="dryRun=All", form=("Table", "v1"))).body
     assert (table["kind"], table["metadata"]) == ("Table", {})
+
+
+DELETION = {"deletionTimestamp": "2020-01-01T00:00:00Z", "deletionGracePeriodSeconds": 3}
+
+
+@pytest.mark.parametrize(("kube", "expected"), [(V1_36, DELETION), (V1_37, {})])
+@pytest.mark.parametrize(("verb", "options"), [("update", {}), ("patch", {"type": APPLY_PATCH})])
+async def test_deletion_metadata_of_an_object_that_an_update_creates(
+    api: Api, verb: str, options: JsonObject, expected: JsonObject
+) -> None:
+    lease = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "a", **DELETION}}
+    leases = ("coordination.k8s.io", "v1", "leases")
+    response = await api.request(verb, "a", lease, of=leases, namespace="default", query="fieldManager=a", **options)
+    assert response.code == 201
+    assert {name: value for name, value in response.body["metadata"].items() if name in DELETION} == expected

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
+from crdkit.apimachinery.meta.version import V1_33, V1_36, V1_37, KubeVersion
 from crdkit.apiserver.admission.configurations import KINDS
 from tests.support.apiserver.objects import Objects
 from tests.support.apiserver.resources import create_errors, decoded, resource_of, update_errors
@@ -273,3 +273,18 @@ async def test_field_ref_is_a_json_path(objects: Objects, reference: str, code: 
     await objects.create("ValidatingAdmissionPolicy", spec=spec)
     status = {"typeChecking": {"expressionWarnings": [{"fieldRef": reference, "warning": "a"}]}}
     assert (await objects.patch("ValidatingAdmissionPolicy", status=status)).code == code
+
+
+REVIEW_WARNING = (
+    "webhooks[0].rules[1]: tokenreviews.authentication.k8s.io is excluded from admission webhooks; "
+    "this rule will have no effect"
+)
+
+
+@pytest.mark.parametrize(("kube", "warnings"), [(V1_36, []), (V1_37, [REVIEW_WARNING])])
+@pytest.mark.parametrize("kind", [HOOKS, "MutatingWebhookConfiguration"])
+async def test_rule_for_a_review_causes_a_warning(objects: Objects, kind: str, warnings: list[str]) -> None:
+    reviews = RULE | {"apiGroups": ["authentication.k8s.io"]}
+    rules = [reviews | {"resources": ["*"]}, reviews | {"resources": ["tokenreviews", "parcels"]}]
+    response = await objects.dry_run(kind, webhooks=[WEBHOOK | {"rules": rules}])
+    assert (response.code, response.warnings) == (201, warnings)

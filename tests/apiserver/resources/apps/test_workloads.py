@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.version import V1_33, V1_34, V1_36
+from crdkit.apimachinery.meta.version import V1_33, V1_34, V1_36, V1_37
 from tests.support.apiserver.registry import Api
 from tests.support.apiserver.resources import create_errors, update_errors
 from tests.support.apiserver.workloads import ObjectClient, pod_template, workload
@@ -93,3 +93,18 @@ async def test_spec_and_annotations_change_the_generation_of_a_deployment(api: A
     client = ObjectClient(api, "apps/v1/deployments")
     await client.create(workload())
     assert (await client.patch(**patch)).body["metadata"]["generation"] == generation
+
+
+def test_stateful_set_reports_each_immutable_field_from_1_37() -> None:
+    changed = workload(serviceName="b", podManagementPolicy="Parallel")
+    assert update_errors("StatefulSet", workload(), changed, V1_37) == [
+        'spec.serviceName: Invalid value: "b": field is immutable',
+        'spec.podManagementPolicy: Invalid value: "Parallel": field is immutable',
+    ]
+    assert update_errors("StatefulSet", workload(), changed, V1_36) == [
+        (
+            "spec: Forbidden: updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', "
+            "'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' "
+            "are forbidden"
+        )
+    ]

@@ -7,6 +7,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.errors import Check, ConversionFailed
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
@@ -49,6 +50,7 @@ class _Dispatcher:
         self._versions = VersionedObjects(attributes)
         self.denial: StatusError | None = None
         self.audited_failures: list[JsonObject] = []
+        self._audit_limit = _MAX_AUDITED_FAILURES if context.kube.has(Feature.AUDIT_ALL_POLICY_FAILURES) else 1
 
     async def run(self, policy: ValidatingPolicy, bindings: Sequence[Binding]) -> None:
         """Evaluate and enforce a policy for each of its bindings. Do nothing if it does not match the request."""
@@ -104,7 +106,7 @@ class _Dispatcher:
                 self._deny(policy, binding, message, reason, index)
             if "Warn" in actions:
                 self._attributes.warnings.append(f"Validation failed for {_describe(policy, binding)}: {message}")
-            if "Audit" in actions and len(self.audited_failures) < _MAX_AUDITED_FAILURES:
+            if "Audit" in actions and len(self.audited_failures) < self._audit_limit:
                 entry = {"message": message, "policy": policy.name, "binding": binding.name}
                 self.audited_failures.append({**entry, "expressionIndex": index, "validationActions": actions})
         for message in result.annotation_errors:

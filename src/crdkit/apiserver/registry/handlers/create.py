@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.authorization import require
@@ -40,8 +41,9 @@ async def decode_new_object(ctx: WriteContext, endpoint: Endpoint) -> JsonObject
 def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObject) -> None:
     """Check that a PUT or server-side apply may create the missing object ``obj``, and prepare it for storage.
 
-    Raises `StatusError` if the user lacks the ``create`` permission or the resourceVersion is malformed. The only
-    preparation is to remove ``metadata.selfLink``, which a dry run keeps.
+    Raises `StatusError` if the user lacks the ``create`` permission or the resourceVersion is malformed. The
+    preparation removes the metadata that only the server may set. Before 1.37, it removes only ``selfLink``, which a
+    dry run keeps.
     """
     info, request = ctx.info, ctx.request
     attributes = RequestAttributes(
@@ -49,5 +51,7 @@ def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObject) -> 
     )
     require(store.cluster.access_control.authorizer, request.user, attributes)
     metadata.revision_of(obj["metadata"])  # Any resourceVersion is accepted, provided that it parses.
-    if not ctx.options.dry_run:
+    if store.kube.has(Feature.CREATE_ON_UPDATE_WIPES_METADATA):
+        metadata.wipe_system_fields(obj["metadata"])
+    elif not ctx.options.dry_run:
         obj["metadata"].pop("selfLink", None)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import GroupResource, StatusError, forbidden, not_found
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
@@ -16,11 +17,15 @@ from crdkit.apiserver.storage.types import Entry, Precondition
 
 
 class NamespaceLifecycle(AdmissionPlugin):
-    """Rejects new objects in namespaces that are missing or terminating."""
+    """Rejects new objects in namespaces that are missing or terminating, and before 1.37 updates in missing ones."""
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
-        if old is not None or not ctx.info.namespaced:
+        if not ctx.info.namespaced:
+            return
+        if old is not None:
+            if not ctx.info.kube.has(Feature.UPDATE_WITHOUT_NAMESPACE):
+                self._namespace(ctx)
             return
         name = new["metadata"].get("name") or new["metadata"].get("generateName") or ""
         admitted = self._active_namespace(ctx, name)
@@ -33,14 +38,18 @@ class NamespaceLifecycle(AdmissionPlugin):
 
         ctx.guards.append(still_active)
 
+    def _namespace(self, ctx: WriteContext) -> Entry:
+        """Return the Namespace of a request. Raises `StatusError` (404) if it does not exist."""
+        entry = self.cluster.cache.get(NAMESPACE.prefix + ctx.request.namespace)
+        if entry is None:
+            raise not_found(GroupResource("", "namespaces"), ctx.request.namespace)
+        return entry
+
     def _active_namespace(self, ctx: WriteContext, name: str) -> Entry:
         """Return the Namespace of a new object called ``name``. Raises `StatusError` unless it is active."""
-        namespace = ctx.request.namespace
-        entry = self.cluster.cache.get(NAMESPACE.prefix + namespace)
-        if entry is None:
-            raise not_found(GroupResource("", "namespaces"), namespace)
+        entry = self._namespace(ctx)
         if b"Terminating" in entry.value and json.decode(entry.value).get("status", {}).get("phase") == "Terminating":
-            raise _terminating(ctx.info, namespace, name)
+            raise _terminating(ctx.info, ctx.request.namespace, name)
         return entry
 
 

@@ -64,7 +64,7 @@ class ResourceQuota(AdmissionPlugin):
                 continue
             quota = json.decode(entry.value)
             try:
-                used = await ctx.run(charge, quota, str(ctx.info.group_resource), new, old)
+                used = await ctx.run(charge, quota, str(ctx.info.group_resource), new, old, ctx.info.kube)
             except QuotaError as error:
                 raise rejection(ctx, new, str(error)) from error
             if used and not ctx.options.dry_run:

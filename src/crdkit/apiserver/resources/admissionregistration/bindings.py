@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.admissionregistration import matching
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_SELECTOR, PATH_SEGMENT, invalid_if, one_of
-from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, each_unique, struct
+from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, declared_required, each_unique, struct
 
 
 def default_binding(obj: JsonObject) -> None:
@@ -40,7 +40,7 @@ _NOT_DENY_AND_WARN: Final = invalid_if(
     "(repeating the same validation failure information in the API response and headers serves no purpose)",
     "[]admissionregistration.v1.ValidationAction",
 )
-_ACTIONS: Final = Required(
+_ACTIONS: Final = declared_required(
     each_unique(one_of("Audit", "Deny", "Warn")),
     _NOT_DENY_AND_WARN,
     detail="at least one validation action is required",

@@ -83,6 +83,13 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return webhooks.validate_configuration(new, old, self.kube)
 
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
+        warnings = list(super().warnings(new, old))
+        if self.kube.has(Feature.WEBHOOKS_SKIP_REVIEWS):
+            warnings += webhooks.review_rule_warnings(new)
+        return warnings
+
 
 class MutatingWebhookConfigurationStrategy(ValidatingWebhookConfigurationStrategy):
     """Handles MutatingWebhookConfigurations like validating ones, but also defaults ``reinvocationPolicy``."""

@@ -11,11 +11,11 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.validation import names, webhook_client
+from crdkit.apimachinery.meta.validation import names, urls, webhook_client
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.admissionregistration import matching
 from crdkit.apiserver.resources.builtin.checks import DNS_1035_LABEL, LABEL_SELECTOR, between, one_of
-from crdkit.apiserver.resources.builtin.fields import set_missing
+from crdkit.apiserver.resources.builtin.fields import items, set_missing
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, each, each_unique, repeated, struct
 from crdkit.apiserver.webhooks.documents import REVIEW_VERSIONS
 
@@ -100,7 +100,7 @@ def _validate_client(client: JsonObject, path: FieldPath, scope: Scope) -> Itera
     if (url is None) == (service is None):
         yield errors.required(path, "exactly one of url or service is required")
     elif url is not None:
-        yield from webhook_client.check_url(url, path / "url")
+        yield from urls.check_webhook_url(url, path / "url", scope.kube)
     elif service is not None:
         yield from webhook_client.check_service(service, path / "service", scope.kube)
 
@@ -135,3 +135,26 @@ _WEBHOOK: Final = all_of(
         admissionReviewVersions=Required(_validate_versions, detail=f"must specify one of {_VERSIONS}"),
     ),
 )
+
+
+_REVIEWS: Final = {
+    "authentication.k8s.io": ("selfsubjectreviews", "tokenreviews"),
+    "authorization.k8s.io": (
+        "localsubjectaccessreviews", "selfsubjectaccessreviews", "selfsubjectrulesreviews", "subjectaccessreviews",
+    ),
+}  # fmt: skip
+
+
+def review_rule_warnings(configuration: JsonObject) -> Iterator[str]:
+    """Warn about each webhook rule without wildcards that names a review resource, for which no webhook is called."""
+    for webhook, webhook_path in items(configuration, "webhooks", ROOT):
+        for rule, path in items(webhook, "rules", webhook_path):
+            groups, resources = (dict.fromkeys(rule.get(name) or ()) for name in ("apiGroups", "resources"))
+            if "*" not in resources:
+                for review in _named_reviews(groups, resources):
+                    yield f"{path}: {review} is excluded from admission webhooks; this rule will have no effect"
+
+
+def _named_reviews(groups: Iterable[str], resources: Iterable[str]) -> list[str]:
+    review_groups = [group for group in groups if group in _REVIEWS]
+    return [f"{resource}.{group}" for group in review_groups for resource in resources if resource in _REVIEWS[group]]

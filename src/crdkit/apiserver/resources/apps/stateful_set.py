@@ -15,6 +15,7 @@ from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.scheme.error_values import error_value
+from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
 from crdkit.apiserver.registry.tables.table import Table
 from crdkit.apiserver.resources.builtin.checks import (
@@ -135,7 +136,7 @@ class StatefulSetStrategy(WorkloadStrategy):
             set_missing(strategy, type="RollingUpdate", rollingUpdate={})
         if "rollingUpdate" in strategy:
             strategy["rollingUpdate"].setdefault("partition", 0)
-            if self.kube.has(Feature.STATEFUL_SET_MAX_UNAVAILABLE):
+            if is_enabled("MaxUnavailableStatefulSet", self.kube):
                 strategy["rollingUpdate"].setdefault("maxUnavailable", 1)
         for claim in spec.get("volumeClaimTemplates", ()):
             claim.update(apiVersion="v1", kind="PersistentVolumeClaim")
@@ -145,7 +146,10 @@ class StatefulSetStrategy(WorkloadStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_spec(new, old)
-        if any(self.validate_unchanged(new, old, *_IMMUTABLE)):
+        changes = self.validate_unchanged(new, old, *_IMMUTABLE)
+        if self.kube.has(Feature.STATEFUL_SET_IMMUTABLE_FIELDS):
+            yield from changes
+        elif any(changes):
             yield errors.forbidden(
                 SPEC,
                 "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', "

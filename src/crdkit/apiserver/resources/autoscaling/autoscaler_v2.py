@@ -47,7 +47,8 @@ def _validate_bounds(spec: JsonObject, path: FieldPath, scope: SpecScope) -> Ite
     if minimum < lowest:
         yield errors.invalid(path / "minReplicas", minimum, f"must be greater than or equal to {lowest}")
     if maximum == 0 and scope.kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED):
-        yield errors.required(path / "maxReplicas", "must be set and greater than 0")
+        detail = "" if scope.kube.has(Feature.DECLARATIVE_REQUIRED_ERRORS) else "must be set and greater than 0"
+        yield errors.required(path / "maxReplicas", detail)
     elif maximum <= 0:
         bound = "or equal to 1" if scope.kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED) else "0"
         yield errors.invalid(path / "maxReplicas", maximum, f"must be greater than {bound}")
@@ -61,7 +62,9 @@ _SPEC: Final = all_of(
     _validate_scale_to_zero,
     struct(behavior=BEHAVIOR),
 )
-_STATUS: Final = non_negative("currentReplicas", "desiredReplicas")
+_STATUS: Final = struct(
+    non_negative("currentReplicas", "desiredReplicas"), conditions=each(non_negative("observedGeneration"))
+)
 
 
 class HorizontalPodAutoscalerStrategy(BuiltinStrategy):

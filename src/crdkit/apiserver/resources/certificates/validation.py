@@ -2,25 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from functools import partial
+from collections.abc import Iterator
 from typing import Final
 
-from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import STATUS, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.resources.builtin.checks import (
     MAX_INT32,
     between,
-    invalid_if,
-    max_characters,
     one_of,
-    string_format,
 )
+from crdkit.apiserver.resources.builtin.field_types.signer_names import validate_signer_name
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, distinct, each, struct
 from crdkit.apiserver.resources.certificates.pem_fields import certificate_error, request_organizations
 
@@ -50,21 +45,8 @@ def _validate_request(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterat
 def _validate_signer(signer: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     if signer == "kubernetes.io/legacy-unknown":
         yield errors.invalid(path, signer, "the legacy signerName is not allowed via this API version")
-    elif signer.count("/") != 1:
-        detail = "must be a fully qualified domain and path of the form 'example.com/signer-name'"
-        yield errors.invalid(path, signer, detail)
     else:
-        domain, name = signer.split("/")
-        yield from _SIGNER_DOMAIN(domain, path, scope)
-        yield from _SIGNER_PATH(name, path, scope)
-        yield from max_characters(571)(signer, path, scope)
-
-
-def _first_invalid_label(describe: Callable[[str], list[str]], part: str) -> list[str]:
-    for label in part.split("."):
-        if reasons := describe(label):
-            return [f"validating label {fmt.quote(label)}: {reason}" for reason in reasons]
-    return []
+        yield from validate_signer_name(signer, path, scope)
 
 
 def validate_status_update(new: JsonObject, old: JsonObject, *, may_decide: bool) -> Iterator[FieldError]:
@@ -103,12 +85,6 @@ def _validate_conditions(conditions: list[JsonObject]) -> Iterator[FieldError]:
         seen.add(name)
 
 
-_SIGNER_DOMAIN: Final = all_of(
-    max_characters(253),
-    string_format(partial(_first_invalid_label, names.dns1123_label)),
-    invalid_if(lambda domain: "." not in domain, "should be a domain with at least two segments separated by dots"),
-)
-_SIGNER_PATH: Final = string_format(partial(_first_invalid_label, names.dns1123_subdomain))
 _LIFETIME: Final = between(600, MAX_INT32, "may not specify a duration less than 600 seconds (10 minutes)")
 CSR_SPEC: Final = all_of(
     _validate_request,

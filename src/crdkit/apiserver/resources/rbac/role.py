@@ -16,7 +16,7 @@ from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.escalation import EscalationChecker
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.resources.builtin.checks import LABEL_SELECTOR, invalid_if
-from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, struct
+from crdkit.apiserver.resources.builtin.rules import Required, Scope, declared_required, each, struct
 from crdkit.apiserver.resources.rbac.strategy import RbacStrategy
 
 
@@ -32,7 +32,7 @@ _RESOURCE_RULE: Final = struct(
     apiGroups=Required(detail="resource rules must supply at least one api group"),
     resources=Required(detail="resource rules must supply at least one resource"),
 )
-_VERBS: Final = Required(detail="verbs must contain at least one value")
+_VERBS: Final = declared_required(detail="verbs must contain at least one value")
 _NO_URLS: Final = invalid_if(bool, "namespaced rules cannot apply to non-resource URLs", "[]string")
 _SELECTORS: Final = Required(
     each(LABEL_SELECTOR), detail="at least one clusterRoleSelector required if aggregationRule is non-nil"

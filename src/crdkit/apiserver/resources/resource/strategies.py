@@ -11,6 +11,7 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import errors, time
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
@@ -18,6 +19,7 @@ from crdkit.apimachinery.scheme.kinds import NAMESPACE
 from crdkit.apimachinery.scheme.types import type_name_for_kind
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.metadata import reset_metadata
+from crdkit.apiserver.registry.strategy import FieldGetter
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.apiserver.resources.builtin.checks import DNS_LABEL, invalid_if
 from crdkit.apiserver.resources.builtin.field_types.conditions import validate_conditions
@@ -188,6 +190,13 @@ class ResourceSliceStrategy(_ResourceStrategy):
         for device in obj["spec"].get("devices") or ():
             for taint in device.get("basic", device).get("taints", ()):
                 taint.setdefault("timeAdded", time.now())
+
+    @override
+    def selectable_fields(self) -> Mapping[str, FieldGetter]:
+        fields = dict(super().selectable_fields())
+        if self.kube.has(Feature.SLICE_POOL_SELECTOR):
+            fields["spec.pool.name"] = string_field("spec.pool.name")
+        return fields
 
     @override
     def unselectable_field_message(self, field: str) -> str:

@@ -2,6 +2,7 @@
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_36, V1_37
 from tests.support.apiserver.objects import pod_spec
 from tests.support.apiserver.registry import MERGE
 
@@ -52,3 +53,10 @@ async def test_ephemeral_containers_are_checked(objects):
     patch = {"spec": {"ephemeralContainers": [debug]}}
     response = await objects.request("patch", "Pod", "a", patch, type=MERGE, subresource="ephemeralcontainers")
     assert (response.code, "violates PodSecurity" in response.message) == (403, True)
+
+
+@pytest.mark.parametrize(("kube", "code"), [(V1_36, 403), (V1_37, 201)])
+@pytest.mark.parametrize("sysctl", ["net.ipv4.tcp_notsent_lowat", "net.ipv4.tcp_slow_start_after_idle"])
+async def test_sysctls_that_are_safe_from_1_37(objects, sysctl, code):
+    await enforce(objects, "baseline")
+    assert (await objects.dry_run("Pod", spec=pod_spec(securityContext={"sysctls": [{"name": sysctl}]}))).code == code

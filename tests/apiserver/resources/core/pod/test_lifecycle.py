@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 import pytest
 
 from crdkit.apimachinery.meta.types import Json
-from crdkit.apimachinery.meta.version import V1_33, V1_34
+from crdkit.apimachinery.meta.version import V1_33, V1_34, V1_36, V1_37
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
 from tests.support.apiserver.objects import Objects
 from tests.support.apiserver.pods import PODS, create, patch, pod_spec
@@ -124,3 +124,44 @@ async def test_disabled_image_volume_gets_no_default(objects: Objects) -> None:
     spec = pod_spec("volumes: [{name: a, emptyDir: {}, image: {reference: a}}]")
     (entry,) = (await objects.create("Pod", spec=spec))["metadata"]["managedFields"]
     assert entry["fieldsV1"]["f:spec"]["f:volumes"]['k:{"name":"a"}']["f:image"] == {".": {}, "f:reference": {}}
+
+
+@pytest.mark.parametrize(("kube", "qos_class"), [(V1_36, "BestEffort"), (V1_37, "Guaranteed")])
+@pytest.mark.parametrize("resources", ["{}", "{requests: {}, limits: {}}"])
+async def test_qos_class_with_empty_pod_level_resources(api: Api, resources: str, qos_class: str) -> None:
+    pod = await create(api, f"resources: {resources}, container: {{resources: {{limits: {{cpu: 1, memory: 1}}}}}}")
+    assert pod["status"]["qosClass"] == qos_class
+
+
+@pytest.mark.parametrize(("kube", "qos_class"), [(V1_36, "Guaranteed"), (V1_37, "BestEffort")])
+async def test_qos_class_that_a_client_sends(objects: Objects, qos_class: str) -> None:
+    pod = await objects.create("Pod", spec=pod_spec(), status={"qosClass": "Guaranteed"})
+    assert pod["status"]["qosClass"] == qos_class
+
+
+@pytest.mark.parametrize(
+    ("kube", "expected"),
+    [
+        (V1_36, {"requests": {"cpu": "3"}}),
+        (V1_37, {"requests": {"cpu": "3", "memory": "1Gi"}, "limits": {"cpu": "3", "memory": "2Gi"}}),
+    ],
+)
+async def test_pod_level_resources_default_to_those_of_the_containers(api: Api, expected: Json) -> None:
+    container = "{resources: {requests: {memory: 1Gi}, limits: {cpu: 1, memory: 2Gi}}}"
+    pod = await create(api, f"resources: {{requests: {{cpu: 3}}}}, container: {container}")
+    assert pod["spec"]["resources"] == expected
+
+
+@pytest.mark.parametrize(("kube", "request_of_pod"), [(V1_36, "4"), (V1_37, "1")])
+async def test_pod_level_defaults_follow_admission_from_1_37(objects: Objects, request_of_pod: str) -> None:
+    await objects.create("LimitRange", spec={"limits": [{"type": "Container", "defaultRequest": {"cpu": "1"}}]})
+    pod = await objects.create("Pod", spec=pod_spec("resources: {limits: {cpu: 4}}"))
+    assert pod["spec"]["resources"] == {"limits": {"cpu": "4"}, "requests": {"cpu": request_of_pod}}
+
+
+@pytest.mark.parametrize(("kube", "code"), [(V1_36, 422), (V1_37, 200)])
+@pytest.mark.parametrize("subresource", ["", "resize"])
+async def test_update_that_omits_pod_level_resources(api: Api, subresource: str, code: int) -> None:
+    pod = await create(api, "resources: {requests: {cpu: 1}}")
+    assert (await patch(api, subresource, spec={"resources": None})).code == code
+    assert (await api.request("get", "a", **PODS)).body["spec"] == pod["spec"]

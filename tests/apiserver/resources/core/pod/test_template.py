@@ -9,7 +9,7 @@ import yaml
 
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.version import SUPPORTED, V1_33, V1_34, V1_36, KubeVersion
+from crdkit.apimachinery.meta.version import SUPPORTED, V1_33, V1_34, V1_36, V1_37, KubeVersion
 from crdkit.apiserver.resources.core.pod.compute import pod_limits, pod_requests, qos_class
 from crdkit.apiserver.resources.core.pod.template import drop_disabled_template_fields, validate_template
 from crdkit.apiserver.resources.core.pod.warnings import pod_warnings
@@ -126,7 +126,8 @@ def test_defaults_pull_policy(image: str, policy: str) -> None:
 )
 def test_qos_class(resources: str, expected: str) -> None:
     assert (
-        qos_class(decoded("Pod", {"spec": pod_spec(f"container: {{resources: {{{resources}}}}}")})["spec"]) == expected
+        qos_class(decoded("Pod", {"spec": pod_spec(f"container: {{resources: {{{resources}}}}}")})["spec"], V1_36)
+        == expected
     )
 
 
@@ -162,3 +163,85 @@ def test_warns(fragment: str, expected: str) -> None:
 def test_pairwise_warnings_are_bounded() -> None:
     volume = {"name": "a", "configMap": {"name": "a", "items": [{"key": "a", "path": "a" * 5000}] * 200}}
     assert 0 < sum(map(len, pod_warnings(template({"volumes": [volume]}), ROOT, V1_36))) < 300_000
+
+
+@pytest.mark.parametrize(
+    ("kube", "errors"), [(V1_36, []), (V1_37, ["spec.volumes[0].image.reference: Required value"])]
+)
+def test_image_volume_of_a_template_needs_a_reference(kube: KubeVersion, errors: list[str]) -> None:
+    fragment = "volumes: [{name: a, image: {}}]"
+    assert errors_of(fragment, kube) == errors
+    assert validate_template(template(fragment, kube), ROOT, kube, old=template(fragment, kube)) == []
+
+
+def test_selinux_change_policy_can_be_mount_option_from_1_37() -> None:
+    fragment = "securityContext: {seLinuxChangePolicy: MountOption}"
+    assert errors_of(fragment, V1_37) == []
+    assert errors_of(fragment, V1_36) == [
+        'spec.securityContext.seLinuxChangePolicy: Unsupported value: "MountOption": supported values: "Recursive"'
+    ]
+
+
+CERTIFICATE = "signerName: example.com/a, keyType: ED25519, keyPath: key"
+
+
+@pytest.mark.parametrize(
+    ("source", "expected"),
+    [
+        ("clusterTrustBundle: {name: 'example.com:a:b', path: ca}", []),
+        ("clusterTrustBundle: {signerName: example.com/a, labelSelector: {}, path: ca}", []),
+        ("clusterTrustBundle: {path: ca}", [": Required value: either name or signerName must be specified"]),
+        ("clusterTrustBundle: {name: a}", [".path: Required value"]),
+        ("clusterTrustBundle: {name: '', path: ca}", [".name: Required value: must be a valid object name"]),
+        (
+            "clusterTrustBundle: {name: a, labelSelector: {}, path: ca}",
+            [".labelSelector: Invalid value: {}: labelSelector must be unset if name is specified"],
+        ),
+        (
+            "clusterTrustBundle: {name: a, signerName: a.b/c, path: ca}",
+            [
+                (
+                    ': Invalid value: {"Name":"a","SignerName":"a.b/c","LabelSelector":null,"Optional":null,"Path":"ca",'
+                    '"User":null}: only one of name and signerName may be used'
+                )
+            ],
+        ),
+        (
+            f"clusterTrustBundle: {{name: {'a' * 254}, path: ca}}",
+            [
+                f'.name: Invalid value: "{"a" * 254}": not a valid clustertrustbundlename: must be no more than 253 characters'
+            ],
+        ),
+        (f"podCertificate: {{{CERTIFICATE}, maxExpirationSeconds: 90000, userAnnotations: {{a.b/c: d}}}}", []),
+        (
+            f"podCertificate: {{{CERTIFICATE}, maxExpirationSeconds: 60}}",
+            [".maxExpirationSeconds: Invalid value: 60: if provided, maxExpirationSeconds must be >= 3600"],
+        ),
+        (
+            "podCertificate: {signerName: kubernetes.io/a, keyType: ED25519, keyPath: a, maxExpirationSeconds: 90000}",
+            [".maxExpirationSeconds: Invalid value: 90000: if provided, maxExpirationSeconds must be <= 86400"],
+        ),
+        (
+            f"podCertificate: {{{CERTIFICATE}, userAnnotations: {{a: b}}}}",
+            ['.userAnnotations: Invalid value: "a": must be a domain-prefixed key (such as "acme.io/foo")'],
+        ),
+        (
+            "podCertificate: {keyType: ED25519}",
+            [
+                ".signerName: Required value",
+                ": Required value: specify at least one of credentialBundlePath, keyPath, and certificateChainPath",
+            ],
+        ),
+    ],
+)
+def test_validates_certificate_projections(source: str, expected: list[str]) -> None:
+    prefix = "spec.volumes[0].projected.sources[0]." + source.partition(":")[0]
+    fragment = f"volumes: [{{name: a, projected: {{sources: [{{{source}}}]}}}}]"
+    assert errors_of(fragment, V1_37) == [prefix + error for error in expected]
+
+
+def test_certificate_projections_cannot_share_a_path() -> None:
+    sources = f"[{{podCertificate: {{{CERTIFICATE}}}}}, {{clusterTrustBundle: {{name: a, path: key}}}}]"
+    assert errors_of(f"volumes: [{{name: a, projected: {{sources: {sources}}}}}]", V1_37) == [
+        'spec.volumes[0].projected: Invalid value: "key": conflicting duplicate paths'
+    ]

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
     HUGE_PAGES,
     ResourceList,
@@ -65,9 +67,10 @@ def pod_limits(spec: JsonObject) -> ResourceList:
     return total
 
 
-def qos_class(spec: JsonObject) -> str:
+def qos_class(spec: JsonObject, kube: KubeVersion) -> str:
     """Return Guaranteed, Burstable or BestEffort. See https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/."""
-    holders = [spec] if "resources" in spec else [*(spec.get("containers") or ()), *spec.get("initContainers", ())]
+    is_pod_level = bool(spec.get("resources")) if kube.has(Feature.EMPTY_POD_RESOURCES_IGNORED) else "resources" in spec
+    holders = [spec] if is_pod_level else [*(spec.get("containers") or ()), *spec.get("initContainers", ())]
     pairs = [
         [quantity(holder["resources"].get(section, {}).get(name, "0")) for section in ("requests", "limits")]
         for holder in holders

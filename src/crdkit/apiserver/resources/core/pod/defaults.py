@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.field_types.claim_spec import set_claim_spec_defaults
-from crdkit.apiserver.resources.builtin.field_types.resource_lists import HUGE_PAGES, round_up
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import HUGE_PAGES, max_lists, round_up
 from crdkit.apiserver.resources.core.pod.compute import CPU_AND_MEMORY, container_total, is_pod_level_resource
 from crdkit.apiserver.resources.core.pod.traversal import HOOKS, PROBES, all_containers
 
@@ -76,24 +76,58 @@ def set_pod_defaults(pod: JsonObject, kube: KubeVersion) -> None:
         for port in container.get("ports", ()):
             if spec.get("hostNetwork") and port["containerPort"]:
                 port.setdefault("hostPort", port["containerPort"])
-    if spec.get("resources") and kube.has(Feature.POD_LEVEL_RESOURCES):
-        _set_pod_level_defaults(spec)
+    if kube.has(Feature.POD_LEVEL_RESOURCES) and not kube.has(Feature.LATE_POD_LEVEL_DEFAULTS):
+        _set_early_pod_level_defaults(spec)
     _align_pod_ips(pod["status"])
     for item in (*pod["status"].get("initContainerStatuses", ()), *pod["status"].get("containerStatuses", ())):
         round_up(item.get("allocatedResources"))
         _round_requirements(item)
 
 
-def _set_pod_level_defaults(spec: JsonObject) -> None:
+def _set_early_pod_level_defaults(spec: JsonObject) -> None:
+    """Default ``spec.resources`` as releases before 1.37 do while decoding: only a pod with limits gets requests."""
+    if spec.get("resources"):
+        _set_huge_page_limits(spec)
+        if spec["resources"].get("limits"):
+            _set_pod_level_requests(spec)
+
+
+def set_pod_level_defaults(spec: JsonObject) -> None:
+    """Complete the requests and limits in a pod's ``spec.resources`` from those of its containers, in place (KEP-2837).
+
+    From 1.37, this follows mutating admission, so that it counts the containers that webhooks inject.
+    """
+    if spec.get("resources"):
+        _set_huge_page_limits(spec)
+        _set_pod_level_requests(spec)
+        _set_pod_level_limits(spec)
+
+
+def _set_huge_page_limits(spec: JsonObject) -> None:
     resources = spec["resources"]
     for name, value in container_total(spec, "limits").items():
         if name.startswith(HUGE_PAGES) and name not in resources.get("requests", ()):
             resources.setdefault("limits", {}).setdefault(name, value)
-    if limits := resources.get("limits"):
-        requested = container_total(spec, "requests")
-        for name, value in (limits | {name: requested[name] for name in CPU_AND_MEMORY if name in requested}).items():
-            if is_pod_level_resource(name):
-                resources.setdefault("requests", {}).setdefault(name, value)
+
+
+def _set_pod_level_requests(spec: JsonObject) -> None:
+    resources = spec["resources"]
+    total = container_total(spec, "requests")
+    defaults = resources.get("limits", {}) | {name: total[name] for name in CPU_AND_MEMORY if name in total}
+    for name, value in defaults.items():
+        if is_pod_level_resource(name):
+            resources.setdefault("requests", {}).setdefault(name, value)
+
+
+def _set_pod_level_limits(spec: JsonObject) -> None:
+    """Limit each requested resource that every container limits, to their total or to the request if that is more."""
+    resources = spec["resources"]
+    total = container_total(spec, "limits")
+    max_lists(total, resources.get("requests", {}))
+    containers = all_containers(spec)
+    for name in filter(is_pod_level_resource, resources.get("requests", ())):
+        if all(name in container["resources"].get("limits", ()) for container in containers):
+            resources.setdefault("limits", {}).setdefault(name, total[name])
 
 
 def _align_pod_ips(status: JsonObject) -> None:

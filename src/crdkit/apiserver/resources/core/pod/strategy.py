@@ -15,14 +15,14 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.handlers.action import ActionHandler
-from crdkit.apiserver.registry.strategy import FieldGetter
+from crdkit.apiserver.registry.strategy import FieldGetter, copy_field
 from crdkit.apiserver.registry.tables.table import Table
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy, SubresourceStrategy
 from crdkit.apiserver.resources.core.pod.apparmor import sync_apparmor_profiles
 from crdkit.apiserver.resources.core.pod.compute import qos_class
 from crdkit.apiserver.resources.core.pod.conditions import is_finished, set_condition
-from crdkit.apiserver.resources.core.pod.defaults import set_pod_defaults
+from crdkit.apiserver.resources.core.pod.defaults import set_pod_defaults, set_pod_level_defaults
 from crdkit.apiserver.resources.core.pod.gated_fields import drop_disabled_spec_fields
 from crdkit.apiserver.resources.core.pod.subresources.binding import bind
 from crdkit.apiserver.resources.core.pod.subresources.ephemeral_containers import EphemeralContainersStrategy
@@ -49,7 +49,7 @@ class PodStrategy(BuiltinStrategy):
     metadata_rules = CORE_METADATA_RULES
     tracks_generation = True
     return_deleted_object = True
-    keeps_status_on_create = True  # Only qosClass is kept.
+    keeps_status_on_create = True  # Only qosClass is kept, and only before 1.37.
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -65,7 +65,10 @@ class PodStrategy(BuiltinStrategy):
     def prepare_for_create(self, obj: JsonObject) -> None:
         spec = obj["spec"]
         drop_disabled_spec_fields(spec, {}, self.kube)
-        obj["status"] = {"phase": "Pending", "qosClass": obj["status"].get("qosClass") or qos_class(spec)}
+        if self.kube.has(Feature.LATE_POD_LEVEL_DEFAULTS):
+            set_pod_level_defaults(spec)
+            obj["status"].pop("qosClass", None)
+        obj["status"] = {"phase": "Pending", "qosClass": obj["status"].get("qosClass") or qos_class(spec, self.kube)}
         if "schedulingGates" in spec:
             message = "Scheduling is blocked due to non-empty scheduling gates"
             set_condition(obj, "PodScheduled", "False", reason="SchedulingGated", message=message)
@@ -77,6 +80,8 @@ class PodStrategy(BuiltinStrategy):
 
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        if "resources" not in new["spec"] and self.kube.has(Feature.LATE_POD_LEVEL_DEFAULTS):
+            copy_field(new["spec"], old["spec"], "resources")  # The client may predate the field.
         drop_disabled_spec_fields(new["spec"], old["spec"], self.kube)
 
     @override

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
     ResourceList,
     add_lists,
@@ -22,7 +23,9 @@ class QuotaError(Exception):
     """A ResourceQuota does not allow an object to be created or updated. The message says why."""
 
 
-def charge(quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | None) -> ResourceList | None:
+def charge(
+    quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | None, kube: KubeVersion
+) -> ResourceList | None:
     """Return a ResourceQuota's ``status.used`` as it would be after a write, or None if usage does not increase.
 
     ``new`` is the object being written, ``old`` its stored version (None on create), and ``resource`` its resource,
@@ -30,9 +33,9 @@ def charge(quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | 
     """
     name, hard, used = quota["metadata"]["name"], quota["status"].get("hard", {}), quota["status"].get("used", {})
     tracked = sorted(key for key in hard if consumer_of(key) == resource)
-    if not tracked or not in_scope(quota, resource, new):
+    if not tracked or not in_scope(quota, resource, new, kube):
         return None
-    before = usage_of(resource, old) if old and in_scope(quota, resource, old) else {}
+    before = usage_of(resource, old) if old and in_scope(quota, resource, old, kube) else {}
     after = usage_of(resource, new)
     if after == before:
         return None
@@ -50,12 +53,12 @@ def charge(quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | 
     return total if requested else None
 
 
-def count(used: ResourceList, quota: JsonObject, resource: str, obj: JsonObject) -> None:
+def count(used: ResourceList, quota: JsonObject, resource: str, obj: JsonObject, kube: KubeVersion) -> None:
     """Add what an object consumes to the running totals in ``used``, if it matches the ResourceQuota's scopes.
 
     Only keys that are already in ``used`` are updated. ``resource`` is the object's resource, such as ``pods``.
     """
-    if in_scope(quota, resource, obj):
+    if in_scope(quota, resource, obj, kube):
         add_lists(used, {name: value for name, value in usage_of(resource, obj).items() if name in used})
 
 

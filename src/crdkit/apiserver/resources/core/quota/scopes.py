@@ -9,6 +9,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.core.pod.compute import CPU_AND_MEMORY, qos_class
 from crdkit.apiserver.resources.core.pod.traversal import pod_affinity_terms
 
@@ -26,7 +27,7 @@ SCOPE_RESOURCES: Final = {
 """The standard resources that a quota with each scope can restrict."""
 
 
-def in_scope(quota: JsonObject, resource: str, obj: JsonObject) -> bool:
+def in_scope(quota: JsonObject, resource: str, obj: JsonObject, kube: KubeVersion) -> bool:
     """Return whether ``obj`` matches a ResourceQuota's ``scopes`` and ``scopeSelector``.
 
     ``resource`` is the plural name of the object's kind, such as ``pods``.
@@ -35,7 +36,7 @@ def in_scope(quota: JsonObject, resource: str, obj: JsonObject) -> bool:
         *({"scopeName": name, "operator": "Exists"} for name in quota["spec"].get("scopes", ())),
         *quota["spec"].get("scopeSelector", {}).get("matchExpressions", ()),
     ]
-    scopes = _SCOPES[resource](obj) if expressions and resource in _SCOPES else {}
+    scopes = _scopes(resource, obj, kube) if expressions else {}
     return all(
         any(_matches(expression, value) for value in scopes.get(expression["scopeName"], ()))
         for expression in expressions
@@ -47,11 +48,18 @@ def _matches(expression: JsonObject, value: str) -> bool:
     return found == (expression["operator"] in ("In", "Exists"))
 
 
-def _pod_scopes(pod: JsonObject) -> dict[str, list[str]]:
+def _scopes(resource: str, obj: JsonObject, kube: KubeVersion) -> dict[str, list[str]]:
+    """Return an object's values by scope. An empty string stands for a class that is not set."""
+    if resource == "pods":
+        return _pod_scopes(obj, kube)
+    return _claim_scopes(obj) if resource == "persistentvolumeclaims" else {}
+
+
+def _pod_scopes(pod: JsonObject, kube: KubeVersion) -> dict[str, list[str]]:
     spec = pod["spec"]
     scopes = [
         "Terminating" if "activeDeadlineSeconds" in spec else "NotTerminating",
-        "BestEffort" if qos_class(spec) == "BestEffort" else "NotBestEffort",
+        "BestEffort" if qos_class(spec, kube) == "BestEffort" else "NotBestEffort",
     ]
     if any("namespaces" in term or "namespaceSelector" in term for term, _ in pod_affinity_terms(spec, ROOT)):
         scopes.append("CrossNamespacePodAffinity")
@@ -65,7 +73,3 @@ def _claim_scopes(claim: JsonObject) -> dict[str, list[str]]:
         claim["status"].get("modifyVolumeStatus", {}).get("targetVolumeAttributesClassName"),
     )
     return {"VolumeAttributesClass": [name for name in classes if name] or [""]}
-
-
-_SCOPES: Final = {"pods": _pod_scopes, "persistentvolumeclaims": _claim_scopes}
-"""Each function returns an object's values by scope. An empty string stands for a class that is not set."""

@@ -108,10 +108,18 @@ def _check_allowed(budget: JsonObject, kube: KubeVersion) -> None:
     if status.get("observedGeneration", 0) < budget["metadata"].get("generation", 0):
         raise _blocked(f"{name} is still being processed by the server.", retryAfterSeconds=10)
     if len(status.get("disruptedPods", ())) > _MAX_DISRUPTED_PODS:
-        detail = "DisruptedPods map too big - too many evictions not confirmed by PDB controller"
-        raise forbidden(GroupResource("policy", "poddisruptionbudget"), name, detail)
+        raise _too_many_pending(name, kube)
     if status["disruptionsAllowed"] <= 0:
         raise _blocked(f"{name} {_exhaustion_cause(budget, kube)}")
+
+
+def _too_many_pending(name: str, kube: KubeVersion) -> StatusError:
+    detail = "DisruptedPods map too big - too many evictions not confirmed by PDB controller"
+    error = forbidden(GroupResource("policy", "poddisruptionbudget"), name, detail)
+    if kube.has(Feature.FORBIDDEN_EVICTION_CAUSE):
+        cause = "does not allow evicting pods currently: too many pending evictions not confirmed by PDB controller"
+        error.status["details"]["causes"] = _causes(f"{name} {cause}")
+    return error
 
 
 def _exhaustion_cause(budget: JsonObject, kube: KubeVersion) -> str:
@@ -128,10 +136,13 @@ def _exhaustion_cause(budget: JsonObject, kube: KubeVersion) -> str:
     return f"needs {desired} healthy pods and has {current} currently"
 
 
+def _causes(cause: str) -> list[JsonObject]:
+    return [{"reason": "DisruptionBudget", "message": f"The disruption budget {cause}"}]
+
+
 def _blocked(cause: str, **details: int) -> StatusError:
-    causes = [{"reason": "DisruptionBudget", "message": f"The disruption budget {cause}"}]
     message = "Cannot evict pod as it would violate the pod's disruption budget."
-    return StatusError(failure(429, "TooManyRequests", message, {"causes": causes, **details}))
+    return StatusError(failure(429, "TooManyRequests", message, {"causes": _causes(cause), **details}))
 
 
 async def _record_disruption(cluster: Cluster, pod: JsonObject, budget: JsonObject) -> None:

@@ -17,6 +17,7 @@ from crdkit.apiserver.registry.strategy import copy_field
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import ResourceList, milli_value
 from crdkit.apiserver.resources.builtin.fields import items
 from crdkit.apiserver.resources.core.pod.compute import CPU_AND_MEMORY, is_sidecar, qos_class
+from crdkit.apiserver.resources.core.pod.defaults import set_pod_level_defaults
 from crdkit.apiserver.resources.core.pod.subresources.spec_update import WHOLE_POD, SpecUpdateStrategy
 from crdkit.apiserver.resources.core.pod.validation.annotations import MIRROR_POD
 
@@ -29,7 +30,8 @@ class ResizeStrategy(SpecUpdateStrategy):
 
     @override
     def copy_changes(self, spec: JsonObject, requested: JsonObject) -> None:
-        if self.kube.has(Feature.POD_LEVEL_RESIZE):
+        keeps_resources = "resources" not in requested and self.kube.has(Feature.LATE_POD_LEVEL_DEFAULTS)
+        if self.kube.has(Feature.POD_LEVEL_RESIZE) and not keeps_resources:
             copy_field(spec, requested, "resources")
         for name in _LISTS:
             if _names(spec, name) != _names(requested, name):
@@ -37,6 +39,8 @@ class ResizeStrategy(SpecUpdateStrategy):
             for container, source in zip(spec.get(name) or (), requested.get(name) or (), strict=True):
                 copy_field(container, source, "resources")
                 copy_field(container, source, "resizePolicy")
+        if self.kube.has(Feature.LATE_POD_LEVEL_DEFAULTS):
+            set_pod_level_defaults(spec)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -45,7 +49,7 @@ class ResizeStrategy(SpecUpdateStrategy):
             yield errors.forbidden(WHOLE_POD, f"{kind} cannot be resized")
             return
         yield from super().validate_update(new, old)
-        if (qos := old["status"].get("qosClass", "")) != qos_class(spec):
+        if (qos := old["status"].get("qosClass", "")) != qos_class(spec, self.kube):
             yield errors.invalid(SPEC, qos, "Pod QOS Class may not change as a result of resizing")
         running = [item for item in old["status"].get("containerStatuses", ()) if "running" in item["state"]]
         if running and "resources" not in running[0]:
@@ -85,8 +89,9 @@ class ResizeStrategy(SpecUpdateStrategy):
             yield errors.forbidden(path / "resources" / section, f"resource {section} cannot be removed")
         if not self.kube.has(Feature.MEMORY_LIMIT_DECREASE):
             yield from _validate_memory_limit(new, old, path)
-        # kube-apiserver sees the claims of the old container as removed, so it cannot resize one that has any.
-        unchanged = "claims" not in old["resources"] and new.get("resizePolicy") == old.get("resizePolicy")
+        # Older releases see the claims of the old container as removed, so they cannot resize one that has any.
+        loses_claims = "claims" in old["resources"] and not self.kube.has(Feature.RESIZE_WITH_CLAIMS)
+        unchanged = not loses_claims and new.get("resizePolicy") == old.get("resizePolicy")
         if unchanged and _fixed_resources(new) == _fixed_resources(old):
             return
         if not is_init:

@@ -13,10 +13,20 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import STATUS, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.strategy import copy_field
-from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, QUALIFIED_NAME, invalid_if, one_of
+from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, QUALIFIED_NAME, between, invalid_if, one_of
 from crdkit.apiserver.resources.builtin.field_types.addresses import ip_warnings, parse_ip, validate_ip
 from crdkit.apiserver.resources.builtin.fields import items
-from crdkit.apiserver.resources.builtin.rules import Always, Check, Scope, all_of, each, reported_as, struct, unique
+from crdkit.apiserver.resources.builtin.rules import (
+    Always,
+    Check,
+    Scope,
+    all_of,
+    each,
+    reported_as,
+    since,
+    struct,
+    unique,
+)
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
 from crdkit.apiserver.resources.builtin.updates import without_existing
 from crdkit.apiserver.resources.core.pod.traversal import all_containers
@@ -35,7 +45,10 @@ class PodStatusStrategy(StatusStrategy):
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
         status, old_status = new["status"], old["status"]
         # Clients that predate these fields must not clear them.
-        for name in {"qosClass", "observedGeneration"} - status.keys():
+        kept = {"qosClass", "observedGeneration"}
+        if self.kube.has(Feature.STATUS_KEEPS_CLAIMS):
+            kept |= {"resourceClaimStatuses", "extendedResourceClaimStatus", "nodeAllocatableResourceClaimStatuses"}
+        for name in kept - status.keys():
             copy_field(status, old_status, name)
         old_conditions = {condition["type"]: condition for condition in old_status.get("conditions", ())}
         for condition in status.get("conditions", ()):
@@ -118,8 +131,9 @@ def _validate_claim_exists(name: str, path: FieldPath, scope: PodScope) -> Itera
 
 _GENERATION: Final = invalid_if(lambda generation: generation < 0, "must be a non-negative integer")
 _DEVICES: Final = all_of(each(struct(health=Always(one_of("Healthy", "Unhealthy", "Unknown")))), unique("resourceID"))
+_USER_ID: Final = since(Feature.UNSIGNED_STATUS_UID, between(0, 2**32 - 1), before=LINUX_ID)
 _CONTAINER_STATUS: Final = struct(
-    user=struct(linux=struct(uid=LINUX_ID, gid=LINUX_ID, supplementalGroups=each(LINUX_ID))),
+    user=struct(linux=struct(uid=_USER_ID, gid=LINUX_ID, supplementalGroups=each(LINUX_ID))),
     allocatedResourcesStatus=each(struct(resources=_DEVICES)),
 )
 _STATUS: Final = struct(

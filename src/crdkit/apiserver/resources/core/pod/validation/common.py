@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import field
 from functools import cached_property
@@ -14,12 +15,13 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.builtin.checks import MAX_INT32, between, invalid_if, one_of
-from crdkit.apiserver.resources.builtin.rules import Check, Scope, all_of
+from crdkit.apiserver.resources.builtin.rules import Check, Required, Scope, all_of
 
 LINUX_ID: Final = between(0, MAX_INT32)
 PULL_POLICY: Final = one_of("Always", "IfNotPresent", "Never")
 NO_BACKSTEPS: Final = invalid_if(lambda path: ".." in path.split("/"), "must not contain '..'")
 RELATIVE_PATH: Final = all_of(invalid_if(lambda path: path.startswith("/"), "must be a relative path"), NO_BACKSTEPS)
+FILE_PATH: Final = Required(RELATIVE_PATH, invalid_if(re.compile(r"\.\.(?!/)").match, "must not start with '..'"))
 TRIMMED_IMAGE: Final = invalid_if(
     lambda image: image != image.strip(fmt.SPACE), "must not have leading or trailing whitespace"
 )

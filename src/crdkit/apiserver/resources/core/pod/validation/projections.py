@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import Final
 
@@ -11,10 +10,15 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
-from crdkit.apiserver.resources.builtin.checks import TOKEN_LIFETIME, between, invalid_if
+from crdkit.apiserver.resources.builtin.checks import TOKEN_LIFETIME, between
 from crdkit.apiserver.resources.builtin.fields import items
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, repeated, reported_as, struct
-from crdkit.apiserver.resources.core.pod.validation.common import RELATIVE_PATH
+from crdkit.apiserver.resources.core.pod.validation.certificate_projections import (
+    CERTIFICATE_PATHS,
+    CLUSTER_TRUST_BUNDLE,
+    POD_CERTIFICATE,
+)
+from crdkit.apiserver.resources.core.pod.validation.common import FILE_PATH
 from crdkit.apiserver.resources.core.pod.validation.environment import VOLUME_FIELD_REF, validate_resource_ref
 
 
@@ -39,22 +43,26 @@ def _validate_projections(volume: JsonObject, path: FieldPath, scope: Scope) -> 
     files: list[tuple[str, str]] = []
     for source, source_path in items(volume, "sources", path):
         if token := source.get("serviceAccountToken"):
-            yield from _FILE_PATH.check(token["path"], path / "path", scope)
+            yield from FILE_PATH.check(token["path"], path / "path", scope)
         if len(source) > 1:
             yield errors.forbidden(source_path, "may not specify more than 1 volume type per source")
-        files += [
-            (item["path"], item["path"] if kind == "downwardAPI" else projection.get("name", ""))
-            for kind, projection in source.items()
-            for item in projection.get("items", ())
-        ]
+        for kind, projection in source.items():
+            files += _files(kind, projection)
     for index, _ in repeated(file_path or None for file_path, _ in files):
         yield errors.invalid(path, files[index][1][: names.SUBDOMAIN_LIMIT], "conflicting duplicate paths")
 
 
+def _files(kind: str, projection: JsonObject) -> list[tuple[str, str]]:
+    """Return the path of each file of a projection, with the value that an error about a duplicate path shows."""
+    if kind in ("clusterTrustBundle", "podCertificate"):
+        return [(projection[name], projection[name]) for name in ("path", *CERTIFICATE_PATHS) if name in projection]
+    paths = [item["path"] for item in projection.get("items", ())]
+    return [(path, path if kind == "downwardAPI" else projection.get("name", "")) for path in paths]
+
+
 _MODE: Final = between(0, 0o777, "must be a number between 0 and 0777 (octal), both inclusive")
-_FILE_PATH: Final = Required(RELATIVE_PATH, invalid_if(re.compile(r"\.\.(?!/)").match, "must not start with '..'"))
-_KEYS: Final = each(struct(key=Required(), path=_FILE_PATH, mode=_MODE))
-_DOWNWARD_FILE: Final = struct(_validate_downward_source, path=_FILE_PATH, fieldRef=VOLUME_FIELD_REF, mode=_MODE)
+_KEYS: Final = each(struct(key=Required(), path=FILE_PATH, mode=_MODE))
+_DOWNWARD_FILE: Final = struct(_validate_downward_source, path=FILE_PATH, fieldRef=VOLUME_FIELD_REF, mode=_MODE)
 
 SECRET: Final = struct(secretName=Required(), defaultMode=_MODE, items=_KEYS)
 CONFIG_MAP: Final = struct(name=Required(), defaultMode=_MODE, items=_KEYS)
@@ -64,5 +72,7 @@ _PROJECTION: Final = struct(
     configMap=CONFIG_MAP,
     downwardAPI=DOWNWARD_API,
     serviceAccountToken=struct(expirationSeconds=TOKEN_LIFETIME),
+    clusterTrustBundle=CLUSTER_TRUST_BUNDLE,
+    podCertificate=POD_CERTIFICATE,
 )
 PROJECTED: Final = struct(_validate_projections, defaultMode=_MODE, sources=each(_PROJECTION))

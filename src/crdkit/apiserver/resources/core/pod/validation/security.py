@@ -14,7 +14,7 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.resources.builtin.checks import invalid_if, max_bytes, one_of
-from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, each, not_empty, struct, unique
+from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, each, not_empty, since, struct, unique
 from crdkit.apiserver.resources.core.pod.traversal import containers_with_paths
 from crdkit.apiserver.resources.core.pod.validation.common import LINUX_ID, RELATIVE_PATH, PodScope
 from crdkit.apiserver.resources.core.pod.validation.windows import WINDOWS_OPTIONS
@@ -111,5 +111,7 @@ POD_SECURITY_CONTEXT: Final = struct(
     sysctls=all_of(each(struct(name=Required(_validate_sysctl))), unique("name")),
     fsGroupChangePolicy=one_of("Always", "OnRootMismatch"),
     supplementalGroupsPolicy=one_of("Merge", "Strict"),
-    seLinuxChangePolicy=one_of("Recursive"),
+    seLinuxChangePolicy=since(
+        Feature.SELINUX_MOUNT_OPTION, one_of("MountOption", "Recursive"), before=one_of("Recursive")
+    ),
 )

@@ -119,7 +119,8 @@ def _validate_claim_metadata(metadata: JsonObject, path: FieldPath, _scope: Scop
 
 
 def _validate_image_reference(reference: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
-    if not reference and scope.pod_name is not None:
+    is_required = scope.pod_name is not None or scope.kube.has(Feature.TEMPLATE_IMAGE_VOLUME_REFERENCE)
+    if is_required and not reference:
         yield errors.required(path)
 
 
