@@ -59,6 +59,17 @@ GATE_CORRECTIONS = {
 """The gates without which kube-apiserver drops a field, where its ``+featureGate`` marker is missing or wrong."""
 REMOVED_GATES = {"CSIStorageCapacity"}
 """Gates that are still named in markers after their features became permanent."""
+OFF_IN_RELEASE = {"1.37": {"DRAFractionalCapacityRange", "PodLevelResourceManagers"}}
+"""Gates that are off by default in a release, according to its reference pages, but on in the extracted source."""
+GATES_BEFORE_PATCH = {
+    "1.34.2": {"SchedulerAsyncAPICalls": "Beta on", "StatefulSetSemanticRevisionComparison": ""},
+    "1.35.1": {"SchedulerAsyncAPICalls": "Beta on"},
+    "1.35.4": {"MaxUnavailableStatefulSet": "Beta on"},
+}
+"""The gates that each patch release changed, oldest first, with their earlier state: empty if the gate was new.
+
+The extracted source has the gates of the newest patch release.
+"""
 
 
 def root_types(kube: KubeVersion) -> Iterator[str]:
@@ -104,6 +115,19 @@ def used_types(types: Types, gates: set[str], kube: KubeVersion) -> Types:
     return used
 
 
+def gates_by_patch(minor: str, newest_rows: list[str]) -> dict[str, list[str]]:
+    """Return the rows of the gates of a minor release, and of each patch release that changed them, oldest first."""
+    rows_by_release = {}
+    rows = newest_rows
+    for release, earlier_states in reversed(GATES_BEFORE_PATCH.items()):
+        if release.startswith(f"{minor}."):
+            rows_by_release[release] = rows
+            states = dict(row.split(maxsplit=1) for row in rows) | earlier_states
+            rows = [f"{name} {state}" for name, state in states.items() if state]
+    rows_by_release[minor] = rows
+    return dict(reversed(rows_by_release.items()))
+
+
 @dataclass
 class VersionedRow:
     """A row with the version that added it and the version that removed it, if any."""
@@ -145,12 +169,15 @@ def main() -> None:
     parser.add_argument("--output", type=Path, default=DATA_DIRECTORY, help="directory to write the tables to")
     arguments = parser.parse_args()
 
-    types, gates = {}, {}
+    types = {}
+    gates: dict[str, list[str]] = {}
     for kube in SUPPORTED:
         if not (path := arguments.input / f"{kube}.json.gz").exists():
             raise SystemExit(f"{path} is missing; run scripts/extract_kubernetes.py for Kubernetes {kube}")
         facts = json.loads(gzip.decompress(path.read_bytes()))
-        gates[str(kube)] = facts["gates"]
+        gates_off = OFF_IN_RELEASE.get(str(kube), ())
+        rows = [row.replace(" on", "") if row.split()[0] in gates_off else row for row in facts["gates"]]
+        gates |= gates_by_patch(str(kube), rows)
         types[str(kube)] = used_types(facts["types"], {row.split()[0] for row in facts["gates"]}, kube)
 
     write(arguments.output / "feature_gates.txt", [merge_versions(gates)])

@@ -61,7 +61,7 @@ def test_request_uri_has_no_fragment() -> None:
 
 
 def test_host_may_contain_colons_before_go_1_26() -> None:
-    url = net_url.parse("http://h:80:90/", strict_port=False)
+    url = net_url.parse("http://h:80:90/", net_url.LENIENT)
     assert (url.hostname, url.port) == ("h:80", "90")
     assert net_url.parse("postgres://h:80,i:90/").port == "90"
 

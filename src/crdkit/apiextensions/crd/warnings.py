@@ -30,6 +30,8 @@ def format_warnings(crd: JsonObject, kube: KubeVersion) -> Iterator[str]:
 
     for node in all_nodes(crd):
         name, type_ = node.get("format"), node.get("type", "")
+        if kube.has(Feature.FORMAT_WARNINGS_IGNORE_TYPE):
+            type_ = "string"
         if name and (type_ == "string" or kube.has(Feature.TYPED_FORMATS)) and not is_recognized(name, type_, kube):
             yield f"unrecognized format {fmt.quote(name)}"
 

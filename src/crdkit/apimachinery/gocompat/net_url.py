@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt, netip
 from crdkit.apimachinery.gocompat.json import decode_utf8
@@ -33,6 +33,19 @@ _BAD_IN_ZONE: Final = re.compile(
 
 class UrlError(ValueError):
     """Raised for an invalid URL, with Go's message, such as ``parse "://x": missing protocol scheme``."""
+
+
+class HostChecks(NamedTuple):
+    """The checks of a URL's host that only newer Go releases make."""
+
+    colons: bool
+    """Whether to reject extra colons, as in ``http://a:b:80``."""
+    brackets: bool
+    """Whether to reject brackets around anything but an IPv6 address, as in ``http://[example.com]``."""
+
+
+STRICT: Final = HostChecks(colons=True, brackets=True)
+LENIENT: Final = HostChecks(colons=False, brackets=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,30 +116,27 @@ class Url:
         return f"./{path}" if bare and ":" in path.partition("/")[0] else path
 
 
-def parse(raw_url: str, *, strict_port: bool = True) -> Url:
-    """Split a URL into its components as Go's url.Parse does. Raises `UrlError`.
-
-    With ``strict_port=False``, extra colons as in ``http://a:b:80`` are accepted, as they were before Go 1.26.
-    """
+def parse(raw_url: str, checks: HostChecks = STRICT) -> Url:
+    """Split a URL into its components as Go's url.Parse does. Raises `UrlError`."""
     before, _, fragment = raw_url.partition("#")
-    url = _parse(before, request=False, strict_port=strict_port)
+    url = _parse(before, checks, request=False)
     _check_escapes(raw_url, fragment)
     return Url(url.scheme, url.opaque, url.user, url.host, url.path, url.query, fragment, url.hostless)
 
 
-def parse_request_uri(raw_url: str, *, strict_port: bool = True) -> Url:
+def parse_request_uri(raw_url: str, checks: HostChecks = STRICT) -> Url:
     """Parse the target of an HTTP request, which must be an absolute URL or start with ``/``. Raises `UrlError`.
 
-    As in Go's url.ParseRequestURI, ``#`` does not start a fragment. ``strict_port`` forbids colons in the host name.
+    As in Go's url.ParseRequestURI, ``#`` does not start a fragment.
     """
-    return _parse(raw_url, request=True, strict_port=strict_port)
+    return _parse(raw_url, checks, request=True)
 
 
 def _error(raw_url: str, reason: str) -> UrlError:
     return UrlError(f"parse {fmt.quote(raw_url)}: {reason}")
 
 
-def _parse(raw_url: str, *, request: bool, strict_port: bool) -> Url:
+def _parse(raw_url: str, checks: HostChecks, *, request: bool) -> Url:
     if any(char < " " or char == "\x7f" for char in raw_url):
         raise _error(raw_url, "net/url: invalid control character in URL")
     if not raw_url and request:
@@ -151,7 +161,7 @@ def _parse(raw_url: str, *, request: bool, strict_port: bool) -> Url:
     if has_authority:
         authority, slash, path = rest[2:].partition("/")
         user, at, host = authority.rpartition("@")
-        host = _parse_host(raw_url, host, lenient=not strict_port or scheme in ("postgres", "postgresql"))
+        host = _parse_host(raw_url, scheme, host, checks)
         user = _checked_user(raw_url, user) if at else None
         rest = slash + path
     _check_escapes(raw_url, rest)
@@ -170,20 +180,21 @@ def _checked_user(raw_url: str, user: str) -> str:
     return user
 
 
-def _parse_host(raw_url: str, host: str, *, lenient: bool) -> str:
+def _parse_host(raw_url: str, scheme: str, host: str, checks: HostChecks) -> str:
     """Validate the ``host[:port]`` part of a URL and return it with percent escapes decoded.
 
-    ``lenient`` allows colons in the host name. ``raw_url`` is the whole URL, for error messages.
+    ``raw_url`` is the whole URL, for error messages.
     """
-    if "[" in host:
-        return _parse_ip_literal(raw_url, host)
-    colon = host.rfind(":") if lenient else host.find(":")
+    if host.startswith("[") or (checks.brackets and "[" in host):
+        return _parse_ip_literal(raw_url, host, checks)
+    allows_colons = not checks.colons or scheme in ("postgres", "postgresql")
+    colon = host.rfind(":") if allows_colons else host.find(":")
     if colon >= 0:
         _check_port(raw_url, host[colon:])
     return _unescaped_host(raw_url, host, _BAD_IN_HOST)
 
 
-def _parse_ip_literal(raw_url: str, host: str) -> str:
+def _parse_ip_literal(raw_url: str, host: str, checks: HostChecks) -> str:
     """Validate a bracketed IPv6 address with an optional port, and return it unescaped."""
     inside, bracket, port = host.rpartition("]")
     if not bracket:
@@ -192,6 +203,8 @@ def _parse_ip_literal(raw_url: str, host: str) -> str:
     before, _, address = inside.rpartition("[")
     address, percent, zone = address.partition("%25")
     name = _unescaped_host(raw_url, address, _BAD_IN_HOST) + _unescaped_host(raw_url, percent + zone, _BAD_IN_ZONE)
+    if not checks.brackets:
+        return f"{_unescaped_host(raw_url, before, _BAD_IN_HOST)}[{name}]{port}"
     try:
         parsed = netip.parse_address(name)
     except netip.AddressError as error:

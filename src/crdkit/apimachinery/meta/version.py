@@ -90,7 +90,7 @@ def _nearest(wanted: tuple[int, ...]) -> KubeVersion:
 
 
 V1_33: Final = KubeVersion(1, 33, 13)
-V1_34: Final = KubeVersion(1, 34, 10)
+V1_34: Final = KubeVersion(1, 34, 12)
 V1_35: Final = KubeVersion(1, 35, 8)
 V1_36: Final = KubeVersion(1, 36, 3)
 V1_37: Final = KubeVersion(1, 37, 3)

@@ -47,7 +47,7 @@ class ClientConfig:
             return cls(f"{service.host}:{service.port}", _clean_path(reference.get("path") or ""), service, bundle)
         from crdkit.apimachinery.gocompat import net_url  # noqa: PLC0415 (start-up time)
 
-        url = net_url.parse(client_config["url"])
+        url = net_url.parse(client_config["url"], net_url.LENIENT)
         return cls(url.host, _clean_path(net_url.Url(path=url.path).escaped_path), None, bundle)
 
     def url(self, timeout_seconds: float) -> str:

@@ -9,8 +9,7 @@ from typing import ClassVar, Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import net_url, strfmt
-from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.validation import names
+from crdkit.apimachinery.meta.validation import names, urls
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.costs import Cost, Interval, fixed, regex_cost, string_cost
 from crdkit.cel.declarations import Library
@@ -60,10 +59,10 @@ def _from_predicate(is_valid: Callable[[str], bool], message: str) -> Check:
     return lambda string: [] if is_valid(string) else [message]
 
 
-def _uri(*, strict_port: bool) -> Check:
+def _uri(checks: net_url.HostChecks) -> Check:
     def check(string: str) -> list[str]:
         try:
-            net_url.parse_request_uri(string, strict_port=strict_port)
+            net_url.parse_request_uri(string, checks)
         except net_url.UrlError as error:
             return [str(error)]
         return []
@@ -81,7 +80,7 @@ def _formats(kube: KubeVersion) -> dict[str, NamedFormat]:
         "dns1123SubdomainPrefix": NamedFormat("DNS1123SubdomainPrefix", _prefix(names.dns1123_subdomain), 60),
         "dns1035LabelPrefix": NamedFormat("DNS1035LabelPrefix", _prefix(names.dns1035_label), 30),
         "labelValue": NamedFormat("LabelValue", lambda string: names.label_value(string, kube), 40),
-        "uri": NamedFormat("URI", _uri(strict_port=kube.has(Feature.STRICT_URL_PORTS)), 1103),
+        "uri": NamedFormat("URI", _uri(urls.host_checks(kube)), 1103),
         "uuid": NamedFormat("uuid", _from_predicate(strfmt.is_uuid, "does not match the UUID format"), 70),
         "byte": NamedFormat("byte", _from_predicate(strfmt.is_base64, "invalid base64"), 84),
         "date": NamedFormat("date", _from_predicate(strfmt.is_date, "invalid date"), 71),

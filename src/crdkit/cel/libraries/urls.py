@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import net_url
-from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.validation.urls import host_checks
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.costs import CallSite, Cost, Interval, fixed, same_size, string_cost, traversal
 from crdkit.cel.declarations import Library
@@ -56,17 +56,18 @@ LIBRARY.equality(URL, Cost(_estimate_equality, fixed(1).actual))
 @cache
 def parsers(kube: KubeVersion) -> Library:
     """Return the CEL functions ``url`` and ``isURL``, whose parsing rules depend on the Kubernetes version."""
-    library, strict_port = Library("kubernetes.urls.parsers"), kube.has(Feature.STRICT_URL_PORTS)
+    library = Library("kubernetes.urls.parsers")
+    checks = host_checks(kube)
 
     @library.function("url", (STRING,), URL, cost=traversal(0), size=same_size(0))
     def url(string: str) -> UrlValue:
         try:
-            net_url.parse_request_uri(string, strict_port=strict_port)
-            return UrlValue(net_url.parse(string, strict_port=strict_port))
+            net_url.parse_request_uri(string, checks)
+            return UrlValue(net_url.parse(string, checks))
         except net_url.UrlError as error:
             raise EvaluationError(f"URL parse error during conversion from string: {error}") from error
 
-    parse = partial(net_url.parse_request_uri, strict_port=strict_port)
+    parse = partial(net_url.parse_request_uri, checks=checks)
     library.function("isURL", (STRING,), BOOL)(succeeds(parse, net_url.UrlError))
     return library
 

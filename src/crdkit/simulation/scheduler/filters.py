@@ -10,7 +10,9 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
 from crdkit.apiserver.resources.core.volumes.common import storage_class_name
 from crdkit.simulation.informers import Informers
@@ -64,8 +66,11 @@ class Filters:
     The constructor raises `Unschedulable` if one of the pod's claims cannot be used.
     """
 
-    def __init__(self, pod: JsonObject, informers: Informers, used: Mapping[str, Counter[str]]) -> None:
+    def __init__(
+        self, pod: JsonObject, informers: Informers, used: Mapping[str, Counter[str]], kube: KubeVersion
+    ) -> None:
         self._pod, self._informers, self._used = pod, informers, used
+        self._kube = kube
         self._demands = demands(pod)
         self._claims = [self._claim(name, volume) for name, volume in claims_of(pod).items()]
         self._attracting, self._repelling = _terms(pod, "podAffinity"), _terms(pod, "podAntiAffinity")
@@ -86,6 +91,8 @@ class Filters:
         if node["spec"].get("unschedulable") and untolerated(spec, [_CORDON], "NoSchedule"):
             return ["node(s) were unschedulable"]
         if taint := untolerated(spec, node["spec"].get("taints", ()), "NoSchedule", "NoExecute"):
+            if self._kube.has(Feature.SCHEDULER_HIDES_TAINTS):
+                return ["node(s) had untolerated taint(s)"]
             return [f"node(s) had untolerated taint {{{taint['key']}: {taint.get('value', '')}}}"]
         if not matches_node(spec, node):
             return ["node(s) didn't match Pod's node affinity/selector"]

@@ -100,7 +100,7 @@ class Scheduler(Reconciler):
         self._unschedulable[self.key_of(obj)] = obj["spec"].get("priority", 0)
         nodes = self.informers[NODE].all()
         try:
-            filters = Filters(obj, self.informers, self._used)
+            filters = Filters(obj, self.informers, self._used, self.registry.kube)
         except Unschedulable as error:
             await self._report(obj, len(nodes), str(error))
             return

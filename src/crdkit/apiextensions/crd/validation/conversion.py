@@ -12,7 +12,8 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
-from crdkit.apimachinery.meta.validation.webhook_client import check_ca_bundle, check_service, check_url
+from crdkit.apimachinery.meta.validation.urls import check_webhook_url
+from crdkit.apimachinery.meta.validation.webhook_client import check_ca_bundle, check_service
 
 _STRATEGIES: Final = ("None", "Webhook")
 _REVIEW_VERSIONS: Final = ("v1", "v1beta1")
@@ -46,7 +47,7 @@ def _check_client(client: JsonObject | None, at: FieldPath, options: ValidationO
     if (url is None) == (service is None):
         yield errors.required(at, "exactly one of url or service is required")
     elif url is not None:
-        yield from check_url(url, at / "url")
+        yield from check_webhook_url(url, at / "url", options.kube)
     else:
         yield from check_service(service or {}, at / "service", options.kube)
     if options.require_valid_ca_bundle and (bundle := client.get("caBundle")):

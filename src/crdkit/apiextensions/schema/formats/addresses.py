@@ -48,13 +48,10 @@ def is_mac(string: str) -> bool:
     return _MAC.fullmatch(string) is not None
 
 
-def is_request_uri(string: str, *, strict_port: bool = True) -> bool:
-    """Return whether a string is an absolute URI (``https://a/b``) or path (``/b``), as Go's ParseRequestURI requires.
-
-    ``strict_port`` selects the stricter parsing of ``host:port`` in newer Go releases.
-    """
+def is_request_uri(string: str, checks: net_url.HostChecks = net_url.STRICT) -> bool:
+    """Return whether a string is an absolute URI (``https://a/b``) or path (``/b``), as ParseRequestURI requires."""
     try:
-        net_url.parse_request_uri(string, strict_port=strict_port)
+        net_url.parse_request_uri(string, checks)
     except net_url.UrlError:
         return False
     return True

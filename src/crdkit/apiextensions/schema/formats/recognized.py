@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Final
 
 from crdkit.apiextensions.schema.formats import addresses, strings
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.validation.urls import host_checks
 from crdkit.apimachinery.meta.version import KubeVersion
 
 NUMBER_FORMATS: Final = {"integer": ("int32", "int64"), "number": ("float", "double")}
@@ -19,8 +21,8 @@ def string_format(name: str, kube: KubeVersion) -> strings.Predicate | None:
     name = name.replace("-", "")
     if name in ("k8sshortname", "k8slongname") and not kube.has(Feature.NAME_FORMATS):
         return None
-    if name == "uri" and not kube.has(Feature.STRICT_URL_PORTS):
-        return lambda string: addresses.is_request_uri(string, strict_port=False)
+    if name == "uri":
+        return partial(addresses.is_request_uri, checks=host_checks(kube))
     return strings.FORMATS.get(name)
 
 

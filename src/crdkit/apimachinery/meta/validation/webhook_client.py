@@ -1,4 +1,4 @@
-"""Validation of the clientConfig of admission and conversion webhooks."""
+"""Validation of the service and CA bundle in the clientConfig of admission and conversion webhooks."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import itertools
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.apimachinery.gocompat import fmt, net_url, pem
+from crdkit.apimachinery.gocompat import fmt, pem
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
@@ -16,27 +16,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.version import KubeVersion
 
-_FORMAT_HINT: Final = "; desired format: https://host[/path]"
 _MAX_PORT: Final = 65535
-
-
-def check_url(raw_url: str, field_path: FieldPath) -> Iterator[FieldError]:
-    """Yield errors unless a webhook URL has the form ``https://host[/path]``."""
-    try:
-        url = net_url.parse(raw_url)
-    except net_url.UrlError as error:
-        yield errors.required(field_path, f"url must be a valid URL: {error}{_FORMAT_HINT}")
-        return
-    if url.scheme != "https":
-        yield errors.invalid(field_path, url.scheme, f"'https' is the only allowed URL scheme{_FORMAT_HINT}")
-    if not url.host:
-        yield errors.invalid(field_path, url.host, f"host must be specified{_FORMAT_HINT}")
-    if url.user is not None:
-        yield errors.invalid(field_path, url.user, "user information is not permitted in the URL")
-    if url.fragment:
-        yield errors.invalid(field_path, url.fragment, "fragments are not permitted in the URL")
-    if url.query:
-        yield errors.invalid(field_path, url.query, "query parameters are not permitted in the URL")
 
 
 def check_service(service: JsonObject, field_path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:

@@ -103,7 +103,8 @@ class JobStatusUpdate:
         if self._status.get("active", 0) > 0:
             yield self._invalid("active", "active>0 is invalid for finished job")
         never_starts = self._spec["suspend"] and self._spec.get("completions") == 0
-        if not self._status.get("startTime") and not never_starts:
+        may_omit_start_time = never_starts and self._kube.has(Feature.JOB_COMPLETES_UNSTARTED)
+        if not self._status.get("startTime") and not may_omit_start_time:
             yield errors.required(STATUS / "startTime", "startTime is required for finished job")
         if self._status.get("uncountedTerminatedPods"):
             yield self._invalid(
@@ -151,7 +152,8 @@ class JobStatusUpdate:
         if status.get("completionTime") and old.get("completionTime") and self._changed("completionTime"):
             yield self._invalid("completionTime", "field is immutable", "cannot be mutated")
         resuming = "Suspended" in self._old_conditions & conditions_with(status, "False")
-        if old.get("startTime") and self._changed("startTime") and not (self._spec["suspend"] or resuming):
+        may_change = self._spec["suspend"] or (resuming and self._kube.has(Feature.JOB_RESUME_RESETS_START_TIME))
+        if old.get("startTime") and self._changed("startTime") and not may_change:
             if self._kube.has(Feature.JOB_START_TIME_WORDING):
                 yield self._invalid("startTime", "field is immutable for unsuspended job once set")
             else:

@@ -50,10 +50,16 @@ def _validate_template_changes(template: JsonObject, old: JsonObject, kube: Kube
 def _is_waiting(job: JsonObject, kube: KubeVersion) -> bool:
     """Return whether a Job is suspended and has no running pods, in which case parts of its template may change."""
     status = job["status"]
-    idle = not status.get("startTime")
-    if kube.has(Feature.MUTABLE_SUSPENDED_JOBS):
-        idle = (idle or "Suspended" in conditions_with(status)) and not status.get("active")
-    return idle and bool(job["spec"]["suspend"])
+    if not job["spec"]["suspend"]:
+        return False
+    never_started = not status.get("startTime")
+    if not kube.has(Feature.MUTABLE_SUSPENDED_JOBS):
+        return never_started
+    if status.get("active"):
+        return False
+    if "Suspended" in conditions_with(status):
+        return True
+    return never_started and not kube.has(Feature.JOB_CHANGES_NEED_CONDITION)
 
 
 def _immutable_part(template: JsonObject, kube: KubeVersion) -> JsonObject:

@@ -133,7 +133,8 @@ class ServiceStrategy(BuiltinStrategy):
             yield f"annotation {TOPOLOGY_HINTS} is deprecated, please use {TOPOLOGY_MODE} instead"
         if is_headless(spec) and self.kube.has(Feature.HEADLESS_SERVICE_WARNINGS):
             ignored = [name for name in ("loadBalancerIP", "externalIPs") if name in spec]
-            ignored += ["SessionAffinity"] if spec["sessionAffinity"] != "None" else []
+            if spec["sessionAffinity"] != "None" or self.kube.has(Feature.HEADLESS_SERVICE_ALWAYS_WARNS):
+                ignored.append("SessionAffinity")
             yield from (f"spec.{name} is ignored for headless services" for name in ignored)
         yield from _address_warnings(spec, self.kube)
         if uses_cluster_ip(spec) and "externalName" in spec:
