@@ -62,12 +62,14 @@ class Feature(enum.Enum):
     MIGRATION_API_BY_DEFAULT = "1.37", "StorageVersionMigration is served without being enabled."
     TERMINATING_CRD_FORBIDS_CREATE = "1.34", "Creating under a terminating CRD is 403 instead of 405, even by apply."
     BLANK_CA_BUNDLE_IS_SERVED = "1.34", "A CRD whose conversion caBundle is only white space accepts requests."
+    CRD_PRECONDITION_WORDING = "1.37", "The error for a failed precondition of a CRD's deletion is in lower case."
     DELETED_CRD_IS_TERMINATING = "1.37", "A CRD with a deletionTimestamp rejects creates even after its cleanup."
 
     # CEL
     CEL_SEMVER = "1.33", "The semver library is available."
     CEL_LIST_EXTENSIONS = "1.34", "The extended list library is available."
     CEL_INCLUDES = "1.37", "The includes function is available."
+    CEL_QUOTED_FIELD_NAMES = "1.37", "A field name can be quoted with backticks, even in a new expression."
     CEL_BOUNDED_NAMES = "1.37", "Cost estimates assume that metadata.name has at most 253 characters."
     CEL_BOUNDED_INT_OR_STRING = "1.34", "Cost estimates use the maxLength of an int-or-string field."
     CEL_EMPTY_LAST_INDEX_OF = "1.34", "lastIndexOf on an empty string returns -1 instead of failing."
@@ -89,6 +91,7 @@ class Feature(enum.Enum):
         "1.35",
         "Replacing the whole document with a scalar fails instead of being ignored.",
     )
+    PATCH_SYNTAX_CHECKED_FIRST = "1.37", "A malformed patch is 400 even for a missing object, with other messages."
     NEGOTIATE_BEFORE_LIST_OPTIONS = "1.36", "Lists and watches check the Accept header before their options."
     NO_SERVICE_ACCOUNT_SECRETS_COLUMN = "1.35", "The table of ServiceAccounts has no Secrets column."
     SHARD_SELECTOR = "1.36", "OpenAPI documents the shardSelector list parameter."
@@ -119,6 +122,7 @@ class Feature(enum.Enum):
     LATE_POD_LEVEL_DEFAULTS = "1.37", "Pod-level requests and limits are defaulted after admission, and never dropped."
     RESIZE_WITH_CLAIMS = "1.37", "A container that uses resource claims can be resized."
     SELINUX_MOUNT_OPTION = "1.37", "A pod's seLinuxChangePolicy can be MountOption."
+    SYS_ADMIN_WITHOUT_ESCALATION = "1.37", "An update can forbid privilege escalation if the pod has CAP_SYS_ADMIN."
     UNSIGNED_STATUS_UID = "1.37", "The user ID in a container's status can be any unsigned 32-bit integer."
     STATUS_KEEPS_CLAIMS = "1.37", "A status update that omits the statuses of a pod's resource claims keeps them."
     BINDING_VALIDATES_NODE_NAME = "1.37", "The target of a Binding must be a valid node name."
@@ -166,7 +170,7 @@ class Feature(enum.Enum):
     STATUS_RESETS_METADATA = "1.36", "Writers of a custom resource's /status do not own metadata fields."
     CRD_STATUS_TRACKS_METADATA = "1.36", "Writers of a CRD's /status own the metadata fields that they change."
     APPLY_KEEPS_EMPTY_CONTAINERS = "1.36", "A map or list emptied by an apply does not become null.", "1.36.3"
-    APPLY_ERRORS_SAY_PATCH = "1.37", "Errors in decoding an applied body call it a patch instead of YAML."
+    FAILED_TRACKING_KEEPS_MANAGERS = "1.37", "An update whose ownership cannot be computed keeps the managedFields."
 
     # Admission and authorization
     IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."

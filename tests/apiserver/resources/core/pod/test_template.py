@@ -245,3 +245,18 @@ def test_certificate_projections_cannot_share_a_path() -> None:
     assert errors_of(f"volumes: [{{name: a, projected: {{sources: {sources}}}}}]", V1_37) == [
         'spec.volumes[0].projected: Invalid value: "key": conflicting duplicate paths'
     ]
+
+
+@pytest.mark.parametrize(
+    ("kube", "stored", "paths"),
+    [
+        (V1_36, "{capabilities: {add: [CAP_SYS_ADMIN]}}", ["spec.containers[0].securityContext"]),
+        (V1_37, "{capabilities: {add: [CAP_SYS_ADMIN]}}", []),
+        (V1_37, "{}", ["spec.containers[0].securityContext"]),
+    ],
+)
+def test_update_that_forbids_escalation_with_sys_admin(kube: KubeVersion, stored: str, paths: list[str]) -> None:
+    context = "{capabilities: {add: [CAP_SYS_ADMIN]}, allowPrivilegeEscalation: false}"
+    new = template(f"container: {{securityContext: {context}}}", kube)
+    old = template(f"container: {{securityContext: {stored}}}", kube)
+    assert [str(error.path) for error in validate_template(new, ROOT, kube, old)] == paths

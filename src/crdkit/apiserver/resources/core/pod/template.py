@@ -31,6 +31,5 @@ def validate_template(
     by another Kubernetes release can still be updated.
     """
     existing = TEMPLATE(old, path, PodScope(kube, old["spec"])) if old else ()
-    return without_existing(
-        TEMPLATE(template, path, PodScope(kube, template["spec"], allow_privileged)), existing, kube
-    )
+    scope = PodScope(kube, template["spec"], allow_privileged, old_spec=old["spec"] if old else {})
+    return without_existing(TEMPLATE(template, path, scope), existing, kube)

@@ -38,6 +38,8 @@ class PodScope(Scope):
     allow_privileged: bool = True
     pod_name: str | None = None
     """None for a template."""
+    old_spec: JsonObject = field(default_factory=dict)
+    """The stored spec, or empty on create."""
     volumes: dict[str, JsonObject] = field(default_factory=dict)
     """The valid volumes by name. They are validated before the containers, which cannot mount invalid ones."""
 

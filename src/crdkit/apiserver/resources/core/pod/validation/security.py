@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.resources.builtin.checks import invalid_if, max_bytes, one_of
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, each, not_empty, since, struct, unique
-from crdkit.apiserver.resources.core.pod.traversal import containers_with_paths
+from crdkit.apiserver.resources.core.pod.traversal import all_containers, containers_with_paths
 from crdkit.apiserver.resources.core.pod.validation.common import LINUX_ID, RELATIVE_PATH, PodScope
 from crdkit.apiserver.resources.core.pod.validation.windows import WINDOWS_OPTIONS
 
@@ -69,6 +69,21 @@ def _validate_apparmor_name(profile: JsonObject, path: FieldPath, scope: Scope) 
         yield errors.invalid(path, name, "can only be set when AppArmor type is Localhost")
 
 
+def _adds_sys_admin(context: JsonObject) -> bool:
+    return "CAP_SYS_ADMIN" in context.get("capabilities", {}).get("add", ())
+
+
+def _allows_sys_admin(scope: PodScope) -> bool:
+    """Return whether an update may combine CAP_SYS_ADMIN with ``allowPrivilegeEscalation: false``.
+
+    From 1.37 it may if a container of the stored spec has that capability and does not explicitly allow escalation.
+    """
+    if not scope.kube.has(Feature.SYS_ADMIN_WITHOUT_ESCALATION):
+        return False
+    contexts = (container.get("securityContext", {}) for container in all_containers(scope.old_spec))
+    return any(_adds_sys_admin(context) and not context.get("allowPrivilegeEscalation") for context in contexts)
+
+
 def _validate_privileges(context: JsonObject, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
     if context.get("privileged") and not scope.allow_privileged:
         yield errors.forbidden(path / "privileged", "disallowed by cluster policy")
@@ -76,7 +91,7 @@ def _validate_privileges(context: JsonObject, path: FieldPath, scope: PodScope) 
         yield errors.invalid(path / "procMount", "Unmasked", "`hostUsers` must be false to use `Unmasked`")
     escalations = {
         "`privileged` to true": context.get("privileged"),
-        "`capabilities.Add` CAP_SYS_ADMIN": "CAP_SYS_ADMIN" in context.get("capabilities", {}).get("add", ()),
+        "`capabilities.Add` CAP_SYS_ADMIN": _adds_sys_admin(context) and not _allows_sys_admin(scope),
     }
     for escalation, applies in escalations.items():
         if applies and context.get("allowPrivilegeEscalation") is False:

@@ -117,7 +117,8 @@ def validate_pod(
 ) -> list[FieldError]:
     """Validate a Pod's spec and annotations. On update, errors that the stored Pod ``old`` already has are ignored."""
     name = pod["metadata"].get("name", "")
-    field_errors = (_POD if old else _NEW_POD)(pod, ROOT, PodScope(kube, pod["spec"], allow_privileged, name))
+    scope = PodScope(kube, pod["spec"], allow_privileged, name, old_spec=old["spec"] if old else {})
+    field_errors = (_POD if old else _NEW_POD)(pod, ROOT, scope)
     return without_existing(
         field_errors, _POD(old, ROOT, PodScope(kube, old["spec"], pod_name=name)) if old else (), kube
     )
