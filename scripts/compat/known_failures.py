@@ -36,7 +36,7 @@ KNOWN_FAILURES: Final = (
         depends_on_timing=True,
     ),
     KnownFailure(
-        ("1.34",),
+        ("1.37", "1.34"),
         (
             "apply/json-patch/bad-bodies-ignore",
             "objects/paging/continue-bad",
@@ -44,7 +44,7 @@ KNOWN_FAILURES: Final = (
             "values/bodies/deep-nesting",
             "values/numbers/not-a-number-text",
         ),
-        "Go's JSON errors are worded differently in that build. crdkit uses the wording of the other versions.",
+        "Go's JSON errors are worded differently in those builds. crdkit uses the wording of the other versions.",
     ),
     KnownFailure(
         ("1.34",),

@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from scripts.compat.case_files import BASE_VERSION, CASES, Recordings, kubectl_keys, load_cases, recordings_by_key
 from scripts.compat.known_failures import known_failures
@@ -19,8 +19,39 @@ from tests.support.programs import KUBECTL_VERSIONS
 from tests.support.server_process import server_process
 
 TOKENS: Final = ROOT / "tests/compat/tokens.csv"
-KUBE_VERSIONS: Final = ("1.36", "1.35", "1.34", "1.33")
+
+
+class RecordedServer(NamedTuple):
+    """The kube-apiserver that a minor release was recorded from."""
+
+    release: str
+    """The patch release, as which crdkit is started for the replay."""
+    kubectl: str | None
+    """The version of kubectl that was used, or None if the cases with kubectl were left out."""
+    left_out: tuple[str, ...] = ()
+    """The areas, topics and cases that were not recorded. Any other case without responses has the base version's."""
+
+
+SERVERS: Final = {
+    # The pre-release of 22 July 2026, as a server for CRDs alone.
+    "1.37": RecordedServer(
+        "1.37.0",
+        None,
+        (
+            *("admission", "basics", "controllers", "gates", "kinds", "kubectl", "plugins", "protocol"),
+            "definitions/conversion/ca-bundle-invalid-not-served",
+        ),
+    ),
+    "1.36": RecordedServer("1.36.2", "1.32", ("gates", "plugins")),
+    # The exact patch release was not noted. The responses are those of 1.35.4 or a later one.
+    "1.35": RecordedServer("1.35.4", "1.32", ("controllers", "gates", "plugins")),
+    "1.34": RecordedServer("1.34.3", "1.32", ("controllers/migration",)),
+    "1.33": RecordedServer("1.33.13", "1.33", ("controllers", "plugins")),
+}
 """The recorded versions, newest first."""
+_OTHER_RELEASES: Final = {("1.33", "gates"): "1.33.4", ("1.33", "kinds"): "1.33.4"}
+"""The areas that were recorded from another patch release, by version and area."""
+KUBE_VERSIONS: Final = tuple(SERVERS)
 KUBECTL_RETRIES: Final = 2
 WITH_CONTROLLERS: Final = ("controllers", "plugins")
 """The areas recorded with kube-controller-manager running."""
@@ -41,12 +72,6 @@ SERVER_FLAGS: Final = {
     ),
 }
 """The additional kube-apiserver flags with which an area was recorded, by version and area."""
-_NOT_RECORDED: Final = {
-    *((kube, "controllers") for kube in ("1.33", "1.35")),
-    *((kube, area) for kube in KUBE_VERSIONS for area in ("gates", "plugins") if (kube, area) not in SERVER_FLAGS),
-}
-_MISSING_APIS: Final = {("1.34", "controllers/migration")}
-"""Topics about an API that the version does not have."""
 
 
 @dataclass(frozen=True)
@@ -57,23 +82,35 @@ class Run:
     area: str
 
     @property
-    def kubectl_version(self) -> str:
+    def release(self) -> str:
+        """The patch release that the area was recorded from."""
+        return _OTHER_RELEASES.get((self.kube, self.area), SERVERS[self.kube].release)
+
+    @property
+    def is_recorded(self) -> bool:
+        """Whether the area was recorded for this version."""
+        return self.area not in SERVERS[self.kube].left_out
+
+    @property
+    def kubectl_version(self) -> str | None:
         """The version of kubectl that made the recordings. Other versions word their output differently."""
-        return "1.33" if self.kube == "1.33" else "1.32"
+        return SERVERS[self.kube].kubectl
 
     @property
     def kubectl(self) -> Path | None:
         """That version of kubectl, if it is installed."""
-        return KUBECTL_VERSIONS.get(self.kubectl_version)
+        return KUBECTL_VERSIONS.get(self.kubectl_version or "")
 
     def cases(self) -> Recordings:
         """Return the recordings of the cases that apply to this version, by keys such as ``values/numbers/float``."""
+        left_out = [*SERVERS[self.kube].left_out]
+        if self.kubectl_version is None:
+            left_out += kubectl_keys(self.area)
+        prefixes = tuple(f"{name}/" for name in left_out)
         return {
             key: by_version
             for key, by_version in recordings_by_key(CASES, self.area).items()
-            if (self.kube in by_version or BASE_VERSION in by_version)
-            and (self.kube, self.area) not in _NOT_RECORDED
-            and (self.kube, key.rpartition("/")[0]) not in _MISSING_APIS
+            if (self.kube in by_version or BASE_VERSION in by_version) and not f"{key}/".startswith(prefixes)
         }
 
     def kubectl_cases(self) -> set[str]:
@@ -87,7 +124,7 @@ class Run:
 def runs() -> list[Run]:
     """Return a run for each recorded version and area."""
     areas = sorted(path.name for path in CASES.iterdir() if path.is_dir())
-    return [Run(kube, area) for kube in KUBE_VERSIONS for area in areas if (kube, area) not in _NOT_RECORDED]
+    return [Run(kube, area) for kube in KUBE_VERSIONS for area in areas if Run(kube, area).is_recorded]
 
 
 def tested_cases(run: Run) -> set[str]:
@@ -100,7 +137,7 @@ def tested_cases(run: Run) -> set[str]:
     cases = run.cases()
     if run.kube == BASE_VERSION:
         return set(cases)
-    versions = [kube for kube in KUBE_VERSIONS if (kube, run.area) not in _NOT_RECORDED]
+    versions = [kube for kube in KUBE_VERSIONS if Run(kube, run.area).is_recorded]
     index = versions.index(run.kube)
     neighbours = versions[max(index - 1, 0) : index + 2]
     shared = cases.keys() & Run(BASE_VERSION, run.area).cases().keys()
@@ -116,7 +153,7 @@ def replay(run: Run, cases: Collection[str]) -> dict[str, bool]:
     """Replay cases on a new server, and return whether each matches its recording, by its key."""
     if not cases:
         return {}
-    options = ["--memory", "--kube-version", run.kube, "--token-file", str(TOKENS)]
+    options = ["--memory", "--kube-version", run.release, "--token-file", str(TOKENS)]
     # The recorded kube-controller-manager ran without its root CA publisher.
     options.append("--no-publish-root-ca" if run.area in WITH_CONTROLLERS else "--no-controllers")
     options += SERVER_FLAGS.get((run.kube, run.area), ())

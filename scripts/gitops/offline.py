@@ -13,7 +13,7 @@ from crdkit.cli.main import main
 from scripts.gitops.repositories import Case, commit
 from scripts.gitops.results import Result
 
-KUBE_VERSION = "1.34"
+KUBE_VERSION = "1.34.3"
 VERDICTS = {0: "accepted", 1: "rejected"}
 
 

@@ -16,7 +16,7 @@ PROGRAMS = ("kube-controller-manager", "kube-scheduler")
 @Requirement.CONTROL_PLANE.skip_unless(all(map(shutil.which, PROGRAMS)))
 def test_stateful_set_with_a_claim_becomes_ready() -> None:
     claim = manifest("PersistentVolumeClaim", "data", {}, {})
-    with Server(simulate=True, controllers=False, kube_version="1.34", timeout=90) as server, ExitStack() as stack:
+    with Server(simulate=True, controllers=False, kube_version="1.34.3", timeout=90) as server, ExitStack() as stack:
         for program in PROGRAMS:
             command = [program, "--kubeconfig", server.kubeconfig, "--leader-elect=false", "--secure-port=0"]
             stack.callback(stack.enter_context(subprocess.Popen(command, stderr=subprocess.DEVNULL)).kill)

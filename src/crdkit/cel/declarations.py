@@ -87,8 +87,10 @@ class Function:
 class Library:
     """A set of CEL functions, macros and type names that are enabled together, such as Kubernetes' URL library."""
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, *, quoted_field_names: bool = False) -> None:
         self.name = name
+        self.quoted_field_names = quoted_field_names
+        """Whether the library enables the syntax for field names in backticks."""
         self.functions: dict[str, Function] = {}
         self.macros: list[Macro] = []
         self.types: list[Type] = []

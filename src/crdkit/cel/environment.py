@@ -78,6 +78,7 @@ class Environment:
         self._functions: dict[str, Function] = {}
         self._macros: dict[tuple[str, int, bool], Macro] = {}
         self._types: dict[str, Type] = dict(_TYPE_NAMES)
+        self._quoted_field_names = False
         for library in (*stdlib.LIBRARIES, *libraries):
             self._add(library)
 
@@ -87,13 +88,15 @@ class Environment:
             self._functions[name] = function if known is None else known.merged(function)
         self._macros |= {macro.key: macro for macro in library.macros}
         self._types |= {type_.name: type_ for type_ in library.types}
+        if library.quoted_field_names:
+            self._quoted_field_names = True
 
     def compile(self, source: str, variables: Mapping[str, Type], provider: TypeProvider | None = None) -> Expression:
         """Parse and type-check a CEL expression. Raises `CompileError`.
 
         ``variables`` gives the type of each variable, and ``provider`` the fields of the object types among them.
         """
-        parsed = parse(source, self._macros)
+        parsed = parse(source, self._macros, quoted_field_names=self._quoted_field_names)
         try:
             checked = check(parsed, Declarations(self._functions, self._types, variables, provider or NoTypes()))
             issues = checked.issues or check_literals(checked, self._functions)

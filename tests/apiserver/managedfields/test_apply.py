@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
+from crdkit.apimachinery.meta.version import V1_33, KubeVersion
 from tests.support.apiserver.field_managers import (
     BAG,
     LISTENERS,
@@ -98,7 +98,7 @@ def test_parent_is_pruned_with_its_last_field() -> None:
 
 
 def test_owned_empty_parent_is_kept() -> None:
-    scenario = Scenario(SIZES)
+    scenario = Scenario(SIZES, kube=KubeVersion(1, 36, 2))
     scenario.update("upd", {"nested": {}})
     scenario.apply("ann", {"nested": {"a": "x"}})
     scenario.apply("ann", {})
@@ -266,8 +266,8 @@ def test_conflict_path_includes_list_keys() -> None:
 
 @pytest.mark.parametrize(
     ("kube", "several", "one"),
-    [(V1_36, [{}, {"proto": "UDP"}], [{}]), (V1_33, [{"proto": "UDP"}], None)],
-    ids=["1.36", "1.33"],
+    [(KubeVersion(1, 36, 2), [{}, {"proto": "UDP"}], [{}]), (V1_33, [{"proto": "UDP"}], None)],
+    ids=["1.36.2", "1.33"],
 )
 def test_pruning_every_field_of_an_item_with_a_default_key(kube: KubeVersion, several: Any, one: Any) -> None:
     items = {

@@ -1,10 +1,10 @@
-"""Behaviour of Kubernetes 1.35 and 1.37, which have no recordings, next to that of the neighbouring releases."""
+"""Differences between Kubernetes releases, tested on both sides."""
 
 from __future__ import annotations
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_33, V1_35, V1_36, V1_37
+from crdkit.apimachinery.meta.version import V1_33, V1_35, V1_36, V1_37, KubeVersion
 from tests.support.apiserver.objects import Objects
 from tests.support.apiserver.registry import CRDS, MERGE, Api, Json, kiln, kiln_crd
 from tests.support.apiserver.resources import create_errors, resource_of
@@ -183,3 +183,56 @@ async def test_resource_slices_can_be_selected_by_pool(objects: Objects, code: i
 def test_storage_version_of_mutating_policies(kind: str) -> None:
     assert resource_of(kind, V1_36).strategy.kind.stored_as == "admissionregistration.k8s.io/v1beta1"
     assert resource_of(kind, V1_37).strategy.kind.stored_as == "admissionregistration.k8s.io/v1"
+
+
+@pytest.mark.parametrize(
+    ("kube", "code"), [(KubeVersion(1, 36, 2), 422), (V1_35, 200), (KubeVersion(1, 36, 3), 200), (V1_37, 200)]
+)
+async def test_applying_null_to_a_nullable_object(api: Api, code: int) -> None:
+    lock = {"type": "object", "nullable": True, "required": ["code"], "properties": {"code": {"type": "integer"}}}
+    spec = {"type": "object", "properties": {"lock": lock}}
+    await api.create_crd(schema={"type": "object", "properties": {"spec": spec}})
+    options = {"type": "application/apply-patch+yaml", "query": "fieldManager=ann"}
+    await api.request("patch", "a", kiln("a", spec={"lock": {"code": 1}}), **options)
+    response = await api.request("patch", "a", kiln("a", spec={"lock": None}), **options)
+    assert response.code == code
+    assert (await api.request("get", "a")).body["spec"] == {"lock": None if code == 200 else {"code": 1}}
+
+
+@pytest.mark.parametrize(("kube", "code"), [(V1_36, 404), (V1_37, 400)])
+async def test_malformed_patch_of_a_missing_object(api: Api, code: int) -> None:
+    await api.create_crd()
+    assert (await api.request("patch", "a", b"{", type=MERGE)).code == code
+    assert (await api.request("patch", "a", b"{}", type=MERGE)).code == 404
+
+
+@pytest.mark.parametrize(("kube", "managers"), [(V1_36, []), (V1_37, ["ann"])])
+async def test_managed_fields_after_an_update_that_cannot_be_tracked(api: Api, managers: list[str]) -> None:
+    await api.create_crd()
+    created = await api.request("create", body=kiln("a", spec={"size": 1}), query="fieldManager=ann")
+    foreign = created.body["metadata"]["managedFields"][0] | {"manager": "bob", "apiVersion": "other.example.com/v1"}
+    patch = {"metadata": {"managedFields": [foreign]}, "spec": {"size": 2}}
+    patched = await api.request("patch", "a", patch, type=MERGE)
+    assert [entry["manager"] for entry in patched.body["metadata"].get("managedFields", ())] == managers
+
+
+QUOTED_RULE = "has(self.labels.`example.com/a-b`) && self.labels.?`example.com/a-b`.orValue('') == 'yes'"
+
+
+def crd_with_quoted_field_name() -> Json:
+    labels = {"type": "object", "additionalProperties": {"type": "string"}}
+    spec = {"type": "object", "properties": {"labels": labels}, "x-kubernetes-validations": [{"rule": QUOTED_RULE}]}
+    return kiln_crd(schema={"type": "object", "properties": {"spec": spec}})
+
+
+async def test_backticks_are_a_syntax_error_before_1_37(api: Api) -> None:
+    response = await api.request("create", body=crd_with_quoted_field_name(), of=CRDS)
+    assert "ERROR: <input>:1:17: unsupported syntax: '`'" in response.message
+
+
+@on_1_37
+async def test_backticks_quote_the_key_of_a_map(api: Api) -> None:
+    assert (await api.request("create", body=crd_with_quoted_field_name(), of=CRDS)).code == 201
+    assert (await api.request("create", body=kiln("a", spec={"labels": {"example.com/a-b": "yes"}}))).code == 201
+    assert (await api.request("create", body=kiln("b", spec={"labels": {"example.com/a-b": "no"}}))).code == 422
+    assert (await api.request("create", body=kiln("c", spec={"labels": {}}))).code == 422

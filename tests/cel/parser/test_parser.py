@@ -61,7 +61,6 @@ def test_precedence_and_shape(expression: str, expected: str) -> None:
         ("1e999", "1:1: invalid double literal"),
         (r"'\ud800'", "1:1: invalid unicode code point"),
         (r"b'\u0041'", "1:1: unable to unescape string"),
-        ("a.`b`", "1:3: unsupported syntax: '`'"),
     ],
 )
 def test_invalid_identifiers_and_literals(expression: str, message: str) -> None:

@@ -12,6 +12,7 @@ from contextlib import suppress
 from typing import Final
 
 from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import bad_request, unknown
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import string_at
@@ -54,6 +55,7 @@ class FieldManager:
         self.kind: Final = kind
         self.subresource: Final = subresource
         self._updater = Updater(versions, reset or {}, kube)
+        self._keeps_entries_on_failure = kube.has(Feature.FAILED_TRACKING_KEEPS_MANAGERS)
         self._type = versions.merge_type(api_version)
         self._needs_type_check = empty is None or has_optional_keys(self._type)
         self._empty = self._typed({"metadata": {}, **(empty or {}), "apiVersion": api_version, "kind": kind})
@@ -73,23 +75,34 @@ class FieldManager:
         """Set the managedFields of ``new`` so that ``manager`` owns the fields changed from the stored object ``live``.
 
         This is for updates and for patches other than apply. If the client sent valid managedFields in ``new``, they
-        are the starting point. If ownership cannot be computed, for example because conversion fails, the object
-        loses its managedFields and the write still succeeds, as in kube-apiserver.
+        are the starting point. If ownership cannot be computed, for example because conversion fails, the write still
+        succeeds, as in kube-apiserver. The object then keeps its stored managedFields or, before 1.37, loses them.
         """
         managed = self._initial_entries(live, new["metadata"].pop("managedFields", None))
-        if (not managed and live["metadata"].get("uid")) or not _is_same_group_kind(live, new):
+        if not managed and live["metadata"].get("uid"):
             return
+        updated = await self._updated_entries(live, new, managed, manager, now)
+        if updated is not None:
+            cap_update_managers(updated)
+            _set_managed_fields(new, updated)
+        elif self._keeps_entries_on_failure:
+            _set_managed_fields(new, self._initial_entries(live, None))
+
+    async def _updated_entries(
+        self, live: JsonObject, new: JsonObject, managed: ManagedFields, manager: str, now: str
+    ) -> ManagedFields | None:
+        """Return the managedFields after an update from ``live`` to ``new``, or None if they cannot be computed."""
+        if not _is_same_group_kind(live, new):
+            return None
         if self._needs_type_check and (
             find_errors(self._type, _content(new, shared_with=live), duplicates=True)
             or find_errors(self._type, _differing_content(live, new), duplicates=True)
         ):
-            return
+            return None
         try:
-            managed = await self._updater.update(self._typed(live), new, managed, self._updater_id(manager), now)
+            return await self._updater.update(self._typed(live), new, managed, self._updater_id(manager), now)
         except (ConversionFailed, InvalidListItem):
-            return
-        cap_update_managers(managed)
-        _set_managed_fields(new, managed)
+            return None
 
     async def apply(
         self, live: JsonObject | None, config: JsonObject, manager: str, *, force: bool, now: str

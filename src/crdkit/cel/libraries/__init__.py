@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -11,6 +12,8 @@ from crdkit.cel.extensions import lists as extended_lists
 from crdkit.cel.extensions import sets, string_format, strings
 from crdkit.cel.libraries import authorization, cidr, ip, lists, named_formats, quantity, regex, semver, urls
 from crdkit.cel.stdlib.containers import TWO_VARIABLES
+
+_QUOTED_FIELD_NAMES: Final = Library("quoted field names", quoted_field_names=True)
 
 
 def libraries(compatibility: KubeVersion, kube: KubeVersion) -> Iterator[Library]:
@@ -24,6 +27,8 @@ def libraries(compatibility: KubeVersion, kube: KubeVersion) -> Iterator[Library
     yield from (named_formats.library(kube), TWO_VARIABLES)
     if not kube.has(Feature.CEL_EMPTY_LAST_INDEX_OF):
         yield strings.LEGACY_LAST_INDEX_OF
+    if kube.has(Feature.CEL_QUOTED_FIELD_NAMES):
+        yield _QUOTED_FIELD_NAMES
     if compatibility.has(Feature.CEL_SEMVER):
         yield semver.LIBRARY
     if compatibility.has(Feature.CEL_LIST_EXTENSIONS):

@@ -50,14 +50,17 @@ class Parsed:
     root: Node
 
 
-def parse(expression: str, macros: Macros) -> Parsed:
-    """Parse an expression and expand its macros. Raises `CompileError`."""
+def parse(expression: str, macros: Macros, *, quoted_field_names: bool = True) -> Parsed:
+    """Parse an expression and expand its macros. Raises `CompileError`.
+
+    ``quoted_field_names`` allows a field name in backticks, which may contain dots, dashes, slashes and spaces.
+    """
     nesting.raise_recursion_limit()  # each level of nesting takes several frames in every stage
     if len(expression) > MAX_SIZE:
         message = f"expression code point size exceeds limit: size: {len(expression)}, limit {MAX_SIZE}"
         raise CompileError(Source("").report([Issue(NO_LOCATION, message)]))
     stream, builder = tokenize(expression), Builder(macros, max_nodes=2 * len(expression) + 5000)
-    parser = _Parser(stream, builder)
+    parser = _Parser(stream, builder, quoted_field_names=quoted_field_names)
     try:
         root, issues = parser.parse(), builder.issues
     except Abort:
@@ -75,8 +78,9 @@ class _Parser(RecoveringParser):
     Like cel-go, it limits both the nesting of the source and the height of the syntax tree to 250 levels.
     """
 
-    def __init__(self, stream: TokenStream, builder: Builder) -> None:
+    def __init__(self, stream: TokenStream, builder: Builder, *, quoted_field_names: bool) -> None:
         super().__init__(stream)
+        self._quoted_field_names = quoted_field_names
         self._builder = builder
         self._relation_depth = 0
         self._arithmetic_depth = 0
@@ -203,9 +207,9 @@ class _Parser(RecoveringParser):
         offset = self.token.offset
         with self.rule(follow):
             self.sync("name", _NAME)
-            if self.token.kind is Kind.ESCAPED:
+            if self.token.kind is Kind.ESCAPED and not self._quoted_field_names:
                 self._builder.error(offset, "unsupported syntax: '`'")
-            return self.advance().text
+            return self.advance().text.strip("`")
         self._builder.error(offset, "unsupported ident kind")
         return ""
 

@@ -15,6 +15,8 @@ from crdkit.apiserver.managedfields.typed.remove import remove
 from crdkit.apiserver.managedfields.typed.schema import Type
 from tests.support.apiserver.field_managers import BAG, PORTS, PRESERVE_UNKNOWN, SIZES, TAGS, obj
 
+V1_36_2 = KubeVersion(1, 36, 2)
+
 
 def type_of(schema: Any) -> Type:
     return type_converter.from_structural(build(schema), V1_36)
@@ -71,13 +73,15 @@ def test_noop_merge_returns_the_live_object() -> None:
     assert merge(type_of(BAG), live, {"size": 1, "bag": {"b": "2"}}) is live
 
 
-@pytest.mark.parametrize(("kube", "left"), [(V1_36, {"nested": {}}), (V1_33, {"nested": None})])
+@pytest.mark.parametrize(
+    ("kube", "left"), [(V1_36_2, {"nested": {}}), (V1_36, {"nested": None}), (V1_33, {"nested": None})]
+)
 def test_an_object_whose_fields_are_all_removed(kube: KubeVersion, left: Any) -> None:
     gone = sets.from_paths(("f:nested", "f:a"), ("f:nested", "f:b"))
     assert remove(type_of(SIZES), {"nested": {"a": "x", "b": "y"}}, gone, kube) == left
 
 
-@pytest.mark.parametrize(("kube", "left"), [(V1_36, {}), (V1_33, None)])
+@pytest.mark.parametrize(("kube", "left"), [(V1_36_2, {}), (V1_36, None), (V1_33, None)])
 def test_an_item_whose_fields_are_all_removed(kube: KubeVersion, left: Any) -> None:
     gone = sets.from_paths(("f:ports", 'k:{"name":"a"}', "f:name"))
     assert remove(type_of(PORTS), {"ports": [{"name": "a"}]}, gone, kube) == {"ports": [left]}

@@ -122,7 +122,7 @@ def test_each_lost_value_of_an_enum_has_a_key_for_the_baseline():
 
 def test_a_field_whose_default_is_true_belongs_to_its_lost_section():
     schema = struct({"size": integer(), "tls": struct({"host": string(), "verify": boolean(default=True)})})
-    report = Case((schema, schema), by_spec(lambda spec: spec.get("tls", {}).clear())).check()
+    report = Case((schema, schema), by_spec(lambda spec: (spec.get("tls") or {}).clear())).check()
     assert found(report) == {("value-lost", "spec.tls.host"), ("zero-value-lost", "spec.tls.verify")}
     assert len({finding.cause for finding in report.findings}) == 1
 

@@ -51,9 +51,10 @@ def _parse_configuration(ctx: WriteContext) -> tuple[JsonObject, list[str]]:
     try:
         config, duplicates = bodies.parse_value(ctx.request, strict=ctx.options.field_validation != IGNORE)
     except bodies.BodyError as error:
-        if ctx.info.kube.has(Feature.APPLY_ERRORS_SAY_PATCH):
+        # The first check of the syntax takes a body that starts with a brace for JSON, and lets it pass.
+        if ctx.info.kube.has(Feature.PATCH_SYNTAX_CHECKED_FIRST) and not ctx.request.body.lstrip().startswith(b"{"):
             raise bad_request(f"error encoding patch: {error}") from error
-        raise bad_request(f"error decoding YAML: error converting YAML to JSON: {error}") from error
+        raise bad_request(f"error decoding {_body_noun(ctx)}: error converting YAML to JSON: {error}") from error
     if config is not None and type(config) is not dict:
         raise bad_request(
             f"error decoding {_body_noun(ctx)}: error unmarshaling JSON: "
@@ -63,7 +64,7 @@ def _parse_configuration(ctx: WriteContext) -> tuple[JsonObject, list[str]]:
 
 
 def _body_noun(ctx: WriteContext) -> str:
-    return "patch" if ctx.info.kube.has(Feature.APPLY_ERRORS_SAY_PATCH) else "YAML"
+    return "patch" if ctx.info.kube.has(Feature.PATCH_SYNTAX_CHECKED_FIRST) else "YAML"
 
 
 def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[JsonObject, AppliedValues]:

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import ROOT
-from crdkit.apimachinery.meta.status import GroupResource, StatusError, invalid, not_found
+from crdkit.apimachinery.meta.status import GroupResource, StatusError, bad_request, invalid, not_found
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry import field_management, metadata
 from crdkit.apiserver.registry.context import WriteContext
+from crdkit.apiserver.registry.encoding import bodies
 from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError, apply_field_validation
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, check_patch_type
 from crdkit.apiserver.registry.handlers.apply import build_applied
@@ -25,6 +27,8 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
     metadata.check_path_segment(request.name)
 
     async def build(ctx: WriteContext, old: JsonObject | None) -> JsonObject:
+        if patch_type != APPLY_PATCH and store.kube.has(Feature.PATCH_SYNTAX_CHECKED_FIRST):
+            await ctx.run(_check_syntax, request)
         if old is None and (patch_type != APPLY_PATCH or endpoint.subresource):
             raise not_found(ctx.info.group_resource, request.name)
         if old is None or patch_type == APPLY_PATCH:
@@ -38,6 +42,14 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
         return view
 
     return await store.write(endpoint, request, options, build)
+
+
+def _check_syntax(request: Request) -> None:
+    """Raise `StatusError` (400) if the body of a patch is not JSON."""
+    try:
+        bodies.parse_value(request, strict=False)
+    except bodies.BodyError as error:
+        raise bad_request("invalid JSON patch") from error
 
 
 def _patch_view(ctx: WriteContext, endpoint: Endpoint, patch_type: str, old: JsonObject) -> JsonObject:

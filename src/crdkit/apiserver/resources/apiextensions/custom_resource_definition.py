@@ -68,7 +68,10 @@ class CustomResourceDefinitionStrategy(BuiltinStrategy):
 
     @override
     def check_delete_preconditions(self, metadata: JsonObject, options: DeleteOptions) -> None:
-        check_storage_preconditions(self.info, metadata, options)
+        if self.kube.has(Feature.CRD_PRECONDITION_WORDING):
+            check_storage_preconditions(self.info, metadata, options, prefix="precondition failed")
+        else:
+            check_storage_preconditions(self.info, metadata, options)
 
     @override
     def begin_deletion(self, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:

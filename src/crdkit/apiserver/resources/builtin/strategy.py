@@ -349,12 +349,14 @@ class ReviewStrategy(BuiltinStrategy, ABC):
             raise invalid(GroupResource(self.info.group, ""), "", field_errors, self.kube)
 
 
-def check_storage_preconditions(info: ResourceInfo, metadata: JsonObject, options: DeleteOptions) -> None:
+def check_storage_preconditions(
+    info: ResourceInfo, metadata: JsonObject, options: DeleteOptions, prefix: str = "Precondition failed"
+) -> None:
     """Raise `StatusError` (409) if an object does not match a delete request's UID or resourceVersion precondition.
 
     This is for Namespaces and CRDs, for which kube-apiserver words the error differently than for other kinds.
     """
     if mismatch := options.failed_precondition(metadata):
         name, expected, actual = mismatch
-        message = f"Precondition failed: {name} in precondition: {expected}, {name} in object meta: {actual}"
+        message = f"{prefix}: {name} in precondition: {expected}, {name} in object meta: {actual}"
         raise conflict(info.group_resource, metadata["name"], message)
