@@ -10,9 +10,10 @@ from typing import Final
 
 import click
 
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cli.commands.serve import serve
 from crdkit.testing.envtest import apiserver_flags, etcd, go_flags
-from crdkit.testing.envtest.stand_in import OLDER_SUITE, StandIn
+from crdkit.testing.envtest.stand_in import StandIn
 
 SHUTDOWN_TIMEOUT_SECONDS: Final = 2
 """A pending request must not delay shutdown: envtest fails a suite whose server takes 20 seconds to stop."""
@@ -21,18 +22,20 @@ SHUTDOWN_TIMEOUT_SECONDS: Final = 2
 def main(arguments: Sequence[str]) -> None:
     """Run crdkit in the role of envtest's kube-apiserver, until SIGTERM.
 
-    ``arguments`` are the user's ``crdkit serve`` options, then ``--``, then the test suite's kube-apiserver flags.
+    ``arguments`` are the Kubernetes version, the user's ``crdkit serve`` options, ``--``, and the test suite's
+    kube-apiserver flags.
     """
     stand_in = StandIn("kube-apiserver")
+    kube = KubeVersion.parse(arguments[0], lambda _: None)  # crdkit envtest has already printed the warning.
     separator = arguments.index("--")
     try:
-        _serve(arguments[:separator], arguments[separator + 1 :], stand_in)
+        _serve(kube, arguments[1:separator], arguments[separator + 1 :], stand_in)
     except click.ClickException as error:
         stand_in.report(f"error: {error.format_message()}")
         sys.exit(error.exit_code)
 
 
-def _serve(user_options: Sequence[str], suite_arguments: Sequence[str], stand_in: StandIn) -> None:
+def _serve(kube: KubeVersion, user_options: Sequence[str], suite_arguments: Sequence[str], stand_in: StandIn) -> None:
     flags, positional = go_flags.parse(suite_arguments)
     if any(positional):
         raise click.UsageError(f"unexpected arguments: {' '.join(positional)}")
@@ -40,16 +43,17 @@ def _serve(user_options: Sequence[str], suite_arguments: Sequence[str], stand_in
     def ignore(flag: str) -> None:
         stand_in.report(f"ignoring unsupported flag {flag}")
 
-    if OLDER_SUITE in user_options:
-        apiserver_flags.drop_removed(flags, ignore)
     with ExitStack() as cleanup:
         options = [
             f"--shutdown-timeout={SHUTDOWN_TIMEOUT_SECONDS}s",
             *_storage_options(go_flags.split_lists(flags.pop("etcd-servers", [])), cleanup),
             *apiserver_flags.translate(flags, ignore),
-            *(option for option in user_options if option != OLDER_SUITE),
+            *user_options,
         ]
-        serve.main(options, prog_name="kube-apiserver", standalone_mode=False, obj=stand_in.report)
+        defaults = {"kube_version": kube}
+        serve.main(
+            options, prog_name="kube-apiserver", standalone_mode=False, obj=stand_in.report, default_map=defaults
+        )
 
 
 def _storage_options(etcd_servers: list[str], cleanup: ExitStack) -> list[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.features import GATES, IMPLEMENTED_GATES, Feature
-from crdkit.apimachinery.meta.version import SUPPORTED, V1_33, V1_34, V1_35, V1_36
+from crdkit.apimachinery.meta.version import SUPPORTED, V1_33, V1_34, V1_35, V1_36, KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apimachinery.scheme.runtime_config import configure, parse_feature_gates, parse_runtime_config
@@ -96,3 +96,17 @@ def test_the_most_specific_setting_wins():
 def test_resource_group_can_be_turned_off():
     for options in (("DynamicResourceAllocation=false", ""), ("", "resource.k8s.io/v1=false")):
         assert "resource.k8s.io" not in {kind.group for kind in all_kinds(configured(V1_34, *options)[0])}
+
+
+def test_the_settings_of_an_unknown_release_are_not_rejected():
+    older = KubeVersion.parse("1.29", lambda _: None)
+    gates = "MinDomainsInPodTopologySpread=true,SidecarContainers=false,WatchList=true"
+    kube, warnings = configured(older, gates, "gone.k8s.io/v1alpha1=true")
+    assert (kube.flipped_gates, kube.apis) == ({"WatchList"}, set())
+    assert [
+        warning.removeprefix("continuing, since Kubernetes 1.29 may accept this setting: ") for warning in warnings
+    ] == [
+        "unrecognized feature gate: MinDomainsInPodTopologySpread (in Kubernetes 1.33)",
+        "cannot set feature gate SidecarContainers to false, feature is locked to true",
+        "group version gone.k8s.io/v1alpha1 has not been registered in Kubernetes 1.33",
+    ]

@@ -11,6 +11,7 @@ import click
 import pytest
 from click.testing import CliRunner, Result
 
+from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.cli.main import main
 from tests.support.etcd import free_ports
 from tests.support.testing.control_plane import is_listening
@@ -23,6 +24,7 @@ ENVTEST = (sys.executable, "-m", "crdkit", "envtest")
 def isolated_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.delenv("XDG_CACHE_HOME", raising=False)
+    monkeypatch.delenv("ENVTEST_K8S_VERSION", raising=False)
     monkeypatch.chdir(tmp_path)
 
 
@@ -31,7 +33,7 @@ def envtest(*arguments: str) -> Result:
 
 
 def assets(*options: str) -> Path:
-    return Path(envtest("--path", *options).output.strip())
+    return Path(envtest("--path", *options).stdout.strip())
 
 
 def test_each_configuration_has_its_own_directory() -> None:
@@ -45,12 +47,31 @@ def test_simulation_turns_the_controllers_on() -> None:
     assert " --controllers " not in (assets("--simulate", "--no-controllers") / "kube-apiserver").read_text()
 
 
-@pytest.mark.parametrize(("pinned", "directory"), [("1.32", "1.32.0"), ("v1.24.2", "1.24.2"), ("1.31.x", "1.31.0")])
-def test_an_older_version_is_served_as_the_oldest_with_one_warning(pinned: str, directory: str) -> None:
-    warning, path = envtest("--path", "--kube-version", pinned).output.splitlines()
-    assert f"serving Kubernetes 1.33, the oldest supported, for {pinned}" in warning
-    (script,) = Path(path).glob(f"k8s/{directory}-*/kube-apiserver")
-    assert "--kube-version=1.33 --no-controllers --" in script.read_text()
+@pytest.mark.parametrize(
+    ("pinned", "unknown", "served", "directory"),
+    [
+        ("1.31.x", "1.31", SUPPORTED[0].release, "1.31.0"),
+        ("v1.24.2", "1.24.2", SUPPORTED[0].release, "1.24.2"),
+        ("1.99.x!", "1.99", SUPPORTED[-1].release, "1.99.0"),
+    ],
+)
+def test_an_unknown_release_is_served_as_the_nearest_with_one_warning(
+    pinned: str, unknown: str, served: str, directory: str
+) -> None:
+    result = envtest("--path", "--kube-version", pinned)
+    assert result.stderr.splitlines() == [
+        f"crdkit envtest: warning: crdkit does not know Kubernetes {unknown}, and emulates {served} instead",
+        f"crdkit envtest: serving Kubernetes {served} from --kube-version",
+    ]
+    (script,) = Path(result.stdout.strip()).glob(f"k8s/{directory}-*/kube-apiserver")
+    assert f"crdkit.cli.kube_apiserver {unknown} --no-controllers --" in script.read_text()
+
+
+def test_the_version_comes_from_the_project(tmp_path: Path) -> None:
+    (tmp_path / "Makefile").write_text("ENVTEST_K8S_VERSION = 1.34.1\n")
+    result = envtest("--path")
+    assert result.stderr == "crdkit envtest: serving Kubernetes 1.34.1 from ENVTEST_K8S_VERSION in Makefile\n"
+    assert Path(result.stdout.strip()) == assets("--kube-version=1.34.1")
 
 
 PARAMETERS = main.get_command(click.Context(main), "envtest").params
@@ -72,7 +93,7 @@ def test_server_options_are_passed_on_with_absolute_paths(option: str, separator
         ("", "expected either --path or a command"),
         ("go test", "unexpected extra arguments"),
         ("--path -- true", "expected either --path or a command"),
-        ("--kube-version 1.99 -- true", "unsupported Kubernetes version"),
+        ("--kube-version new -- true", "--kube-version: 'new' is not a Kubernetes version"),
         ("--controlers -- true", "No such option"),
         ("--port 1 -- true", "No such option"),
     ],
@@ -85,7 +106,7 @@ def test_usage_errors(arguments: str, message: str) -> None:
 
 def test_messages_are_shown_once_and_the_exit_status_is_kept() -> None:
     result = envtest("--", "sh", "-c", '"$TEST_ASSET_KUBE_APISERVER"; "$KUBEBUILDER_ASSETS/kube-apiserver"; exit 7')
-    assert result.output == "crdkit envtest: kube-apiserver: error: --etcd-servers must be specified\n"
+    assert result.output.splitlines()[1:] == ["crdkit envtest: kube-apiserver: error: --etcd-servers must be specified"]
     assert result.exit_code == 7
 
 
@@ -120,7 +141,7 @@ def test_only_variables_that_kube_api_test_can_read_are_set() -> None:
 
 def test_an_unused_server_can_be_allowed() -> None:
     result = envtest("--allow-unused", "--", "true")
-    assert (result.exit_code, result.output) == (0, "")
+    assert (result.exit_code, result.output.splitlines()[1:]) == (0, [])
 
 
 def test_the_test_cache_of_go_is_off_and_other_flags_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -38,13 +38,13 @@ def write_self_signed(path: Path, subject: str, *extensions: x509.ExtensionType)
 class ControlPlane:
     """The programs, certificates and ports of one test. ``admin`` is a client in system:masters."""
 
-    def __init__(self, directory: Path, cleanup: ExitStack) -> None:
+    def __init__(self, directory: Path, cleanup: ExitStack, version: str = "1.34.3") -> None:
         self._cleanup = cleanup
         self.assets, self.certs, self.data, self.log = (directory / name for name in ("a b", "certs", "data", "log"))
         self.etcd_port, self.port = free_ports(2)
         self.etcd_url, self.url = f"http://127.0.0.1:{self.etcd_port}", f"https://127.0.0.1:{self.port}"
         self.log.touch()
-        Assets("v1.34.3", ["--kube-version=1.34.3", "--no-controllers"]).write(self.assets, self.log)
+        Assets(version, ["--no-controllers"]).write(self.assets, self.log)
         self.certs.mkdir()
         loopback = x509.SubjectAlternativeName([x509.IPAddress(ip_address("127.0.0.1"))])
         write_self_signed(self.certs / "apiserver", "CN=localhost", loopback)

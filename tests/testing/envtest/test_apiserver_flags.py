@@ -61,11 +61,3 @@ def test_audit_flags_and_optional_plugins_apply() -> None:
     options, unsupported = translate(" ".join([*flags, "--audit-log-format=json", "--audit-log-maxage=0"]))
     assert set(flags) <= set(options)
     assert unsupported == []
-
-
-def test_removed_gates_and_apis_of_an_older_suite_are_dropped() -> None:
-    gates, apis = "MinDomainsInPodTopologySpread=true,MatchLabelKeysInPodAffinity=true", "gone.k8s.io/v1alpha1=true"
-    flags, dropped = {"feature-gates": [gates], "runtime-config": [apis]}, []
-    apiserver_flags.drop_removed(flags, dropped.append)
-    assert flags == {"feature-gates": ["MatchLabelKeysInPodAffinity=true"]}
-    assert dropped == ["--feature-gates=MinDomainsInPodTopologySpread=true", f"--runtime-config={apis}"]

@@ -13,6 +13,7 @@ import httpx2
 import psutil
 import pytest
 
+from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.testing.envtest.assets import Assets
 from tests.support.etcd import Etcd, needs_etcd
 from tests.support.testing.control_plane import ControlPlane, is_listening
@@ -45,6 +46,18 @@ def test_envtest_start_sequence(plane: ControlPlane) -> None:
     assert plane.admin.get("/api/v1/namespaces/default").status_code == 200
     assert plane.admin.get("/version").json()["gitVersion"] == "v1.34.3"
     assert plane.messages() == ""
+
+
+def test_an_unknown_release_ignores_its_own_feature_gates(tmp_path: Path) -> None:
+    with ExitStack() as cleanup:
+        plane = ControlPlane(tmp_path, cleanup, version="1.99")
+        plane.start_etcd()
+        plane.start_apiserver("--feature-gates=Teleport=true")
+        assert plane.admin.get("/version").json()["gitVersion"] == SUPPORTED[-1].git_version
+        assert plane.messages().strip() == (
+            "crdkit envtest: kube-apiserver: warning: continuing, since Kubernetes 1.99 may accept this setting: "
+            f"unrecognized feature gate: Teleport (in Kubernetes {SUPPORTED[-1]})"
+        )
 
 
 def test_fabric8_start_sequence(plane: ControlPlane) -> None:

@@ -31,15 +31,22 @@ def configure(
     """Return a Kubernetes release with the given feature gates and APIs turned on or off.
 
     The keys of ``runtime_config`` are those of the flag, such as ``api/beta``. ``warn`` is called with a message
-    about the settings that crdkit does not implement. Raises `ValueError` if kube-apiserver would not start.
+    about the settings that crdkit does not implement. Raises `ValueError` if kube-apiserver would not start. If
+    ``kube`` is in place of an unknown release, which may accept a setting that it rejects, that is only a warning.
     """
+
+    def reject(message: str) -> None:
+        if not kube.in_place_of:
+            raise ValueError(message)
+        warn(f"continuing, since Kubernetes {kube.in_place_of} may accept this setting: {message}")
+
     gates = {name.removeprefix("kube:"): on for name, on in feature_gates.items()}
     apis = {re.sub("^api/v1", "v1", name): on for name, on in runtime_config.items()}
     if gates:
-        kube = kube._replace(flipped_gates=_flipped_gates(gates, kube))
+        kube = kube._replace(flipped_gates=_flipped_gates(gates, kube, reject))
         if names := ", ".join(sorted(kube.flipped_gates - IMPLEMENTED_GATES)):
             warn(f"crdkit does not implement these feature gates, and does not validate their fields: {names}")
-    return kube._replace(apis=_apis(apis, kube, warn)) if apis else kube
+    return kube._replace(apis=_apis(apis, kube, warn, reject)) if apis else kube
 
 
 def parse_feature_gates(values: Iterable[str]) -> dict[str, bool]:
@@ -63,33 +70,36 @@ def _parse(values: Iterable[str], *, implied: str) -> dict[str, bool]:
     return settings
 
 
-def _flipped_gates(settings: dict[str, bool], kube: KubeVersion) -> frozenset[str]:
+def _flipped_gates(settings: dict[str, bool], kube: KubeVersion, reject: Callable[[str], None]) -> frozenset[str]:
     gates = known_gates(kube)
     stages = {stage: settings.pop(name) for name, stage in _STAGES.items() if name in settings}
-    for name, on in settings.items():
-        if name not in gates:
-            raise ValueError(f"unrecognized feature gate: {name} (in Kubernetes {kube})")
-        if gates[name].locked and on != gates[name].default:
-            wanted, locked = ("true", "false") if on else ("false", "true")
-            raise ValueError(f"cannot set feature gate {name} to {wanted}, feature is locked to {locked}")
     values = {
         name: gate.default if gate.locked else stages.get(gate.stage, gate.default) for name, gate in gates.items()
     }
-    values |= settings
+    for name, on in settings.items():
+        if name not in gates:
+            reject(f"unrecognized feature gate: {name} (in Kubernetes {kube})")
+        elif gates[name].locked and on != gates[name].default:
+            wanted, locked = ("true", "false") if on else ("false", "true")
+            reject(f"cannot set feature gate {name} to {wanted}, feature is locked to {locked}")
+        else:
+            values[name] = on
     for name, gate in gates.items():
         if values[name] and (missing := " ".join(other for other in gate.requires if not values.get(other, True))):
-            raise ValueError(f"{name} is enabled, but depends on features that are disabled: [{missing}]")
+            reject(f"{name} is enabled, but depends on features that are disabled: [{missing}]")
     return frozenset(name for name, on in values.items() if on != gates[name].default)
 
 
-def _apis(settings: dict[str, bool], kube: KubeVersion, warn: Callable[[str], object]) -> frozenset[tuple[str, bool]]:
+def _apis(
+    settings: dict[str, bool], kube: KubeVersion, warn: Callable[[str], object], reject: Callable[[str], None]
+) -> frozenset[tuple[str, bool]]:
     kinds = known_kinds(kube)
     served = {name for kind in kinds for name in (kind.api_version, kind.resource_path)}
     registered = {*registered_api_versions(kube), *served, *_WILDCARDS, "api/legacy"}
     for name, on in settings.items():
         if name not in registered and name.rpartition("/")[0] not in registered:
-            raise ValueError(f"group version {name} has not been registered in Kubernetes {kube}")
-        if on and name not in served and name not in _WILDCARDS:
+            reject(f"group version {name} has not been registered in Kubernetes {kube}")
+        elif on and name not in served and name not in _WILDCARDS:
             warn(f"crdkit does not serve the API {name}")
     if settings.get("api/alpha", settings.get("api/all")):
         warn("crdkit serves no alpha API other than MutatingAdmissionPolicy")

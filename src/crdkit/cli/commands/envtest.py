@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import functools
-import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, Final
 
 import click
 
-from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.directories import default_cache_directory
 from crdkit.cli import options, reporting, server_options
 from crdkit.cli.commands.serve import serve
+from crdkit.testing.envtest import project_version
 
-_OLDEST: Final = min(SUPPORTED)
 _OWN_FLAGS: Final = ("--path", "--allow-unused")
 _SERVER_OPTIONS: Final = [
     option
@@ -47,11 +46,9 @@ _SERVER_OPTIONS: Final = [
     options.CLUSTER,
     click.option(
         "--kube-version",
-        default=str(DEFAULT),
-        show_default=True,
         metavar="VERSION",
-        help=f"Kubernetes version to emulate, such as 1.34, or in full if the suite pins one. "
-        f"Versions before {_OLDEST} run as {_OLDEST}.",
+        help="Kubernetes version to emulate, such as 1.34 or 1.34.1, in any form that setup-envtest accepts.  "
+        f"[default: ENVTEST_K8S_VERSION in the environment or the Makefile, k8s.io/api in go.mod, or {DEFAULT}]",
     ),
     click.option(
         "--controllers/--no-controllers",
@@ -63,7 +60,7 @@ def envtest(
     *,
     print_path: bool,
     allow_unused: bool,
-    kube_version: str,
+    kube_version: str | None,
     controllers: bool | None,
     command: Sequence[str],
     **values: Any,
@@ -79,10 +76,11 @@ def envtest(
     if print_path == bool(command):
         raise click.UsageError("expected either --path or a command after --, as in: crdkit envtest -- go test ./...")
     given = [argument for argument in click.get_current_context().meta["arguments"] if argument not in _OWN_FLAGS]
-    arguments = [*_with_absolute_paths(given), *_version_options(kube_version)]
+    version = _choose_version(kube_version, command)
+    arguments = list(_server_arguments(given))
     if controllers is None:
         arguments.append("--controllers" if values["simulate"] or values["simulation_rules"] else "--no-controllers")
-    stand_ins = assets.Assets(kube_version, arguments)
+    stand_ins = assets.Assets(version, arguments)
     try:
         if print_path:
             click.echo(stand_ins.install(default_cache_directory() / "envtest"))
@@ -97,25 +95,29 @@ def envtest(
 envtest.params += _SERVER_OPTIONS
 
 
-def _version_options(pinned: str) -> list[str]:
-    """Return the server options for a suite that pins ``pinned``, with a warning if that is too old."""
-    if (match := re.match(r"v?1\.([0-9]{1,3})(?![0-9])", pinned)) and int(match[1]) < _OLDEST.minor:
-        click.echo(
-            f"crdkit envtest: warning: serving Kubernetes {_OLDEST}, the oldest supported, for {pinned}", err=True
-        )
-        from crdkit.testing.envtest.stand_in import OLDER_SUITE  # noqa: PLC0415 (needs fcntl)
-
-        return [OLDER_SUITE, f"--kube-version={_OLDEST}"]
+def _choose_version(option: str | None, command: Sequence[str]) -> str:
+    """Return the Kubernetes version that the project asks for, after printing which release is served, and why."""
     try:
-        return [f"--kube-version={KubeVersion.parse(pinned).git_version}"]
+        version = project_version.find(option, command, Path.cwd())
     except ValueError as error:
-        raise click.BadParameter(str(error), param_hint="--kube-version") from error
+        raise click.UsageError(str(error)) from error
+    kube = KubeVersion.parse(version.text, lambda message: reporting.warn(f"crdkit envtest: warning: {message}"))
+    reporting.warn(f"crdkit envtest: serving Kubernetes {kube.release} {version.source}")
+    return version.text
 
 
-def _with_absolute_paths(arguments: Sequence[str]) -> Iterator[str]:
-    """Yield the arguments with file names made absolute, since Go runs each package's tests in its own directory."""
+def _server_arguments(arguments: Sequence[str]) -> Iterator[str]:
+    """Yield the arguments for the servers, without ``--kube-version``.
+
+    File names are made absolute, since Go runs each package's tests in its own directory.
+    """
     names = {name for option in _SERVER_OPTIONS if isinstance(option.type, click.Path) for name in option.opts}
     remaining = iter(arguments)
     for argument in remaining:
         name, equals, value = argument.partition("=")
-        yield f"{name}={Path(value if equals else next(remaining)).absolute()}" if name in names else argument
+        if name in names:
+            yield f"{name}={Path(value if equals else next(remaining)).absolute()}"
+        elif name != "--kube-version":
+            yield argument
+        elif not equals:
+            next(remaining)

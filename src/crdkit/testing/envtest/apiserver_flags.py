@@ -6,8 +6,6 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from crdkit.apimachinery.meta.version import SUPPORTED
-from crdkit.apimachinery.scheme.runtime_config import configure, parse_feature_gates, parse_runtime_config
 from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_names
 from crdkit.testing.envtest.go_flags import Flags, split_lists
@@ -64,21 +62,6 @@ def translate(flags: Flags, on_unsupported: Callable[[str], object]) -> Iterator
                 yield f"--{_RENAMED.get(name, name)}={value}"
             elif value and name not in _IGNORED.split() and value != _BUILT_IN.get(name):
                 on_unsupported(f"--{name}={value}")
-
-
-def drop_removed(flags: Flags, on_unsupported: Callable[[str], object]) -> None:
-    """Remove the feature gates and APIs that the oldest supported release rejects, for a suite that pins an older."""
-    for name in ("feature-gates", "runtime-config"):
-        for item in split_lists(flags.pop(name, [])):
-            try:
-                if name == "feature-gates":
-                    configure(min(SUPPORTED), parse_feature_gates([item]), {}, lambda _: None)
-                else:
-                    configure(min(SUPPORTED), {}, parse_runtime_config([item]), lambda _: None)
-            except ValueError:
-                on_unsupported(f"--{name}={item}")
-            else:
-                flags.setdefault(name, []).append(item)
 
 
 def _is_supported(name: str, value: str) -> bool:

@@ -29,7 +29,7 @@ class Assets:
     """Writes the shell scripts that make envtest start crdkit in place of kube-apiserver and etcd."""
 
     version: str
-    """The Kubernetes version that the suite pins, as the user spelled it. It only appears in a directory name."""
+    """The Kubernetes version that the suite asks for, such as ``1.34`` or ``1.34.1``, which crdkit may not know."""
     server_options: Sequence[str] = ()
     """Options of ``crdkit serve``, with absolute paths."""
 
@@ -93,7 +93,7 @@ class Assets:
 
     def _scripts(self, log: Path | None) -> dict[str, str]:
         scripts = {
-            "kube-apiserver": _script(log, "crdkit.cli.kube_apiserver", *self.server_options, "--"),
+            "kube-apiserver": _script(log, "crdkit.cli.kube_apiserver", self.version, *self.server_options, "--"),
             "etcd": _script(log, "crdkit.testing.envtest.etcd"),
             "kubectl": _script(log, "crdkit.testing.envtest.kubectl"),
         }

@@ -19,8 +19,6 @@ PARENT_VARIABLE: Final = "CRDKIT_ENVTEST_PARENT"
 """The ID of the test process. The shell script records it, since the process may exit while Python starts."""
 LOG_VARIABLE: Final = "CRDKIT_ENVTEST_LOG"
 """The run log of ``crdkit envtest -- COMMAND``. Stand-ins lock it while they run, and exit when it is deleted."""
-OLDER_SUITE: Final = "--older-suite"
-"""The option that tells the fake kube-apiserver that the suite pins a release which crdkit cannot emulate."""
 POLL_SECONDS: Final = 0.1
 _WATCHDOG_SECONDS: Final = 1.0
 """The time between checks for a test process that has crashed. Each check interrupts the server."""
