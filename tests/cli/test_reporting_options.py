@@ -9,9 +9,10 @@ import click
 import pytest
 import yaml
 
+from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.cli.main import main
 from tests.support.checkers.charts import chart
-from tests.support.checkers.crontabs import make_crd
+from tests.support.checkers.crontabs import make_crd, version
 from tests.support.checkers.repository import project, write
 from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_helm
@@ -58,6 +59,24 @@ def test_a_skipped_file_is_unchecked_until_a_baseline_accepts_it(command: str) -
     assert "not checked: probably not deployed" in result.stdout
     Path("known.json").write_text(crdkit(*strict, "-o", "json").stdout)
     assert crdkit(*strict, "--baseline=known.json").exit_code == 0
+
+
+@pytest.mark.parametrize(
+    "command", ["validate crds", "lint crds", "diff crds/crd.yaml crds", "test a.test.yaml", "versions test versioned"]
+)
+def test_an_unknown_release_causes_one_warning_and_is_unchecked(command: str) -> None:
+    write_crds()
+    write({"versioned/crd.yaml": make_crd(version("v1"), version("v2", storage=False))})
+    arguments = [*command.split(), "--fail-on=error", "--kube-version=1.99"]
+    newest = SUPPORTED[-1].release
+    result = crdkit(*arguments)
+    assert result.exit_code == 0
+    assert result.output.count(f"warning: crdkit does not know Kubernetes 1.99, and emulates {newest} instead\n") == 1
+    result = crdkit(*arguments, "--fail-on=unchecked")
+    assert result.exit_code == 1
+    assert result.stdout.count(f"not checked: unknown Kubernetes release: 1.99, emulated as {newest}") == 1
+    Path("known.json").write_text(crdkit(*arguments, "--fail-on=unchecked", "-o", "json").stdout)
+    assert crdkit(*arguments, "--fail-on=unchecked", "--baseline=known.json").exit_code == 0
 
 
 def test_a_skipped_file_among_the_objects_of_diff_is_unchecked() -> None:

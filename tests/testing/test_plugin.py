@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from crdkit.apimachinery.meta.version import SUPPORTED
 from tests.support.pytest_process import run_pytest
 from tests.support.testing.kites import CRD, KITE
 
@@ -76,7 +77,7 @@ def test_fixtures_work_without_a_conftest(tmp_path: Path) -> None:
     ("line", "message"),
     [
         ("crdkit_crds = kits.yaml", "kits.yaml does not exist"),
-        ("crdkit_kube_version = 1.2", "crdkit_kube_version: unsupported Kubernetes version '1.2'"),
+        ("crdkit_kube_version = new", "crdkit_kube_version: 'new' is not a Kubernetes version"),
         ("crdkit_feature_gates = Kites=true", "unrecognized feature gate: Kites"),
     ],
 )
@@ -138,3 +139,14 @@ def test_programs_that_cannot_become_ready_fail_only_the_tests_that_need_them(tm
     output = run_pytest(tmp_path).stdout
     assert "cannot become ready:\npod default/a container main keeps restarting" in output
     assert "1 passed, 2 errors" in output
+
+
+def test_an_unknown_release_causes_one_warning(tmp_path: Path) -> None:
+    (tmp_path / "pytest.ini").write_text("[pytest]\ncrdkit_kube_version = 1.99\ncrdkit_feature_gates = WatchList=true")
+    test = (
+        f"def test_a(apiserver): assert apiserver.request('GET', '/version').body['minor'] == '{SUPPORTED[-1].minor}'"
+    )
+    (tmp_path / "test_version.py").write_text(test)
+    output = run_pytest(tmp_path).stdout
+    assert "\n1 passed, 1 warning in" in output, output
+    assert f"crdkit does not know Kubernetes 1.99, and emulates {SUPPORTED[-1].release} instead" in output

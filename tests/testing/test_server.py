@@ -20,8 +20,8 @@ def test_kube_version_is_configurable() -> None:
         assert server.request("GET", "/version").body["minor"] == "33"
     with pytest.raises(RuntimeError, match="the server has stopped"):
         server.list("pods")
-    with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1\.2'"):
-        Server(kube_version="1.2")
+    with pytest.raises(ValueError, match="'new' is not a Kubernetes version"):
+        Server(kube_version="new")
 
 
 @pytest.mark.parametrize(

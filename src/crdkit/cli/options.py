@@ -185,6 +185,15 @@ SECONDS: Final = _BoundedInteger("seconds", 0, 2**31 - 1)
 PORT: Final = _BoundedInteger("port", 0, 65535)
 
 
+def _warn(message: str) -> None:
+    """Print a warning on standard error, unless the click context's ``obj`` is a function that reports it."""
+    context = click.get_current_context()
+    if context.resilient_parsing:  # during shell completion
+        return
+    report = context.obj or partial(click.echo, err=True)  # noqa: TID251 (escaped below)
+    report(escaping.terminal(f"warning: {message}"))
+
+
 class _Version(click.ParamType):  # type: ignore[type-arg]  # generic only since click 8.4
     name = "version"
 
@@ -192,7 +201,7 @@ class _Version(click.ParamType):  # type: ignore[type-arg]  # generic only since
         if isinstance(value, KubeVersion):
             return value
         try:
-            return KubeVersion.parse(str(value))
+            return KubeVersion.parse(str(value), _warn)
         except ValueError as error:
             self.fail(str(error), param, ctx)
 
@@ -200,7 +209,9 @@ class _Version(click.ParamType):  # type: ignore[type-arg]  # generic only since
         return [CompletionItem(version) for version in map(str, SUPPORTED) if version.startswith(incomplete)]
 
 
-_VERSION_HELP: Final = f"Kubernetes version to emulate: {', '.join(map(str, SUPPORTED))}."
+_VERSION_HELP: Final = (
+    f"Kubernetes version to emulate: {SUPPORTED[0]} to {SUPPORTED[-1]}, optionally with a patch number."
+)
 _version_option: Final = partial(click.option, "--kube-version", type=_Version())
 kube_version: Final = _version_option(default=str(DEFAULT), show_default=True, help=_VERSION_HELP)
 """Adds ``--kube-version`` to a command."""
@@ -261,10 +272,7 @@ def parse_programs(commands: Sequence[str], routes: Sequence[str]) -> Programs:
 
 
 def gates(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add ``--feature-gates`` and ``--runtime-config``, which change the command's Kubernetes version or versions.
-
-    Warnings go to standard error, unless the click context's ``obj`` is a function that reports them.
-    """
+    """Add ``--feature-gates`` and ``--runtime-config``, which change the command's Kubernetes version or versions."""
 
     @click.option(
         "--feature-gates", multiple=True, metavar="NAME=BOOL,...", help="Turn Kubernetes feature gates on or off."
@@ -291,13 +299,10 @@ def gates(command: Callable[..., Any]) -> Callable[..., Any]:
 def _configure(kube: KubeVersion, feature_gates: Sequence[str], runtime_config: Sequence[str]) -> KubeVersion:
     from crdkit.apimachinery.scheme import runtime_config as flags  # noqa: PLC0415 (--help must not load the tables)
 
-    report = click.get_current_context().obj or partial(click.echo, err=True)  # noqa: TID251 (escaped below)
     try:
         gate_settings = flags.parse_feature_gates(feature_gates)
         api_settings = flags.parse_runtime_config(runtime_config)
-        return flags.configure(
-            kube, gate_settings, api_settings, lambda message: report(escaping.terminal(f"warning: {message}"))
-        )
+        return flags.configure(kube, gate_settings, api_settings, _warn)
     except ValueError as error:
         raise click.UsageError(str(error)) from error
 

@@ -66,7 +66,7 @@ def pytest_configure(config: pytest.Config) -> None:
 def _read_options(config: pytest.Config) -> None:
     options: dict[str, Any] = {}
     for name, parse in (
-        ("kube_version", KubeVersion.parse),
+        ("kube_version", _check_version),
         ("feature_gates", _parse_feature_gates),
         ("runtime_config", _parse_runtime_config),
         ("simulate", bool),
@@ -90,6 +90,15 @@ def _read_options(config: pytest.Config) -> None:
     for path in config.getini("crdkit_crds"):
         if not path.exists():
             raise pytest.UsageError(f"crdkit_crds: {path} does not exist")
+
+
+def _check_version(value: str) -> str:
+    KubeVersion.parse(value, _ignore_warning)
+    return value
+
+
+def _ignore_warning(_message: str) -> None:
+    """Drop a warning about an option, since the server issues it again when it starts."""
 
 
 def _parse_feature_gates(value: str) -> dict[str, bool]:
@@ -125,8 +134,10 @@ def _check_gates(options: dict[str, Any]) -> None:
 
     gates = options.get("feature_gates", {})
     apis = options.get("runtime_config", {})
-    try:  # The server issues the warnings when it starts.
-        configure(options.get("kube_version", DEFAULT), gates, apis, lambda _: None)
+    try:
+        configure(
+            KubeVersion.parse(options.get("kube_version", DEFAULT), _ignore_warning), gates, apis, _ignore_warning
+        )
     except ValueError as error:
         raise pytest.UsageError(f"crdkit_feature_gates or crdkit_runtime_config: {error}") from error
 

@@ -59,7 +59,8 @@ class Server(RecordingClient):
     `User` with a name and groups. ``port`` is the loopback port to listen on, and 0 selects a free one.
     ``timeout`` is the default for waits, in seconds. ``skip_unresolved_webhooks`` skips, with a warning, the admission
     webhooks whose Service has no address, and ``enable_admission_plugins`` adds plugins to the defaults. Raises
-    `ValueError` for an unsupported version or plugin.
+    `ValueError` for an unsupported plugin. In place of a release that crdkit does not know, it emulates the nearest
+    known one, with a warning.
 
     ``simulation_rules`` is the path of a YAML file with rules for simulated pods. ``exec`` maps image patterns to the
     programs that run in place of those containers, each a command line, a path or a list of words, as in
@@ -112,7 +113,7 @@ class Server(RecordingClient):
         port: int = 0,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
-        kube = KubeVersion.parse(kube_version) if isinstance(kube_version, str) else kube_version
+        kube = KubeVersion.parse(kube_version)
         cluster = ClusterOptions(enable_admission_plugins=tuple(enable_admission_plugins))
         check_plugin_names(cluster)
         gates = _checked_mapping("feature_gates", feature_gates, bool)

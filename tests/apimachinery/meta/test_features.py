@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 import crdkit
-from crdkit.apimachinery.meta.features import SCHEME_NAMES, Feature
+from crdkit.apimachinery.meta.features import SCHEME_NAMES, Change, Feature
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 
 PACKAGE = Path(crdkit.__file__).parent
@@ -60,8 +60,20 @@ def test_release_has_the_features_introduced_up_to_it() -> None:
     assert not kube.has(Feature.RULE_ERRORS_SHOW_VALUE)
 
 
-def test_removed_feature_is_absent_from_later_releases() -> None:
-    assert [kube.minor for kube in SUPPORTED if kube.has(Feature.APPLY_KEEPS_EMPTY_CONTAINERS)] == [36]
+@pytest.mark.parametrize(
+    ("release", "has"), [("1.35", False), ("1.36.0", True), ("1.36.2", True), ("1.36.3", False), ("1.37.0", False)]
+)
+def test_a_feature_can_end_at_a_patch_release(release: str, has: bool) -> None:
+    assert KubeVersion.parse(release).has(Feature.APPLY_KEEPS_EMPTY_CONTAINERS) is has
+
+
+def test_a_backport_is_only_in_the_later_patches_of_its_minor_release() -> None:
+    change = Change("1.33.5 1.35.2 1.36.1")
+    releases = [(1, minor, patch) for minor in range(32, 38) for patch in (0, 2, 5)]
+    assert list(filter(change.is_in, releases)) == [
+        *((1, 33, 5), (1, 35, 2), (1, 35, 5), (1, 36, 2), (1, 36, 5)),
+        *((1, 37, 0), (1, 37, 2), (1, 37, 5)),
+    ]
 
 
 def test_every_release_has_scheme_names() -> None:

@@ -67,11 +67,10 @@ def test_rejects_a_v1beta1_crd() -> None:
         crdkit.load({**make_crd(), "apiVersion": "apiextensions.k8s.io/v1beta1"})
 
 
-def test_rejects_an_unsupported_kube_version() -> None:
-    with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1.5': supported versions are 1.33, 1.34"):
-        crdkit.load(make_crd(), kube_version="1.5")
-    with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1.30': supported versions are 1.33, 1.34"):
-        crdkit.load(make_crd(), kube_version=crdkit.KubeVersion(1, 30))
+@pytest.mark.parametrize("unknown", ["1.30.0", crdkit.KubeVersion(1, 30)])
+def test_an_unknown_release_causes_a_warning(unknown: str | crdkit.KubeVersion) -> None:
+    with pytest.warns(UserWarning, match=r"crdkit does not know Kubernetes 1\.30\.0, and emulates 1\.33\.\d+ instead"):
+        assert str(crdkit.load(make_crd(), kube_version=unknown).kube_version) == "1.33"
 
 
 def test_unknown_field_is_an_error(crontabs: crdkit.CRD) -> None:

@@ -71,7 +71,9 @@ def test_options_are_passed_on(tmp_path: Path, crds: Path) -> None:
     assert crdkit("validate", crds, unknown, "--field-validation", "warn").exit_code == 0
     assert crdkit("validate", crds, unknown, "--field-validation", "ignore").stdout == ""
     assert crdkit("validate", crds, unknown, "--field-validation", "ignore", "--fail-on=unchecked").exit_code == 1
-    assert "supported versions are 1.33, 1.34" in crdkit("validate", crds, "--kube-version", "1.2").stderr
+    assert (
+        "does not know Kubernetes 1.2, and emulates 1.33." in crdkit("validate", crds, "--kube-version", "1.2").stderr
+    )
 
 
 @pytest.mark.parametrize(

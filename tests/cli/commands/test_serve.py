@@ -129,7 +129,7 @@ def test_locked_data_directory_is_reported(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("options", "message"),
     [
-        (["--kube-version", "1.20"], "unsupported Kubernetes version '1.20': supported versions are 1.33, 1.34"),
+        (["--kube-version", "latest"], "'latest' is not a Kubernetes version"),
         (
             ["--token-file", "{tmp}/broken.csv"],
             "token file '{tmp}/broken.csv' must have at least 3 columns (token, user name, user uid), found 1",

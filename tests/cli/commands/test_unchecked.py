@@ -181,6 +181,9 @@ EXAMPLES = {
     (Reason.NOT_IN_INPUT, "another Kustomization"): Example(
         listing("a.yaml") | {"flux/r.yaml": flux("k")}, flags=["."], arguments=["flux", "k"]
     ),
+    (Reason.UNKNOWN_RELEASE, "1.99, emulated as"): Example(
+        {".crdkit.yaml": "kube-version: '1.99'"}, {".crdkit.yaml": "kube-version: '1.34.1'"}
+    ),
     (Reason.NOT_APPLICABLE, "as an install"): Example(
         chart(template='{{ if .Release.IsUpgrade }}{{ fail "a" }}{{ end }}'),
         chart(template="# {{ .Release.IsUpgrade }}"),

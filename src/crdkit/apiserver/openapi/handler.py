@@ -57,7 +57,7 @@ class OpenAPIHandler:
         self._crds = crds
         self._kinds = tuple(kinds)
         self._kube = kube
-        self._etag_salt = f"{package_version('crdkit')} {kube} {sorted(kube.flipped_gates)} {sorted(kube.apis)}"
+        self._etag_salt = f"{package_version('crdkit')} {kube.release} {sorted(kube.flipped_gates)} {sorted(kube.apis)}"
         self._spec_digests: WeakKeyDictionary[CRD, str] = WeakKeyDictionary()
         self._generation = -1
         self._refresh_lock = asyncio.Lock()

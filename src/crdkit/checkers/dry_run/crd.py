@@ -45,11 +45,11 @@ def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion
     """Load a CRD from a dictionary, or from a YAML or JSON file that contains exactly one.
 
     ``kube_version``, such as "1.33", selects the Kubernetes version to emulate; the default is that of ``crdkit
-    serve``. Raises `InvalidCRD` if the server would reject the CRD, `ValueError` if the version is unsupported or
-    the file does not contain exactly one CRD, and `OSError` if it cannot be read.
+    serve``. An unknown release causes a warning, as in `KubeVersion.parse`. Raises `InvalidCRD` if the server would
+    reject the CRD, `ValueError` if ``kube_version`` is not a version or the file does not contain exactly one CRD, and
+    `OSError` if it cannot be read.
     """
-    parsed = KubeVersion.parse(str(kube_version or DEFAULT))
-    kube = kube_version if isinstance(kube_version, KubeVersion) else parsed  # which keeps its feature gates
+    kube = KubeVersion.parse(kube_version or DEFAULT)
     raw = dict(source) if isinstance(source, Mapping) else read_single_crd(Path(source))
     return CRD.from_manifest(raw, kube)
 

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import deep_equal
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.manifests import crossplane, files, git, sources, variables
 from crdkit.checkers.manifests.coverage import RenderedChart, Unrendered
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
@@ -44,6 +45,8 @@ class Manifests:
     """The prefix, such as ``main:``, that the names of the files of each git revision have."""
     depends_on_version: bool = False
     """Whether another Kubernetes version could give other objects."""
+    kube: KubeVersion = DEFAULT
+    """The `ReadOptions.kube` with which they were read."""
     fail_on_unchecked: bool = False
     """The `ReadOptions.fail_on_unchecked` with which they were read."""
 
@@ -67,6 +70,7 @@ class Manifests:
     def add_to(self, report: Report) -> None:
         """Add the files and the warnings to a report. With ``fail_on_unchecked``, add errors instead of warnings."""
         report.files |= self.files
+        report.add_release(self.kube)
         if not self.fail_on_unchecked:
             report.findings += self.warnings
             return
@@ -74,7 +78,8 @@ class Manifests:
             report.add_partial(Subject(file, -1), Unchecked(Reason.OTHER_FINDING, message))
         for file, name, cause, line in self.unrendered:
             report.add_partial(Subject(file, -1, name, line), cause)
-        report.findings += report.unchecked_errors()
+        reported = set(report.findings)
+        report.findings += [error for error in report.unchecked_errors() if error not in reported]
 
     def distinct(self) -> list[Input]:
         """Return the inputs without the objects that an earlier overlay or chart already has with the same spec."""
@@ -124,7 +129,7 @@ def load(
     parts += [_load_revision(paths, options, load_files) for paths in revisions.values()]
     parts.append(load_files(local, Path()))
     prefixes = [f"{revision}:" for revision in revisions]
-    return replace(_combined(parts), revisions=prefixes, fail_on_unchecked=options.fail_on_unchecked)
+    return replace(_combined(parts), revisions=prefixes, kube=options.kube, fail_on_unchecked=options.fail_on_unchecked)
 
 
 def _render(tree: Tree) -> Manifests:

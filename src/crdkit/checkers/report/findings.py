@@ -12,9 +12,12 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.report.unchecked import Unchecked
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _MAX_DETAIL_ITEMS: Final = 6
+VERSION_OPTION: Final = "--kube-version"
+"""Takes the place of a file name where a report is about the Kubernetes release."""
 
 
 class Severity(enum.StrEnum):
@@ -139,6 +142,8 @@ class Report:
     """Why an object was checked only in part."""
     files: dict[str, Unchecked | None] = field(default_factory=dict)
     """Every file in the input, with the reason why it was skipped, or None if it was used."""
+    unknown_releases: list[Unchecked] = field(default_factory=list)
+    """The Kubernetes releases that were asked for, and in place of which crdkit has emulated others."""
     hints: list[str] = field(default_factory=list)
     """Advice on how to check what was skipped."""
     noun: str = "object"
@@ -158,6 +163,12 @@ class Report:
         if cause not in causes:
             causes.append(cause)
 
+    def add_release(self, kube: KubeVersion) -> None:
+        """Record the release that was emulated. If it is in place of an unknown one, that one was not checked."""
+        cause = Unchecked(Reason.UNKNOWN_RELEASE, f"{kube.in_place_of}, emulated as {kube.release}")
+        if kube.in_place_of and cause not in self.unknown_releases:
+            self.unknown_releases.append(cause)
+
     def add_hint(self, hint: str) -> None:
         """Add advice, unless the report has it already."""
         if hint not in self.hints:
@@ -173,6 +184,7 @@ class Report:
         entries = list(self.skip_reasons.items())
         entries += [(subject, cause) for subject, causes in self.partial.items() for cause in causes]
         entries += [(Subject(file, -1), cause) for file, cause in self.files.items() if cause]
+        entries += [(Subject(VERSION_OPTION, -1), cause) for cause in self.unknown_releases]
         return [
             Finding(subject, subject.line, Severity.ERROR, "", f"not checked: {cause.with_remedy()}")
             for subject, cause in entries

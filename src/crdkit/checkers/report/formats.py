@@ -13,7 +13,7 @@ from xml.etree import ElementTree as ET
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import escaping, sarif
-from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
+from crdkit.checkers.report.findings import VERSION_OPTION, Finding, Report, Severity, Subject
 from crdkit.checkers.report.unchecked import NOT_YAML, Unchecked
 
 _MAX_TALLY_LENGTH: Final = 110
@@ -67,6 +67,7 @@ def summary(report: Report) -> str:
         lines.append(f"{counted(len(report.partial), report.noun)} checked only in part ({reasons})")
     if skipped := [cause for cause in report.files.values() if cause]:
         lines.append(f"{counted(len(skipped), 'file')} skipped ({_tally(skipped)}); --verbose lists them")
+    lines += [f"not checked: {cause}" for cause in report.unknown_releases]
     return "\n".join(map(escaping.terminal, [*lines, *report.hints]))
 
 
@@ -102,6 +103,7 @@ class _Entry(NamedTuple):
 def _entries(report: Report) -> list[_Entry]:
     entries = [_Entry(file, "", "skipped", cause) for file, cause in report.files.items() if cause]
     entries += [_Entry(subject.file, subject.name, "skipped", cause) for subject, cause in report.skip_reasons.items()]
+    entries += [_Entry(VERSION_OPTION, "", "partial", cause) for cause in report.unknown_releases]
     for subject, causes in report.partial.items():
         entries += [_Entry(subject.file, subject.name, "partial", cause) for cause in causes]
     return sorted(entries, key=lambda entry: (entry.file, entry.name, entry.status))

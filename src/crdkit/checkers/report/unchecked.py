@@ -34,6 +34,7 @@ class Reason(enum.Enum):
     OTHER_FINDING = "hidden by another finding", "fix that first"
     NEEDS_CLUSTER = "known only in the cluster", "try it on a cluster"
     UNSUPPORTED = "not supported", "check it with its own tool"
+    UNKNOWN_RELEASE = "unknown Kubernetes release", "upgrade crdkit, or choose a release that it knows"
     INCONCLUSIVE = "inconclusive", "allow more time"
     NOT_EXERCISED = "field not exercised", "add an object that sets it"
     NOT_EXPLORED = "not explored", "change the scenario"

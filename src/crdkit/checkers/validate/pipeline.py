@@ -50,6 +50,7 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
         )
         report.findings += _warnings_about_existing(existing, current)
         _add_unrendered(report, current)
+        report.add_release(kube)
         if not options.fail_on_unchecked:
             report.findings += current.warnings
         report.hints += _hints(options, current)

@@ -28,19 +28,20 @@ def combine(reports: Mapping[KubeVersion, Report]) -> Report:
                 combined.add_partial(same[subject], cause)
         checked = [same[subject] for subject in report.checked]
         combined.checked = list(dict.fromkeys([*combined.checked, *checked]))
+        combined.unknown_releases += report.unknown_releases
         combined.hints = list(dict.fromkeys([*combined.hints, *report.hints]))
         for file, reason in report.files.items():
             # A file that one version has used does not count as skipped.
             if file not in combined.files or combined.files[file]:
                 combined.files[file] = reason
         is_ambiguous = [str(other) for other in reports].count(str(kube)) > 1
-        name = f"{kube}.{kube.patch}" if is_ambiguous else str(kube)
+        name = kube.release if is_ambiguous else str(kube)
         for finding in dict.fromkeys(report.findings):
             versions_of.setdefault(replace(finding, subject=same[finding.subject]), []).append(name)
     for finding, versions in versions_of.items():
         message = finding.message
         if len(versions) != len(reports):
-            message += f" (Kubernetes {', '.join(versions)})"
+            message += f" (Kubernetes {', '.join(dict.fromkeys(versions))})"
         combined.findings.append(replace(finding, message=message))
     return combined
 

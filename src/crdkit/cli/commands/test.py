@@ -61,6 +61,7 @@ def test(
     report = runner.report
     if not (report.checked or report.has_errors):
         reporting.fail("no test cases found")
+    report.add_release(reading.kube)
     if fail_on.unchecked:
         manifests.add_to(report)
     baseline.apply(report)

@@ -50,6 +50,8 @@ def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
     selected = [history for history in planned if not only or any(selects(selector, history.id) for selector in only)]
     unselected = [history for history in planned if history not in selected]
     omissions = list(_omissions(samples, reference, only))
+    if setup.kube.in_place_of:
+        omissions.append(f"Kubernetes {setup.kube.in_place_of}, since crdkit has emulated {setup.kube.release} instead")
     return Plan(selected, unselected, edits.batch_size(samples, reference), unedited, omissions)
 
 

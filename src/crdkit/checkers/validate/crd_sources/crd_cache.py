@@ -39,7 +39,7 @@ def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], 
         entries = [[document.file, document.source.first_line, document.value] for document in stored]
         return Rendered(json.encode(entries), has_failed=len(stored) < len(inputs))
 
-    key = f"{kube} {sorted(kube.flipped_gates)} {Path.cwd()} {name}".encode(errors="replace")
+    key = f"{kube.release} {sorted(kube.flipped_gates)} {Path.cwd()} {name}".encode(errors="replace")
     result = cache.of_working_directory().rendering([cache.installation(), key, content], validate)
     if inputs or result.has_failed:
         return inputs or _validate_crds(parse(), kube)
