@@ -81,7 +81,7 @@ fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="
 	$(BIN)/python -m scripts.fuzz $(FUZZ)
 
 .PHONY: differential
-differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-apiserver; pass options as DIFFERENTIAL="--seed 1"
+differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-apiserver; choose it with KUBE_APISERVER=path, and options with DIFFERENTIAL="--seed 1"
 	$(BIN)/pytest -q --require-programs tests/differential
 	$(BIN)/python -m scripts.differential $(DIFFERENTIAL)
 

@@ -133,5 +133,6 @@ subtrees:
     - file: docs/design/explore
   - file: docs/development/adding-a-kind
   - file: docs/development/built-in-types
+  - file: docs/development/releases
   - file: docs/development/recording
   - file: docs/development/documentation

@@ -1,4 +1,7 @@
-"""Compare crdkit with the kube-apiserver on the PATH. Exit with 1 if a status code or stored object differs."""
+"""Compare crdkit with kube-apiserver, and exit with 1 if a status code or stored object differs.
+
+The real server is the file that the variable KUBE_APISERVER names, or else the one on the PATH.
+"""
 
 import argparse
 import sys
@@ -19,7 +22,7 @@ def main() -> int:
     options = parser.parse_args()
     # kube-apiserver delays creates by two seconds while their CRD is new, so histories run concurrently.
     with kube_apiserver() as real, crdkit_server(real.kube) as ours, ThreadPoolExecutor(8) as pool:
-        print(f"Kubernetes {real.kube}, {options.histories} histories from seed {options.seed}")
+        print(f"Kubernetes {real.kube.release}, {options.histories} histories from seed {options.seed}")
 
         def run(seed: int) -> Outcome:
             history = builtin.history(Random(seed), real.kube) if seed % 4 else custom.history(Random(seed))

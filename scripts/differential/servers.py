@@ -1,6 +1,7 @@
 """The two servers under comparison, with matching options, and a client for them."""
 
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -17,6 +18,9 @@ from scripts.fuzz.target import TOKENS
 from tests.support import etcd
 from tests.support.server_process import server_process
 from tests.support.waiting import wait_until
+
+PROGRAM = shutil.which(os.environ.get("KUBE_APISERVER") or "kube-apiserver")
+"""The real server: the file that the variable KUBE_APISERVER names, or else the one on the PATH."""
 
 
 class ProtobufClient(Client):
@@ -41,7 +45,7 @@ class Server(NamedTuple):
 @contextmanager
 def crdkit_server(kube: KubeVersion, *more: str) -> Iterator[Server]:
     """Run crdkit without controllers."""
-    options = ("--memory", "--no-controllers", f"--kube-version={kube}", f"--token-file={TOKENS}", *more)
+    options = ("--memory", "--no-controllers", f"--kube-version={kube.release}", f"--token-file={TOKENS}", *more)
     with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options) as server:
         yield Server(server.url, kube)
 
@@ -49,8 +53,8 @@ def crdkit_server(kube: KubeVersion, *more: str) -> Iterator[Server]:
 @contextmanager
 def kube_apiserver() -> Iterator[Server]:
     """Run a real kube-apiserver with its etcd."""
-    if not (shutil.which("kube-apiserver") and etcd.PROGRAM):
-        sys.exit("kube-apiserver and etcd must be on the PATH; make tools installs the former")
+    if not (PROGRAM and etcd.PROGRAM):
+        sys.exit("kube-apiserver and etcd must be on the PATH, and KUBE_APISERVER must be unset or an executable file")
     with etcd.running() as store, kube_apiserver_on(store) as server:
         yield server
 
@@ -58,7 +62,8 @@ def kube_apiserver() -> Iterator[Server]:
 @contextmanager
 def kube_apiserver_on(store: etcd.Etcd) -> Iterator[Server]:
     """Run a real kube-apiserver on a running etcd."""
-    kube = KubeVersion.parse(subprocess.check_output(["kube-apiserver", "--version"], text=True).split()[-1])
+    program = Path(PROGRAM).absolute()
+    kube = KubeVersion.parse(subprocess.check_output([program, "--version"], text=True).split()[-1], print)
     with (store.directory / "apiserver.log").open("w") as log:
         (port,), key = etcd.free_ports(1), store.directory / "sa.key"
         server = Server(f"https://127.0.0.1:{port}", kube)
@@ -74,7 +79,7 @@ def kube_apiserver_on(store: etcd.Etcd) -> Iterator[Server]:
             with suppress(OSError), closing(server.connect()) as client:
                 return client.request("GET", "/readyz").status == 200
 
-        with subprocess.Popen(["kube-apiserver", *flags.split()], stderr=log, cwd=TOKENS.parent) as process:
+        with subprocess.Popen([program, *flags.split()], stderr=log, cwd=TOKENS.parent) as process:
             try:
                 wait_until(is_ready, seconds=120)
                 yield server

@@ -1,17 +1,16 @@
 """The fixture for tests that must end in the same way on crdkit and on kube-apiserver."""
 
-import shutil
 from collections.abc import Iterator
 
 import pytest
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from scripts.differential.servers import Server, crdkit_server, kube_apiserver
+from scripts.differential.servers import PROGRAM, Server, crdkit_server, kube_apiserver
 from tests.support import etcd
 from tests.support.requirements import Requirement
 
-_NEEDS_REAL_SERVER = Requirement.CONTROL_PLANE.skip_unless(shutil.which("kube-apiserver") and etcd.PROGRAM)
-_KUBE = KubeVersion.parse("1.34")
+_NEEDS_REAL_SERVER = Requirement.CONTROL_PLANE.skip_unless(PROGRAM and etcd.PROGRAM)
+_KUBE = KubeVersion.parse("1.34.3")
 """The version of the kube-apiserver that ``make tools`` installs."""
 
 

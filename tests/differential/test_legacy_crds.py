@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import shutil
 import uuid
 from contextlib import closing
 
@@ -10,7 +9,7 @@ import pytest
 
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.types import ABSENT
-from scripts.differential.servers import kube_apiserver_on
+from scripts.differential.servers import PROGRAM, kube_apiserver_on
 from tests.support import etcd
 from tests.support.checkers.repository import write
 from tests.support.checkers.widgets import array, integer, keyed, struct, v1beta1_manifest, version
@@ -19,7 +18,7 @@ from tests.support.differential import CRDS, Cluster, kubeconfig
 from tests.support.requirements import Requirement
 from tests.support.waiting import wait_until
 
-pytestmark = [pytest.mark.slow, Requirement.CONTROL_PLANE.skip_unless(shutil.which("kube-apiserver") and etcd.PROGRAM)]
+pytestmark = [pytest.mark.slow, Requirement.CONTROL_PLANE.skip_unless(PROGRAM and etcd.PROGRAM)]
 A = struct({"a": integer()})
 DEFAULTED = struct({"a": integer(default=1)})
 

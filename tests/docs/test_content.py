@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 import crdkit.testing
+from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.checkers.lint.linter import RULES
 from crdkit.cli.main import COMMANDS, SUBCOMMANDS
 from tests.support import ROOT
@@ -62,3 +63,19 @@ def test_security_policy_names_only_tests_that_exist() -> None:
     sources = "".join(file.read_text(encoding="utf-8") for file in ROOT.glob("tests/**/test_*.py"))
     assert named
     assert named - set(re.findall(r"def (test_\w+)", sources)) == set()
+
+
+def test_the_map_of_upstream_code_has_each_package_of_the_server() -> None:
+    source = ROOT / "src/crdkit"
+    page = (ROOT / "docs/development/releases.md").read_text()
+    paths = set(re.findall(r"`((?:apimachinery|apiextensions|apiserver|cel|simulation)/[a-z_/.]+)`", page))
+    assert [path for path in paths if not (source / path).exists()] == []
+    layers = ("apimachinery", "apiextensions", "apiserver", "cel")
+    packages = {f"{layer}/{file.parent.name}" for layer in layers for file in source.glob(f"{layer}/*/__init__.py")}
+    assert packages - paths == set()
+
+
+def test_the_newest_known_patch_releases_are_documented() -> None:
+    page = (ROOT / "docs/reference/compatibility.md").read_text()
+    rows = re.findall(r"(?m)^\| 1\.\d+(?: \(default\))? \| (1\.\d+\.\d+) \|", page)
+    assert rows == [kube.release for kube in SUPPORTED]
