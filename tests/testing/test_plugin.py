@@ -142,11 +142,11 @@ def test_programs_that_cannot_become_ready_fail_only_the_tests_that_need_them(tm
 
 
 def test_an_unknown_release_causes_one_warning(tmp_path: Path) -> None:
-    (tmp_path / "pytest.ini").write_text("[pytest]\ncrdkit_kube_version = 1.99\ncrdkit_feature_gates = WatchList=true")
+    (tmp_path / "pytest.ini").write_text("[pytest]\ncrdkit_kube_version = 1.99\nfilterwarnings = error")
     test = (
         f"def test_a(apiserver): assert apiserver.request('GET', '/version').body['minor'] == '{SUPPORTED[-1].minor}'"
     )
     (tmp_path / "test_version.py").write_text(test)
     output = run_pytest(tmp_path).stdout
-    assert "\n1 passed, 1 warning in" in output, output
-    assert f"crdkit does not know Kubernetes 1.99, and emulates {SUPPORTED[-1].release} instead" in output
+    assert "\n1 passed in" in output, output
+    assert output.count(f"crdkit does not know Kubernetes 1.99, and emulates {SUPPORTED[-1].release} instead") == 1

@@ -89,10 +89,12 @@ class Gateway:
         return HttpResponse(json.encode({"id": self.sessions.open(user, token), "user": user}), 201)
 
     async def _describe_session(self, client: ApiClient) -> HttpResponse:
+        is_newest_patch = self._kube.release in (version.release for version in SUPPORTED)
+        own_version = str(self._kube) if is_newest_patch else self._kube.release
         session = {
             "user": await client.user_name(),
-            "kubeVersion": str(self._kube),
-            "kubeVersions": [str(version) for version in SUPPORTED],
+            "kubeVersion": own_version,
+            "kubeVersions": sorted({own_version, *map(str, SUPPORTED)}),
             "filesRevision": self._files_revision,
             "fileProblems": list(self._file_problems) if await client.is_allowed(_READ_FILE_PROBLEMS) else [],
         }

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 _OPTION_NAMES: Final = "In pytest, --exec is the ini option crdkit_exec, and --exec-allow is crdkit_exec_allow."
 _OPTIONS: Final = pytest.StashKey[dict[str, Any]]()
 _SERVER: Final = pytest.StashKey["Server"]()
+_VERSION_WARNINGS: Final = pytest.StashKey[list[str]]()
 _START_FAILURE: Final = pytest.StashKey[str]()
 _REDIRECTION: Final = pytest.StashKey[ExitStack]()
 
@@ -65,8 +66,9 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def _read_options(config: pytest.Config) -> None:
     options: dict[str, Any] = {}
+    version_warnings = config.stash[_VERSION_WARNINGS] = []
     for name, parse in (
-        ("kube_version", _check_version),
+        ("kube_version", partial(KubeVersion.parse, warn=version_warnings.append)),
         ("feature_gates", _parse_feature_gates),
         ("runtime_config", _parse_runtime_config),
         ("simulate", bool),
@@ -92,13 +94,10 @@ def _read_options(config: pytest.Config) -> None:
             raise pytest.UsageError(f"crdkit_crds: {path} does not exist")
 
 
-def _check_version(value: str) -> str:
-    KubeVersion.parse(value, _ignore_warning)
-    return value
-
-
-def _ignore_warning(_message: str) -> None:
-    """Drop a warning about an option, since the server issues it again when it starts."""
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    """Report an unknown Kubernetes release. A Python warning would fail a suite that turns warnings into errors."""
+    for message in config.stash.get(_VERSION_WARNINGS, []):
+        terminalreporter.write_line(f"warning: {message}", yellow=True)
 
 
 def _parse_feature_gates(value: str) -> dict[str, bool]:
@@ -134,10 +133,8 @@ def _check_gates(options: dict[str, Any]) -> None:
 
     gates = options.get("feature_gates", {})
     apis = options.get("runtime_config", {})
-    try:
-        configure(
-            KubeVersion.parse(options.get("kube_version", DEFAULT), _ignore_warning), gates, apis, _ignore_warning
-        )
+    try:  # The server issues the warnings when it starts.
+        configure(options.get("kube_version", DEFAULT), gates, apis, lambda _: None)
     except ValueError as error:
         raise pytest.UsageError(f"crdkit_feature_gates or crdkit_runtime_config: {error}") from error
 

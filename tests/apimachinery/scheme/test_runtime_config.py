@@ -110,3 +110,8 @@ def test_the_settings_of_an_unknown_release_are_not_rejected():
         "cannot set feature gate SidecarContainers to false, feature is locked to true",
         "group version gone.k8s.io/v1alpha1 has not been registered in Kubernetes 1.33",
     ]
+
+
+def test_an_unknown_patch_release_rejects_what_its_minor_release_does():
+    with pytest.raises(ValueError, match="unrecognized feature gate: Typo"):
+        configured(KubeVersion.parse("1.34.99", lambda _: None), "Typo=true")

@@ -107,8 +107,18 @@ def test_the_search_goes_up_to_the_root_of_the_repository(project: Path) -> None
     (project.parent / "Makefile").write_text("ENVTEST_K8S_VERSION = 1.33\n")
     assert find(None, [], package) == ("1.35", "from k8s.io/api in ../../go.mod")
     (project / "Makefile").write_text("ENVTEST_K8S_VERSION = 1.34\n")
-    (project / "internal/Makefile").write_text("all:\n")
     assert find(None, [], package) == ("1.34", "from ENVTEST_K8S_VERSION in ../../Makefile")
+    (project / "internal/Makefile").write_text("test:\n")
+    assert find(None, [], package).source.endswith("go.mod; cannot tell which version the Makefile uses")
+
+
+@pytest.mark.parametrize("arguments", ["-C sub test", "-j2 -Csub", "test --directory=sub", "-f sub/Makefile"])
+def test_make_can_be_given_another_makefile(project: Path, arguments: str) -> None:
+    (project / "Makefile").write_text("ENVTEST_K8S_VERSION = 1.33\n")
+    (project / "sub").mkdir()
+    (project / "sub/Makefile").write_text("ENVTEST_K8S_VERSION = 1.34\n")
+    assert find(None, ["make", *arguments.split()], project) == ("1.34", "from ENVTEST_K8S_VERSION in sub/Makefile")
+    assert find(None, ["./test.sh", *arguments.split()], project).text == "1.33"
 
 
 @pytest.mark.parametrize(

@@ -32,11 +32,12 @@ def configure(
 
     The keys of ``runtime_config`` are those of the flag, such as ``api/beta``. ``warn`` is called with a message
     about the settings that crdkit does not implement. Raises `ValueError` if kube-apiserver would not start. If
-    ``kube`` is in place of an unknown release, which may accept a setting that it rejects, that is only a warning.
+    ``kube`` is in place of an unknown minor release, which may accept the setting, that is only a warning.
     """
 
     def reject(message: str) -> None:
-        if not kube.in_place_of:
+        is_same_minor = f"{kube.in_place_of or kube}.".startswith(f"{kube}.")
+        if is_same_minor:
             raise ValueError(message)
         warn(f"continuing, since Kubernetes {kube.in_place_of} may accept this setting: {message}")
 

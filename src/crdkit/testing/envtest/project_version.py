@@ -6,6 +6,7 @@ version ``make test`` would use, the result says so.
 
 from __future__ import annotations
 
+import argparse
 import os
 import re
 from collections.abc import Iterator, Sequence
@@ -41,18 +42,20 @@ def find(option: str | None, command: Sequence[str], directory: Path) -> Project
             return ProjectVersion(resolve_selector(value), f"from {source}")
         except ValueError as error:
             raise ValueError(f"{source}: {error}") from error
-    makefiles = list(_nearest_files(directory, _MAKEFILES))
-    assignments = next(filter(None, map(_assignments, makefiles)), {})
+    arguments = _make_arguments(command)
+    start = directory.joinpath(*arguments.directories).resolve()
+    makefile = start / arguments.file if arguments.file else _nearest_file(start, _MAKEFILES)
+    assignments = _assignments(makefile) if makefile else {}
     # Of several values, which one make uses depends on its conditionals and targets.
     value = next(iter(assignments)) if len(assignments) == 1 else ""
     if text := _literal_version(value):
         return ProjectVersion(text, f"from {VARIABLE} in {os.path.relpath(assignments[value], directory)}")
-    go_mod = next(_nearest_files(directory, ["go.mod"]), None)
+    go_mod = _nearest_file(start, ["go.mod"])
     if go_mod is None or not (text := _api_version(_read(go_mod))):
         return ProjectVersion(str(DEFAULT), "by default; cannot tell the project's version, so pass --kube-version")
     source = f"from k8s.io/api in {os.path.relpath(go_mod, directory)}"
     # kubebuilder's Makefile computes the variable from the version of that module, too.
-    if makefiles and not re.search(r"k8s\.io/api\b", value):
+    if makefile and not re.search(r"k8s\.io/api\b", value):
         source += "; cannot tell which version the Makefile uses"
     return ProjectVersion(text, source)
 
@@ -105,14 +108,24 @@ def _literal_version(value: str) -> str:
         return ""
 
 
-def _nearest_files(directory: Path, names: Sequence[str]) -> Iterator[Path]:
-    """Yield the first of some files in a directory and in each parent, up to the root of the git repository."""
+def _make_arguments(command: Sequence[str]) -> argparse.Namespace:
+    """Return the ``directories`` of ``-C`` and the ``file`` of ``-f`` in a command, if it runs make."""
+    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    parser.add_argument("-C", "--directory", dest="directories", action="append", nargs="?", const="", default=[])
+    parser.add_argument("-f", "--file", "--makefile", nargs="?")
+    is_make = bool(command) and Path(command[0]).name in ("make", "gmake")
+    return parser.parse_known_args(command[1:] if is_make else [])[0]
+
+
+def _nearest_file(directory: Path, names: Sequence[str]) -> Path | None:
+    """Return the first of some files in a directory or its nearest parent, up to the root of the git repository."""
     for parent in (directory, *directory.parents):
-        present = [name for name in names if os.path.isfile(parent / name)]  # noqa: PTH113 (ignores unreadable paths)
-        if present:
-            yield parent / present[0]
+        for name in names:
+            if os.path.isfile(parent / name):  # noqa: PTH113 (ignores unreadable paths)
+                return parent / name
         if os.path.lexists(parent / ".git"):
-            return
+            break
+    return None
 
 
 def _read(path: Path) -> str:
