@@ -51,16 +51,16 @@ def crdkit_server(kube: KubeVersion, *more: str) -> Iterator[Server]:
 
 
 @contextmanager
-def kube_apiserver() -> Iterator[Server]:
-    """Run a real kube-apiserver with its etcd."""
+def kube_apiserver(*more: str) -> Iterator[Server]:
+    """Run a real kube-apiserver with its etcd, and with ``more`` flags."""
     if not (PROGRAM and etcd.PROGRAM):
         sys.exit("kube-apiserver and etcd must be on the PATH, and KUBE_APISERVER must be unset or an executable file")
-    with etcd.running() as store, kube_apiserver_on(store) as server:
+    with etcd.running() as store, kube_apiserver_on(store, *more) as server:
         yield server
 
 
 @contextmanager
-def kube_apiserver_on(store: etcd.Etcd) -> Iterator[Server]:
+def kube_apiserver_on(store: etcd.Etcd, *more: str) -> Iterator[Server]:
     """Run a real kube-apiserver on a running etcd."""
     program = Path(PROGRAM).absolute()
     kube = KubeVersion.parse(subprocess.check_output([program, "--version"], text=True).split()[-1], print)
@@ -79,7 +79,7 @@ def kube_apiserver_on(store: etcd.Etcd) -> Iterator[Server]:
             with suppress(OSError), closing(server.connect()) as client:
                 return client.request("GET", "/readyz").status == 200
 
-        with subprocess.Popen([program, *flags.split()], stderr=log, cwd=TOKENS.parent) as process:
+        with subprocess.Popen([program, *flags.split(), *more], stderr=log, cwd=TOKENS.parent) as process:
             try:
                 wait_until(is_ready, seconds=120)
                 yield server

@@ -17,11 +17,17 @@ _KUBE = KubeVersion.parse("1.34.3")
 @pytest.fixture(
     scope="module", params=["crdkit", pytest.param("kube-apiserver", marks=[pytest.mark.slow, _NEEDS_REAL_SERVER])]
 )
-def server(request: pytest.FixtureRequest) -> Iterator[Server]:
+def server(request: pytest.FixtureRequest, server_flags: list[str]) -> Iterator[Server]:
     """Provide each of the two servers, without controllers. The tests of a module share it, so use distinct names.
 
-    A module can pass more options to crdkit in ``CRDKIT_OPTIONS``.
+    A module can pass more options to crdkit in ``CRDKIT_OPTIONS``, and to both by overriding `server_flags`.
     """
-    options = getattr(request.module, "CRDKIT_OPTIONS", ())
-    with crdkit_server(_KUBE, *options) if request.param == "crdkit" else kube_apiserver() as running:
+    options = (*server_flags, *getattr(request.module, "CRDKIT_OPTIONS", ()))
+    with crdkit_server(_KUBE, *options) if request.param == "crdkit" else kube_apiserver(*server_flags) as running:
         yield running
+
+
+@pytest.fixture(scope="module")
+def server_flags() -> list[str]:
+    """Provide the flags that both servers get, beyond the usual ones."""
+    return []

@@ -13,6 +13,7 @@ from typing import NamedTuple, Protocol
 from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.apiserver.controllers.manager import ControllerSet
 from crdkit.apiserver.endpoints.messages import Filter, PathHandler
+from crdkit.apiserver.proxy.forwarding import Forwarder
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.webhooks.caller import Caller
 from crdkit.apiserver.webhooks.client_config import Service
@@ -25,7 +26,7 @@ class Routes(NamedTuple):
     handlers: Sequence[PathHandler]
     filters: Sequence[Filter]
     end_streams: Callable[[], None]
-    """Ends the long-running responses of these routes, such as followed logs."""
+    """Ends the long-running responses of these routes, such as exec sessions."""
 
 
 class ClusterComponents(Protocol):
@@ -46,7 +47,7 @@ class ClusterComponents(Protocol):
     def controllers(self, registry: Registry, built_in: ControllerSet) -> ControllerSet:
         """Return the components' controllers together with the server's ``built_in`` ones, not yet started."""
 
-    def routes(self, registry: Registry, authorizer: Authorizer) -> Routes:
+    def routes(self, registry: Registry, authorizer: Authorizer, forwarder: Forwarder) -> Routes:
         """Return the routes that the components serve, such as the log and exec subresources of pods."""
 
     def checkpoint(self) -> Callable[[], None]:

@@ -7,7 +7,14 @@ from typing import Final, Protocol
 
 from crdkit.apimachinery.gocompat import duration, json
 from crdkit.apimachinery.gocompat.nesting import MAX_DEPTH
-from crdkit.apimachinery.meta.status import PlainTextError, StatusError, bad_request, failure, internal_error
+from crdkit.apimachinery.meta.status import (
+    PlainTextError,
+    StatusError,
+    bad_request,
+    failure,
+    internal_error,
+    unauthorized,
+)
 from crdkit.apiserver.auth import certificates
 from crdkit.apiserver.auth.authentication import Authenticator, split_token_subprotocol
 from crdkit.apiserver.auth.user import ANONYMOUS, User
@@ -48,11 +55,37 @@ def timeout_seconds(request: HttpRequest) -> float:
 
 
 def authenticate(authenticator: Authenticator, request: HttpRequest) -> None:
-    """Set the request's user from its client certificate or bearer token, if any. Raises `StatusError` (401)."""
-    user = certificates.user_from_certificate(*request.client_certificate) if request.client_certificate else None
-    if user is None:
-        user = _bearer_user(authenticator, request)
+    """Set the request's user from a front proxy's headers, its client certificate or its bearer token, if any.
+
+    Raises `StatusError`: 401 for invalid credentials, and 403 for a web page's WebSocket without any.
+    """
+    user = _certificate_user(authenticator, request) or _bearer_user(authenticator, request)
+    if user is ANONYMOUS and request.client_certificate and authenticator.front_proxy:
+        raise unauthorized()  # The certificate is neither that of a client nor that of a proxy which names a user.
+    if user is ANONYMOUS and request.wants_websocket and _is_from_web_page(request):
+        raise StatusError(failure(403, "Forbidden", "a WebSocket from a web page needs credentials"))
     request.user = request.authenticated_user = user
+
+
+def _certificate_user(authenticator: Authenticator, request: HttpRequest) -> User | None:
+    if request.client_certificate is None:
+        return None
+    if authenticator.front_proxy is None:
+        return certificates.user_from_certificate(*request.client_certificate)
+    return authenticator.front_proxy.user(*request.client_certificate, request.headers.with_prefix(b""))
+
+
+def _is_from_web_page(request: HttpRequest) -> bool:
+    """Return whether a WebSocket handshake may come from a browser, which lets any page connect to loopback.
+
+    Other clients send no Origin, or that of the server. So does a page whose name has been rebound to the server's
+    address, but a page cannot change the User-Agent of a handshake.
+    """
+    origin = request.headers.get(b"origin")
+    if not origin:
+        return False
+    is_own = origin.partition("://")[2].rstrip("/") == request.headers.get(b"host")
+    return not is_own or request.headers.get(b"user-agent").startswith("Mozilla/")
 
 
 def _bearer_user(authenticator: Authenticator, request: HttpRequest) -> User:

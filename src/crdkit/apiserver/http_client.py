@@ -1,4 +1,4 @@
-"""Sends one HTTP/1.1 request over an open connection, for webhooks, probes, hooks and the proxy to pods.
+"""Sends one HTTP/1.1 request over an open connection, for webhooks, probes, hooks and the proxy.
 
 This uses httpcore2, the protocol layer of httpx2. The layers above it cost more CPU time than the rest of a webhook
 call, and cannot use a connection that was opened in a pod's network namespace.
@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import math
 import ssl
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Sequence
 from contextlib import aclosing
 from importlib import import_module
 from typing import Final, cast
@@ -18,6 +18,8 @@ _READ_BYTES: Final = 16 * 1024
 """Small enough that parsing one read does not stall other clients, even if it has thousands of chunks."""
 _PROTOCOL_NAME: Final = b"HTTP/"
 _BEGINNING_BYTES: Final = 200
+_MAX_OVERHEAD_BYTES: Final = 1024 * 1024
+_CLOSE_SECONDS: Final = 2.0
 
 _is_loaded = False
 
@@ -28,6 +30,10 @@ class MalformedResponse(ConnectionError):
     def __init__(self, detail: str) -> None:
         super().__init__(f"malformed HTTP response: {detail}")
         self.detail = detail
+
+
+class UnusableResponse(ConnectionError):
+    """A response is valid HTTP, but too large or of no use for another reason, which the message gives."""
 
 
 async def load() -> None:
@@ -54,14 +60,19 @@ class _Stream:
         self._writer = writer
         self._unsent: list[bytes] = []
 
-    async def start_unverified_tls(self) -> None:
+    async def start_tls(self, context: ssl.SSLContext, server_name: str | None) -> None:
         tcp_transport = self._writer.transport
-        await self._writer.start_tls(unverified_tls_context())
+        await self._writer.start_tls(context, server_hostname=server_name)
         # A full reader must pause TCP. Newer Pythons pause TLS instead, which loses its buffer if the server closes.
         self._reader._transport = tcp_transport  # type: ignore[attr-defined]  # noqa: SLF001
 
     async def write(self, buffer: bytes, timeout: float | None = None) -> None:  # noqa: ASYNC109
         self._unsent.append(buffer)  # The headers and the body are sent together.
+
+    async def flush(self) -> None:
+        """Send what has been written, and wait while the server is slow to read. Raises `ConnectionError`."""
+        self._send()
+        await self._writer.drain()
 
     async def read(self, max_bytes: int, timeout: float | None = None) -> bytes:  # noqa: ASYNC109
         if self._unsent:
@@ -80,10 +91,11 @@ class _Stream:
         return data
 
     def _send(self) -> None:
+        data = b"".join(self._unsent)
+        self._unsent.clear()
         if self._writer.is_closing():
             raise ConnectionError("EOF")
-        self._writer.write(b"".join(self._unsent))
-        self._unsent.clear()
+        self._writer.write(data)
 
     async def aclose(self) -> None:
         self.is_closed = True
@@ -97,7 +109,7 @@ class _Stream:
 
 
 class Exchange:
-    """One request and its response. The caller closes the connection. The methods raise `OSError`.
+    """One request and its response. The caller closes the connection or reuses it. The methods raise `OSError`.
 
     ``max_overhead_bytes`` limits the bytes of the response other than its body, such as informational responses.
     """
@@ -109,6 +121,7 @@ class Exchange:
     def __init__(
         self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, max_overhead_bytes: float = math.inf
     ) -> None:
+        self._writer = writer
         self._stream = _Stream(reader, writer, max_overhead_bytes)
         self.is_reusable = False
         """Whether the response has been read in full, and the server accepts another request on the connection."""
@@ -123,29 +136,35 @@ class Exchange:
         """The first bytes that the server has sent, even if they are malformed."""
         return self._stream.beginning
 
-    async def start_tls(self) -> None:
-        """Encrypt the connection. Like a kubelet and kube-apiserver, this does not verify a pod's certificate."""
-        await self._stream.start_unverified_tls()
+    async def start_tls(self, context: ssl.SSLContext | None = None, server_name: str | None = None) -> None:
+        """Encrypt the connection. Without a ``context``, the certificate is not verified, like that of a pod."""
+        await self._stream.start_tls(context or unverified_tls_context(), server_name)
 
     async def send(
         self,
         method: str,
         target: str,
         headers: Sequence[tuple[str, str]],
-        body: bytes = b"",
+        body: bytes | AsyncIterator[bytes] = b"",
         *,
         keep_alive: bool = False,
     ) -> None:
-        """Send the request, and receive the ``status`` and ``headers``. The request's headers must include Host."""
+        """Send the request, and receive the ``status`` and ``headers``.
+
+        The request's headers must include Host. For a body that is an iterator, they must also include Content-Length
+        or Transfer-Encoding.
+        """
         await load()
         import httpcore2  # noqa: PLC0415 (see load)
 
         fields = list(headers)
         if not keep_alive:
             fields.append(("Connection", "close"))
-        if body or method in ("POST", "PUT", "PATCH"):
+        if not isinstance(body, bytes):
+            body = self._flushed(body)
+        elif body or method in ("POST", "PUT", "PATCH"):
             fields.append(("Content-Length", str(len(body))))
-        encoded = [(name.encode(), value.encode(errors="surrogateescape")) for name, value in fields]
+        encoded = [(name.encode(errors="replace"), value.encode(errors="surrogateescape")) for name, value in fields]
         # The connection is already open, so the host does not matter.
         url = httpcore2.URL(scheme=b"http", host=b"", target=target.encode())
         connection = httpcore2.AsyncHTTP11Connection(url.origin, cast("httpcore2.AsyncNetworkStream", self._stream))
@@ -160,6 +179,17 @@ class Exchange:
         self.headers = [
             (name.decode().lower(), value.decode(errors="replace")) for name, value in self._response.headers
         ]
+
+    async def _flushed(self, chunks: AsyncIterator[bytes]) -> AsyncIterator[bytes]:
+        """Yield the chunks of a request's body, and send each before the next one is read."""
+        import httpcore2  # noqa: PLC0415 (see load)
+
+        async for chunk in chunks:
+            yield chunk
+            try:
+                await self._stream.flush()
+            except ConnectionError as error:  # The library then reads the response, which may say why.
+                raise httpcore2.WriteError from error
 
     def header(self, name: str) -> str:
         """Return the first header of the response with a name in lower case, or an empty string."""
@@ -178,6 +208,53 @@ class Exchange:
             raise self._stream.explain(error) from error
         await self._response.aclose()
         self.is_reusable = not self._stream.is_closed
+
+    async def read_all(self, max_bytes: int) -> bytes:
+        """Return the whole body of the response. Raises `UnusableResponse` if it has more than ``max_bytes``."""
+        content = bytearray()
+        async with aclosing(self.body()) as chunks:
+            async for chunk in chunks:
+                content += chunk
+                if len(content) > max_bytes:
+                    raise UnusableResponse(f"the response is larger than {max_bytes} bytes")
+        return bytes(content)
+
+    async def upgraded_data(self) -> AsyncGenerator[bytes]:
+        """Yield the bytes that the server sends after a 101 response, until it closes the connection."""
+        self._stream.allowed_bytes = math.inf
+        while data := await self._response.extensions["network_stream"].read(_READ_BYTES):
+            yield data
+
+    async def send_upgraded(self, data: bytes) -> None:
+        """Send bytes to a server that has responded with 101."""
+        await self._stream.write(data)
+        await self._stream.flush()
+
+    def close(self) -> None:
+        """Close the connection, and drop it if the server does not take what is buffered soon."""
+        transport = self._writer.transport
+        if transport.get_write_buffer_size():
+            transport.close()
+            asyncio.get_running_loop().call_later(_CLOSE_SECONDS, transport.abort)
+        else:
+            transport.abort()  # An orderly close of TLS would wait for the server.
+
+
+async def open_exchange(
+    connection: Awaitable[tuple[asyncio.StreamReader, asyncio.StreamWriter]],
+    tls: ssl.SSLContext | None,
+    server_name: str | None = None,
+) -> Exchange:
+    """Return an exchange on a new connection, which is encrypted if there is a ``tls`` context. Raises `OSError`."""
+    reader, writer = await connection
+    exchange = Exchange(reader, writer, _MAX_OVERHEAD_BYTES)
+    if tls is not None:
+        try:
+            await exchange.start_tls(tls, server_name)
+        except BaseException:
+            writer.transport.abort()
+            raise
+    return exchange
 
 
 def unverified_tls_context() -> ssl.SSLContext:

@@ -11,15 +11,18 @@ from functools import cache, cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, find_kind
 from crdkit.apiserver import kubeconfig
+from crdkit.apiserver.aggregation.client import ExtensionClient
 from crdkit.apiserver.app import Application
 from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.auth.authentication import Authenticator
 from crdkit.apiserver.auth.authorization import AlwaysAllow, Authorizer
 from crdkit.apiserver.auth.escalation import EscalationChecker
+from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
 from crdkit.apiserver.auth.rbac import RbacAuthorizer
 from crdkit.apiserver.auth.rule_resolver import RuleResolver
 from crdkit.apiserver.auth.service_accounts.key_source import STORAGE_PREFIX, KeySource
@@ -30,10 +33,14 @@ from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.directories import ADMIN_TOKEN
 from crdkit.apiserver.endpoints.messages import Filter, HttpRequest, HttpResponse, PathHandler
 from crdkit.apiserver.filters import Observer
+from crdkit.apiserver.front_proxy import FrontProxy
 from crdkit.apiserver.http import sockets, tls
 from crdkit.apiserver.http.listener import Listener
 from crdkit.apiserver.observability.metrics import Metrics
+from crdkit.apiserver.proxy.forwarding import Forwarder
+from crdkit.apiserver.proxy.middleware import ProxyFilter
 from crdkit.apiserver.resources.bootstrap.address import publish_address
+from crdkit.apiserver.resources.bootstrap.authentication_config import publish_authentication_config
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.settings import SHUTDOWN_GRACE_SECONDS, Settings
 from crdkit.apiserver.storage.cache import Cache
@@ -91,6 +98,7 @@ class Server:
         self._logs: dict[str, AccessLog | AuditLog] = {}
         self._components = settings.components
         self._routes: Routes | None = None
+        self._forwarder = Forwarder(settings.request_header)
         self._controllers: ControllerSet | ElectedControllers | None = None
         self._backend = AsyncExitStack()
 
@@ -149,6 +157,7 @@ class Server:
 
     def _end_streams(self) -> None:
         self.application.stop()
+        self._forwarder.end_streams()
         if self._routes is not None:
             self._routes.end_streams()
 
@@ -162,8 +171,10 @@ class Server:
         authenticator = self._create_authenticator()
         rules = RuleResolver(self._cache)
         authorizer: Authorizer = RbacAuthorizer(rules) if settings.rbac else AlwaysAllow()
-        resolve = self._components.resolve if self._components else None
-        caller: Caller = (http_caller := HttpCaller(settings.services, self._has_service, resolve))
+        front_proxy = FrontProxy(settings, self._publish_authentication_config)
+        # A failed call of ours would make an APIService unavailable for the whole of a real cluster.
+        calls_extensions = not settings.shares_real_cluster
+        caller: Caller = (http_caller := HttpCaller(settings.services, self._has_service, self._resolve))
         on_close(http_caller.close)
         if self._components:
             caller = self._components.wrap_caller(caller, settings.services)
@@ -173,6 +184,9 @@ class Server:
             controllers=settings.controllers,
             access_control=AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer)),
             conversion=ConverterFactory(self._wrap_caller(caller)),
+            extensions=ExtensionClient(settings.services, self._resolve, front_proxy.certificate)
+            if calls_extensions
+            else None,
             options=settings.cluster,
         )
         self._crd_controllers = CRDControllers(self.registry)
@@ -181,18 +195,30 @@ class Server:
         await publish_address(self._cache, self.registry.builtin(), tls.WILDCARD_HOSTS.get(ip, ip), port)
         if self._components:
             self._components.connect(tls.WILDCARD_HOSTS.get(ip, ip), port, settings.directory)
-        if settings.client_ca_file is not None:
-            ca_bundle = settings.client_ca_file.read_text(encoding="utf-8", errors="replace")
-            from crdkit.apiserver.resources.bootstrap.client_ca import publish_client_ca
-
-            await publish_client_ca(self._cache, self.registry.resource_of(CONFIG_MAP), ca_bundle)
+        if self._tls is not None:
+            await front_proxy.publish()
         await self._start_controllers()
         on_close(self._stop_controllers)
         self._new_application = partial(self._build_application, authenticator, authorizer)
         self.application = self._new_application()
 
+    async def _publish_authentication_config(self, client_ca_file: Path | None, config: RequestHeaderConfig) -> None:
+        await publish_authentication_config(self._cache, self.registry.resource_of(CONFIG_MAP), client_ca_file, config)
+
     def _has_service(self, service: Service) -> bool:
-        return self._cache.get(f"{find_kind('v1', 'Service').prefix}{service.namespace}/{service.name}") is not None
+        return self._stored_service(service) is not None
+
+    def _stored_service(self, service: Service) -> Entry | None:
+        return self._cache.get(f"{find_kind('v1', 'Service').prefix}{service.namespace}/{service.name}")
+
+    async def _resolve(self, service: Service) -> str | None:
+        """Return the ``host:port`` of an ExternalName Service or of a program, or None. Raises `LookupError`."""
+        entry = self._stored_service(service)
+        if entry and b'"ExternalName"' in entry.value:
+            spec = json.decode(entry.value)["spec"]
+            if spec["type"] == "ExternalName":
+                return f"{spec['externalName']}:{service.port}"
+        return await self._components.resolve(service) if self._components else None
 
     async def _start_controllers(self) -> None:
         if not (self._settings.controllers or self._components):
@@ -237,10 +263,16 @@ class Server:
     def _create_authenticator(self) -> Authenticator:
         options = self._settings.cluster
         keys = KeySource(self._cache, options.service_account_signing_key_file, options.service_account_key_file)
+        front_proxy = None
+        if self._settings.request_header.client_ca_file is not None:
+            from crdkit.apiserver.auth.request_header import RequestHeaderAuthenticator
+
+            front_proxy = RequestHeaderAuthenticator(self._settings.request_header, self._settings.client_ca_file)
         return Authenticator(
             {self._address.token: ADMIN, **self._settings.tokens},
             ServiceAccountTokens(self._cache, keys, options.service_account_issuer),
             options.api_audiences or options.service_account_issuer,
+            front_proxy,
         )
 
     async def _close(self) -> None:
@@ -263,7 +295,7 @@ class Server:
         def openapi_handler() -> PathHandler:
             from crdkit.apiserver.openapi.handler import OpenAPIHandler
 
-            return OpenAPIHandler(registry.crds, registry.kinds(), registry.kube)
+            return OpenAPIHandler(registry.crds, registry.kinds(), registry.kube, registry.remote_apis)
 
         def metrics_handler() -> PathHandler:
             from crdkit.apiserver.observability.exposition import MetricsHandler
@@ -282,9 +314,10 @@ class Server:
             observers.append(self.hooks.recorder)
             filters.append(self.hooks.injector)
         if self._components:
-            self._routes = self._components.routes(registry, authorizer)
+            self._routes = self._components.routes(registry, authorizer, self._forwarder)
             handlers = [*self._routes.handlers, *handlers]
             filters += self._routes.filters
+        filters.append(ProxyFilter(registry, self._forwarder, has_real_nodes=self._components is None))
         return Application(
             registry, authenticator, authorizer, path_handlers=handlers, observers=observers, extra_filters=filters
         )
@@ -320,8 +353,8 @@ def _tls_context(settings: Settings) -> ssl.SSLContext | None:
     if settings.certificate is None:
         return None
     context = settings.certificate.load()
-    if settings.client_ca_file is not None:
-        tls.accept_client_certificates(context, settings.client_ca_file)
+    for ca_file in filter(None, (settings.client_ca_file, settings.request_header.client_ca_file)):
+        tls.accept_client_certificates(context, ca_file)
     return context
 
 

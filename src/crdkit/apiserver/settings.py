@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.apiserver.aggregation.client import ClientCertificate
+from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
 from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.controllers.namespaces import DELETION_GRACE_SECONDS
 from crdkit.apiserver.http.tls import ServingCertificate
@@ -38,6 +40,9 @@ class Settings:
     certificate: ServingCertificate | None
     """The TLS serving certificate, or None to serve plain HTTP."""
     client_ca_file: Path | None = None
+    proxy_client_certificate: ClientCertificate | None = None
+    """The certificate for extension API servers. One is generated unless this or ``request_header`` is given."""
+    request_header: RequestHeaderConfig = field(default_factory=RequestHeaderConfig)
     tokens: Mapping[str, User] = field(default_factory=dict)
     rbac: bool = True
     """Whether requests are authorized with RBAC. If False, every request is allowed."""
@@ -57,7 +62,7 @@ class Settings:
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""
     services: ServiceResolver = field(default_factory=ServiceResolver)
-    """Maps the Services that webhooks refer to onto addresses."""
+    """Maps the Services that webhooks and APIServices refer to onto addresses."""
     shutdown_timeout: float = SHUTDOWN_GRACE_SECONDS
     """Seconds that requests may take to finish after a signal."""
     fault_injection: bool = False
@@ -65,3 +70,8 @@ class Settings:
     access_log: bool = False
     audit_log: Path | None = None
     audit_policy: AuditPolicy | None = None
+
+    @property
+    def shares_real_cluster(self) -> bool:
+        """Whether the server stores its objects in the etcd of a real cluster, as with ``--etcd-shared``."""
+        return self.etcd is not None and not self.etcd.compacts

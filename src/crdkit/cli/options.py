@@ -322,7 +322,7 @@ services: Final = click.option(
     "services",
     multiple=True,
     metavar="NAME.NAMESPACE=HOST:PORT",
-    help="Address of a Service that a webhook's clientConfig refers to. Repeatable.",
+    help="Address of a Service that a webhook or an APIService refers to. Repeatable.",
 )
 """Adds ``--service-resolver`` to a command."""
 inputs: Final = click.argument("paths", nargs=-1, type=SOURCE, metavar="PATH...")

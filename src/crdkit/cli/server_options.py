@@ -24,6 +24,8 @@ from crdkit.cli.etcd import etcd_options
 from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
+    from crdkit.apiserver.aggregation.client import ClientCertificate
+    from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
     from crdkit.apiserver.http.tls import ServingCertificate
     from crdkit.apiserver.observability.audit_policy import AuditPolicy
     from crdkit.apiserver.settings import Settings
@@ -32,6 +34,7 @@ if TYPE_CHECKING:
 
 NETWORK: Final = "Network"
 STORAGE: Final = "Storage"
+EXTENSIONS: Final = "Extension API servers"
 _MAX_PORT: Final = 65535
 _LOOPBACK: Final = "127.0.0.1"
 _SHUTDOWN_SECONDS: Final = 30
@@ -183,6 +186,30 @@ _SECTIONS: Final = (
         _list_option("--api-audiences", help="Audiences of the tokens that the server accepts.  [default: the issuer]"),
     ),
     options.section(
+        EXTENSIONS,
+        click.option(
+            "--proxy-client-cert-file",
+            type=options.INPUT_FILE,
+            help="PEM client certificate for extension API servers.  [default: generated in the data directory]",
+        ),
+        click.option(
+            "--proxy-client-key-file", type=options.INPUT_FILE, help="Unencrypted PEM private key for that certificate."
+        ),
+        click.option(
+            "--requestheader-client-ca-file",
+            type=options.INPUT_FILE,
+            help="CA bundle that verifies a front proxy, both for extension API servers and for this server.",
+        ),
+        _list_option("--requestheader-allowed-names", help="Common names that a front proxy may have.  [default: any]"),
+        _list_option("--requestheader-username-headers", help="Headers with the user's name, usually X-Remote-User."),
+        _list_option("--requestheader-uid-headers", help="Headers with the user's UID, usually X-Remote-Uid."),
+        _list_option("--requestheader-group-headers", help="Headers with the user's groups, usually X-Remote-Group."),
+        _list_option(
+            "--requestheader-extra-headers-prefix",
+            help="Prefixes of the headers with the user's extra values, usually X-Remote-Extra-.",
+        ),
+    ),
+    options.section(
         "Logs and faults",
         click.option("--access-log", is_flag=True, help="Log each request to standard error."),
         click.option(
@@ -258,6 +285,14 @@ class ServerFlags:
     authorization_mode: str
     token_file: Path | None
     client_ca_file: Path | None
+    proxy_client_cert_file: Path | None
+    proxy_client_key_file: Path | None
+    requestheader_client_ca_file: Path | None
+    requestheader_allowed_names: tuple[str, ...]
+    requestheader_username_headers: tuple[str, ...]
+    requestheader_uid_headers: tuple[str, ...]
+    requestheader_group_headers: tuple[str, ...]
+    requestheader_extra_headers_prefix: tuple[str, ...]
     access_log: bool
     audit_log_path: Path | None
     audit_policy_file: AuditPolicy | None
@@ -319,6 +354,10 @@ def _check_combinations(flags: ServerFlags) -> None:
         raise click.UsageError("--tls-cert-file and --tls-private-key-file must be used together")
     if flags.http and (flags.tls_cert_file or flags.client_ca_file):
         raise click.UsageError("--http cannot be used with --tls-cert-file or --client-ca-file")
+    if flags.http and flags.requestheader_client_ca_file:
+        raise click.UsageError("--http cannot be used with --requestheader-client-ca-file")
+    if bool(flags.proxy_client_cert_file) != bool(flags.proxy_client_key_file):
+        raise click.UsageError("--proxy-client-cert-file and --proxy-client-key-file must be used together")
 
 
 def settings(flags: ServerFlags, directory: Path, programs: Programs | None = None) -> Settings:
@@ -346,6 +385,8 @@ def settings(flags: ServerFlags, directory: Path, programs: Programs | None = No
         port=flags.port or 0,
         certificate=certificate,
         client_ca_file=flags.client_ca_file,
+        proxy_client_certificate=_proxy_client_certificate(flags),
+        request_header=_request_header_config(flags),
         tokens=tokens,
         rbac=flags.authorization_mode == "RBAC",
         in_memory=flags.memory,
@@ -363,6 +404,30 @@ def settings(flags: ServerFlags, directory: Path, programs: Programs | None = No
         access_log=flags.access_log,
         audit_log=flags.audit_log_path,
         audit_policy=flags.audit_policy_file,
+    )
+
+
+def _proxy_client_certificate(flags: ServerFlags) -> ClientCertificate | None:
+    """Return the files of ``--proxy-client-cert-file`` and its key. Raises `OSError` if they are invalid."""
+    if not (flags.proxy_client_cert_file and flags.proxy_client_key_file):
+        return None
+    from crdkit.apiserver.aggregation.client import ClientCertificate
+    from crdkit.apiserver.http.tls import ProvidedCertificate
+
+    ProvidedCertificate(flags.proxy_client_cert_file, flags.proxy_client_key_file).load()
+    return ClientCertificate(flags.proxy_client_cert_file, flags.proxy_client_key_file)
+
+
+def _request_header_config(flags: ServerFlags) -> RequestHeaderConfig:
+    from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
+
+    return RequestHeaderConfig(
+        client_ca_file=flags.requestheader_client_ca_file,
+        allowed_names=flags.requestheader_allowed_names,
+        username_headers=flags.requestheader_username_headers,
+        uid_headers=flags.requestheader_uid_headers,
+        group_headers=flags.requestheader_group_headers,
+        extra_headers_prefix=flags.requestheader_extra_headers_prefix,
     )
 
 

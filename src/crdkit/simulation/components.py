@@ -13,6 +13,7 @@ from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.apiserver.cluster_components import ClusterComponents, Routes
 from crdkit.apiserver.controllers.manager import ControllerSet
 from crdkit.apiserver.endpoints.messages import Filter, Handler, HttpRequest, HttpResponse
+from crdkit.apiserver.proxy.forwarding import Forwarder
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.webhooks.caller import Caller
 from crdkit.apiserver.webhooks.client_config import Service
@@ -64,8 +65,8 @@ class SimulatedComponents(ClusterComponents):
         return SimulatedCluster(self.simulation, registry, built_in.controllers)
 
     @override
-    def routes(self, registry: Registry, authorizer: Authorizer) -> Routes:
-        streams = PodStreams(self.simulation, authorizer)
+    def routes(self, registry: Registry, authorizer: Authorizer, forwarder: Forwarder) -> Routes:
+        streams = PodStreams(self.simulation, authorizer, forwarder)
         filters: list[Filter] = [streams, partial(replace_simulated_crds, registry)]
         if self.simulation.programs:
             filters.append(self._observe_programs)

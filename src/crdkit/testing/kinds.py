@@ -63,7 +63,9 @@ def by_kind(registry: Registry, api_version: str, kind: str) -> RESTMapping:
 def _mappings(registry: Registry) -> list[RESTMapping]:
     return [
         RESTMapping(group, version, resource)
-        for group, versions in build_catalog(registry.kinds(), registry.crds.all()).items()
+        for group, versions in build_catalog(
+            registry.kinds(), registry.crds.all(), registry.remote_apis.listed()
+        ).items()
         for version, resources in versions.items()
         for resource in resources
     ]

@@ -12,8 +12,8 @@ _KUBERNETES_VERSION: Final = re.compile(r"v([0-9]++)(?:(alpha|beta)([0-9]++))?")
 _STABILITY_ORDER: Final = (None, "beta", "alpha")
 
 
-def _sort_key(name: str) -> tuple[int, int, int, str]:
-    """Order names like ``v1beta2`` by stability and then newest first. All other names follow alphabetically."""
+def priority_key(name: str) -> tuple[int, int, int, str]:
+    """Return a key that sorts names like ``v1beta2`` by stability, newest first, and then others alphabetically."""
     if match := _KUBERNETES_VERSION.fullmatch(name):
         major, minor = parse_decimal(match[1]), parse_decimal(match[3] or "0")
         if max(major, minor) < 1 << 63:
@@ -23,9 +23,9 @@ def _sort_key(name: str) -> tuple[int, int, int, str]:
 
 def outranks(name: str, other: str) -> bool:
     """Return whether the API version ``name`` has a higher priority than ``other``, as ``v1`` has over ``v2beta1``."""
-    return _sort_key(name) < _sort_key(other)
+    return priority_key(name) < priority_key(other)
 
 
 def sort_by_priority(names: Iterable[str]) -> list[str]:
     """Sort version names as discovery lists them. Names of equal priority (``v1``, ``v01``) keep their order."""
-    return sorted(names, key=_sort_key)
+    return sorted(names, key=priority_key)

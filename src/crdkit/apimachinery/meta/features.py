@@ -82,6 +82,7 @@ class Feature(enum.Enum):
     OMIT_NULL_CREATION_TIMESTAMP = "1.34", "An unset creationTimestamp is omitted instead of null."
     WATCH_LIST = "1.34", "Watches support sendInitialEvents, and default to it without a resourceVersion."
     API_SERVICE_ENDPOINT_SLICES = "1.34", "An APIService's availability depends on EndpointSlices, not Endpoints."
+    API_SERVICE_CHECK_VERIFIES_TLS = "1.36", "An APIService is available only if its caBundle verifies its server."
     EXACT_LIST_WAITS = "1.34", "A list at an exact future resourceVersion waits for it before failing."
     BAD_DELETE_OPTIONS_ARE_400 = "1.35", "An undecodable DeleteOptions body is 400 instead of 500."
     NOT_FOUND_BEFORE_UID_CHECK = "1.34", "Updating a missing object is 404 even if the request has a UID."

@@ -9,11 +9,14 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from hashlib import blake2b
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.meta.status import unauthorized
 from crdkit.apiserver.auth.service_accounts.tokens import Authenticated, InvalidToken, ServiceAccountTokens
 from crdkit.apiserver.auth.user import ANONYMOUS, AUTHENTICATED, User
+
+if TYPE_CHECKING:
+    from crdkit.apiserver.auth.request_header import RequestHeaderAuthenticator
 
 TOKEN_SUBPROTOCOL: Final = "base64url.bearer.authorization.k8s.io."  # noqa: S105
 """The prefix of a WebSocket subprotocol that carries a bearer token, since a browser cannot set the header."""
@@ -28,7 +31,8 @@ class Authenticator:
     """Authenticates bearer tokens: the static ones in ``tokens``, and ServiceAccount tokens.
 
     ``audiences`` identify this API server, as in ``--api-audiences``. Static tokens are looked up by a hash with a
-    random key, to prevent timing attacks.
+    random key, to prevent timing attacks. ``front_proxy`` finds the users of client certificates, if a proxy may
+    have one.
     """
 
     def __init__(
@@ -36,7 +40,9 @@ class Authenticator:
         tokens: Mapping[str, User],
         service_accounts: ServiceAccountTokens | None = None,
         audiences: Sequence[str] = (),
+        front_proxy: RequestHeaderAuthenticator | None = None,
     ) -> None:
+        self.front_proxy = front_proxy
         self.service_accounts, self.audiences = service_accounts, audiences
         self._key = os.urandom(32)
         self._users = {self._digest(token): user.with_group(AUTHENTICATED) for token, user in tokens.items()}

@@ -17,8 +17,10 @@ from crdkit.apimachinery.meta.status import PlainTextError, StatusError
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import NAMESPACE, find_kind
+from crdkit.apiserver.aggregation.client import ExtensionError
 from crdkit.apiserver.controllers.client import controller_user
 from crdkit.apiserver.controllers.controller import Controller
+from crdkit.apiserver.controllers.remote_content import RemoteCollection, deletable_resources
 from crdkit.apiserver.registry.delete_options import BACKGROUND
 from crdkit.apiserver.registry.encoding.serialization import decode_metadata
 from crdkit.apiserver.registry.resource import Resource
@@ -55,6 +57,8 @@ class RemainingContent:
     errors: list[str] = field(default_factory=list)
     undiscovered: list[str] = field(default_factory=list)
     """The API versions of unavailable APIServices, which might have further objects."""
+    is_remote: bool = False
+    """Whether an extension API server has some of the objects, so that no event will report their removal."""
     waits_for_pods: bool = False
     """Whether pods remain. As on a real cluster, nothing is counted or reported until they are gone."""
 
@@ -130,9 +134,11 @@ class NamespaceController(Controller):
             return
         self._terminating[key] = True
         remaining = await self._delete_content(key)
-        remaining.undiscovered = [f"{api.group}/{api.version}" for api in self.registry.remote_apis.failing()]
+        remaining.undiscovered = sorted(
+            api.api_version for api in self.registry.remote_apis.listed() if not api.discovered
+        )
         await self._update(key, "status", lambda old: with_conditions(old, *conditions(remaining), now=time.now()))
-        if remaining.errors or remaining.undiscovered:
+        if remaining.errors or remaining.undiscovered or remaining.is_remote:
             self.queue.add_after(key, RETRY_SECONDS)
         elif not remaining.objects and not remaining.waits_for_pods:
             await self._update(key, "finalize", _without_finalizer)
@@ -148,7 +154,25 @@ class NamespaceController(Controller):
                 break
             if resource is not pods:
                 await self._delete_collection(resource, name, remaining)
+        await self._delete_remote_content(name, remaining)
         return remaining
+
+    async def _delete_remote_content(self, name: str, remaining: RemainingContent) -> None:
+        """Delete a namespace's objects on extension API servers, and add errors and what is left to ``remaining``."""
+        client = self.registry.extensions
+        for resource in deletable_resources(self.registry.remote_apis.listed()):
+            if client is None or not self._terminating.get(name):
+                return
+            group_resource = f"{resource.plural}.{resource.api.group}"
+            try:
+                objects = await RemoteCollection(client, resource, name, _USER, self.registry.kube).delete()
+            except ExtensionError as error:
+                remaining.errors.append(f"{group_resource}: {error}")
+                continue
+            for metadata in objects:
+                remaining.is_remote = True
+                remaining.objects[group_resource] += 1
+                remaining.finalizers.update(set(metadata.get("finalizers", ())))
 
     async def _delete_collection(self, resource: Resource, name: str, remaining: RemainingContent) -> None:
         """Delete a resource's objects in the namespace ``name``, and add the error or what is left to ``remaining``."""

@@ -1,6 +1,7 @@
 """Collects the served API groups, versions and resources, from which the discovery documents are built.
 
-CRDs are reduced to records with the same fields as built-in kinds, so an `APIResource` can be either.
+CRDs and the resources of extension API servers are reduced to records with the same fields as built-in kinds, so an
+`APIResource` can be any of them.
 """
 
 from __future__ import annotations
@@ -9,12 +10,18 @@ from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple, Protocol
 
 from crdkit.apiextensions.crd.model import CRD, CRDVersion
-from crdkit.apiextensions.crd.versions import sort_by_priority
+from crdkit.apiextensions.crd.versions import priority_key, sort_by_priority
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import SCALE_SUBRESOURCE, BuiltinKind, Subresource, storage_version_hash
+from crdkit.apiserver.aggregation.remote_apis import RemoteAPI
 from crdkit.apiserver.registry.info import ALL_VERBS
-from crdkit.apiserver.resources.apiregistration.availability import RemoteAPI
+from crdkit.apiserver.resources.bootstrap.objects import group_priority
 
 _TERMINATING_VERBS: Final = ("delete", "deletecollection", "get", "list", "watch")
+_AGGREGATOR_PRIORITY: Final = 18000
+"""The priority of apiregistration.k8s.io, which has no APIService."""
+_CRD_GROUP_PRIORITY: Final = 1000
+_CRD_VERSION_PRIORITY: Final = 100
 
 
 class CRDLister(Protocol):
@@ -49,15 +56,16 @@ Catalog = dict[str, dict[str, list[APIResource]]]
 """Resources by group and version. Built-in groups come first, and versions are in order of priority."""
 
 
-def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD], stale: Iterable[RemoteAPI] = ()) -> Catalog:
+def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD], remote: Sequence[RemoteAPI] = ()) -> Catalog:
     """Return the resources to list in API discovery, as ``{group: {version: [resource, ...]}}``.
 
     A CRD's group and versions appear immediately. Its resource is listed under them only once the CRD is
-    established. The ``stale`` versions, whose APIServices are unavailable, have no resources.
+    established. A ``remote`` version takes the place of a local one, and has no resources if its discovery fails.
     """
     catalog: Catalog = {}
     for kind in kinds:
         catalog.setdefault(kind.group, {}).setdefault(kind.version, []).append(kind)
+    priorities = {group: group_priority(group) or _AGGREGATOR_PRIORITY for group in catalog}
     custom: Catalog = {}
     for crd in sorted(crds, key=lambda crd: (crd.group, crd.spec_names.plural)):
         for version in crd.served_versions:
@@ -67,9 +75,42 @@ def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD], stale: Iter
     for group, versions in custom.items():
         for name in sort_by_priority(sorted(versions)):
             catalog.setdefault(group, {}).setdefault(name, versions[name])
-    for api in stale:
-        catalog.setdefault(api.group, {})[api.version] = []
-    return catalog
+        priorities.setdefault(group, _CRD_GROUP_PRIORITY)
+    for group in {api.group for api in remote}:
+        apis = [api for api in remote if api.group == group]
+        priorities[group] = max(priorities.get(group, 0), *(api.group_priority for api in apis))
+        catalog[group] = _with_remote_versions(catalog.get(group, {}), apis)
+    if not remote:
+        return catalog
+    # kubectl takes an ambiguous name, such as the "pods" of a metrics server, from the first group that has it.
+    return {group: catalog[group] for group in sorted(catalog, key=lambda group: (-priorities[group], group))}
+
+
+def _with_remote_versions(
+    versions: dict[str, list[APIResource]], apis: Sequence[RemoteAPI]
+) -> dict[str, list[APIResource]]:
+    """Return the local ``versions`` of a group together with its remote ones, in order of priority."""
+    merged = dict(versions)
+    priorities = dict.fromkeys(versions, _CRD_VERSION_PRIORITY)
+    for api in apis:
+        merged[api.version] = [_remote_resource(entry) for entry in api.discovered.resources] if api.discovered else []
+        priorities[api.version] = api.version_priority
+    return {name: merged[name] for name in sorted(merged, key=lambda name: (-priorities[name], priority_key(name)))}
+
+
+def _remote_resource(entry: JsonObject) -> _CustomResource:
+    """Return the names of a resource in aggregated discovery. Clients get the entry itself, with its subresources."""
+    return _CustomResource(
+        entry["resource"],
+        entry["singularResource"],
+        entry["responseKind"]["kind"],
+        entry["scope"] == "Namespaced",
+        entry["verbs"] or (),
+        entry.get("shortNames", ()),
+        entry.get("categories", ()),
+        "",
+        (),
+    )
 
 
 def _custom_resource(version: CRDVersion) -> _CustomResource:

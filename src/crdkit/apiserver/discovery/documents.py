@@ -5,12 +5,13 @@ See https://kubernetes.io/docs/concepts/overview/kubernetes-api/#discovery-api.
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator
+from collections.abc import Iterator, Sequence
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import BuiltinKind, Subresource
+from crdkit.apiserver.aggregation.remote_apis import RemoteAPI
 from crdkit.apiserver.discovery.catalog import APIResource, Catalog
 
 
@@ -77,30 +78,33 @@ def _subresource_kind(resource: APIResource, subresource: Subresource) -> JsonOb
     return ({"group": group, "version": version} if version else {}) | {"kind": subresource.kind or resource.kind}
 
 
-def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool, stale: Container[str] = ()) -> JsonObject:
+def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool, remote: Sequence[RemoteAPI] = ()) -> JsonObject:
     """Return the APIGroupDiscoveryList of the core group (``/api``) or of all other groups (``/apis``).
 
-    ``stale`` holds the API versions, such as ``metrics.k8s.io/v1beta1``, whose APIServices are unavailable.
+    The ``remote`` APIs must be in the catalog. Their resources are listed as their servers have described them.
     """
+    by_version = {(api.group, api.version): api for api in remote}
     items = []
     for group in [""] if core else filter(None, catalog):
         metadata: JsonObject = {"name": group} if group else {}
         if not kube.has(Feature.OMIT_NULL_CREATION_TIMESTAMP):
             metadata["creationTimestamp"] = None
-        versions = [
-            {
-                "version": name,
-                "resources": [_aggregate(resource, group, name) for resource in resources],
-                "freshness": "Current",
-            }
-            if resources
-            else {"version": name, "freshness": "Stale"}
-            for name, resources in catalog[group].items()
-            if resources or f"{group}/{name}" in stale
-        ]
+        versions = []
+        for name, resources in catalog[group].items():
+            if api := by_version.get((group, name)):
+                versions.append(_version(name, api.discovered.resources if api.discovered else None))
+            elif resources:
+                versions.append(_version(name, [_aggregate(resource, group, name) for resource in resources]))
         if versions:
             items.append({"metadata": metadata, "versions": versions})
     return {"kind": "APIGroupDiscoveryList", "apiVersion": "apidiscovery.k8s.io/v2", "metadata": {}, "items": items}
+
+
+def _version(name: str, resources: list[JsonObject] | None) -> JsonObject:
+    """Return an APIVersionDiscovery. ``resources`` is None if they could not be discovered."""
+    if not resources:
+        return {"version": name, "freshness": "Stale" if resources is None else "Current"}
+    return {"version": name, "resources": resources, "freshness": "Current"}
 
 
 def _aggregate(resource: APIResource, group: str, version: str) -> JsonObject:

@@ -10,6 +10,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import BuiltinKind
+from crdkit.apiserver.aggregation.remote_apis import RemoteAPIs
 from crdkit.apiserver.discovery import documents
 from crdkit.apiserver.discovery.catalog import Catalog, CRDLister, build_catalog
 from crdkit.apiserver.endpoints import negotiation
@@ -17,7 +18,6 @@ from crdkit.apiserver.endpoints.messages import JSON, HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.negotiation import OBJECT_TYPES
 from crdkit.apiserver.endpoints.rendering import render
 from crdkit.apiserver.endpoints.routing import method_not_allowed
-from crdkit.apiserver.resources.apiregistration.availability import RemoteAPIs
 
 _AGGREGATED: Final = {"g": "apidiscovery.k8s.io", "v": "v2", "as": "APIGroupDiscoveryList"}
 """The media type parameters that select aggregated discovery."""
@@ -55,7 +55,7 @@ class DiscoveryHandler:
             return None
         if self._generation != (generation := self._crds.generation + self._remote.generation):
             self._generation, self._aggregated = generation, {}
-            self._catalog = build_catalog(self._kinds, self._crds.all(), self._remote.failing())
+            self._catalog = build_catalog(self._kinds, self._crds.all(), self._remote.listed())
         accept = request.headers.get(b"accept")
         if not rest and (media_type := _negotiate(accept, _AGGREGATED)):
             return await self._serve_aggregated(request, root, media_type)
@@ -88,8 +88,8 @@ class DiscoveryHandler:
         if root == "api" and request.method != "GET":
             raise method_not_allowed()
         if root not in self._aggregated:
-            stale = {f"{api.group}/{api.version}" for api in self._remote.failing()}
-            document = json.encode(documents.aggregated(self._catalog, self._kube, core=root == "api", stale=stale))
+            remote = self._remote.listed()
+            document = json.encode(documents.aggregated(self._catalog, self._kube, core=root == "api", remote=remote))
             self._aggregated[root] = document, f'"{sha512(document).hexdigest().upper()}"'
         document, etag = self._aggregated[root]
         headers = (("ETag", etag), ("Vary", "Accept"))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from crdkit.apimachinery.meta.status import PlainTextError, StatusError
+from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.scheme.kinds import STREAMING_SUBRESOURCES
 from crdkit.apiserver.endpoints import negotiation, rendering
 from crdkit.apiserver.endpoints.messages import JSON, MAX_BODY_BYTES, PROTOBUF, HttpRequest, HttpResponse, PathHandler
@@ -15,7 +15,6 @@ from crdkit.apiserver.endpoints.routing import Router
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.registry.chunked_body import ChunkedBody
 from crdkit.apiserver.registry.request import Request, WatchResponse
-from crdkit.apiserver.resources.apiregistration.availability import NOT_PROXIED
 from crdkit.apiserver.resources.registry import Registry
 
 
@@ -41,8 +40,6 @@ class Dispatcher:
 
     async def dispatch(self, request: HttpRequest) -> HttpResponse:
         """Return the response to an authorized request. Raises `StatusError` or `PlainTextError`."""
-        if self._registry.remote_apis.by_name:
-            self._reject_remote_api(request.path)
         if not request.info.is_resource:
             return await self._serve_path(request)
         api_request = _api_request(request)
@@ -70,13 +67,6 @@ class Dispatcher:
         if not result.body:
             return HttpResponse(b"", result.code)
         return HttpResponse(await render_body(request, result.body, media), result.code, media.type)
-
-    def _reject_remote_api(self, path: str) -> None:
-        match path.split("/", 4):
-            case ["", "apis", group, version, *_] if api := self._registry.remote_apis.by_name.get(
-                f"{version}.{group}"
-            ):
-                raise PlainTextError(503, "service unavailable\n" if api.is_failing else f"{NOT_PROXIED.message}\n")
 
     async def _serve_path(self, request: HttpRequest) -> HttpResponse:
         for handler in self._path_handlers:

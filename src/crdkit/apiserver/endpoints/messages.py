@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import field
 from typing import Any, Final, Protocol
 
@@ -118,18 +118,33 @@ class HttpRequest:
     async def read_body(self) -> bytes:
         """Return the body, receiving it on the first call. Raises `StatusError` if it is too large or incomplete."""
         if not isinstance(self.body, bytes):
-            received, more = bytearray(), True
+            received = bytearray()
+            more = True
             while more and len(received) <= MAX_BODY_BYTES:
-                event = await self.body()
-                if event["type"] != "http.request":
-                    raise bad_request("the client disconnected before the end of the request body")
-                received += event.get("body", b"")
-                more = event.get("more_body", False)
+                chunk, more = await _receive_chunk(self.body)
+                received += chunk
             self.body = bytes(received)
         if len(self.body) > MAX_BODY_BYTES:
             message = f"Request entity too large: limit is {MAX_BODY_BYTES}"
             raise StatusError(failure(413, "RequestEntityTooLarge", message))
         return self.body
+
+    async def body_chunks(self) -> AsyncIterator[bytes]:
+        """Yield a body that has not been read, as it arrives and without a limit. Raises `StatusError` if it is cut."""
+        assert not isinstance(self.body, bytes)
+        more = True
+        while more:
+            chunk, more = await _receive_chunk(self.body)
+            if chunk:
+                yield chunk
+
+
+async def _receive_chunk(receive: Callable[[], Awaitable[Mapping[str, Any]]]) -> tuple[bytes, bool]:
+    """Return the next part of a request's body, and whether more follows."""
+    event = await receive()
+    if event["type"] != "http.request":
+        raise bad_request("the client disconnected before the end of the request body")
+    return event.get("body", b""), event.get("more_body", False)
 
 
 class Tunnel(Protocol):

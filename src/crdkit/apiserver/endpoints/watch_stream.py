@@ -43,6 +43,11 @@ class WatchStream:
             if self._reader is not None:
                 self._reader.cancel()
 
+    def end_after(self, seconds: float) -> None:
+        """Replace the stream's timeout."""
+        self._timer.cancel()
+        self._timer = self._loop.call_later(seconds, self.end)
+
     def __aiter__(self) -> AsyncIterator[bytes]:
         return self
 

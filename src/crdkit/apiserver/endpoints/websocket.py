@@ -6,7 +6,7 @@ import asyncio
 import base64
 import hashlib
 import re
-from collections.abc import AsyncIterator, Callable, Collection, Iterable
+from collections.abc import AsyncIterator, Callable, Collection, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
 from typing import Final, NamedTuple, TypeAlias
@@ -29,6 +29,9 @@ _VERSION: Final = "13"
 _KEY_SUFFIX: Final = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 _ORIGIN: Final = re.compile(r"(?:[A-Za-z][A-Za-z0-9+.-]*+:|/|\*)\S*+")
 """An absolute URL or path. The origin ``null``, which a browser sends for a local file, is neither."""
+_BASE64_LOG: Final = "base64.binary.k8s.io"
+_LOG_SUBPROTOCOLS: Final = ("", "binary.k8s.io", _BASE64_LOG)
+_LOG_MESSAGE_BYTES: Final = 2048
 
 
 class Fragment(NamedTuple):
@@ -165,6 +168,29 @@ def stream_response(
 ) -> HttpResponse:
     """Return the response that sends a stream over a WebSocket. ``split`` turns each of its chunks into messages."""
     return HttpResponse(stream, 101, upgrade=partial(_send_stream, socket, stream, split))
+
+
+def log_response(
+    request: HttpRequest, chunks: AsyncIterator[bytes], seconds: float, open_streams: set[WatchStream]
+) -> HttpResponse:
+    """Return the response that sends a log over a WebSocket. Raises `PlainTextError` for a bad handshake."""
+    socket = negotiate(request, _LOG_SUBPROTOCOLS)
+    stream = WatchStream(_with_empty_start(chunks), seconds, open_streams)
+    return stream_response(socket, stream, partial(_log_messages, socket.protocol))
+
+
+async def _with_empty_start(chunks: AsyncIterator[bytes]) -> AsyncIterator[bytes]:
+    """Yield an empty chunk, with which a log over WebSocket begins, and then the chunks of a log."""
+    yield b""
+    async for chunk in chunks:
+        yield chunk
+
+
+def _log_messages(subprotocol: str, chunk: bytes) -> Iterator[Message]:
+    """Yield the WebSocket messages for a chunk of a log. An empty chunk is one empty message."""
+    for start in range(0, len(chunk) or 1, _LOG_MESSAGE_BYTES):
+        data = chunk[start : start + _LOG_MESSAGE_BYTES]
+        yield base64.b64encode(data).decode() if subprotocol == _BASE64_LOG else data
 
 
 async def _send_stream(

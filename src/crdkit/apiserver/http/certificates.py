@@ -1,4 +1,7 @@
-"""Generates a CA and a serving certificate. Also runs as a module, with the arguments ``DIRECTORY HOST...``."""
+"""Generates the serving certificate and the front proxy's client certificate, each with a CA of its own.
+
+This also runs as a module, with the arguments ``DIRECTORY HOST...``.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,15 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from crdkit.apiserver.directories import CA_FILE, CERTIFICATE_FILE, HOSTS_FILE, write_private
+from crdkit.apiserver.directories import (
+    CA_FILE,
+    CERTIFICATE_FILE,
+    FRONT_PROXY_CA_FILE,
+    FRONT_PROXY_CERTIFICATE_FILE,
+    FRONT_PROXY_NAME,
+    HOSTS_FILE,
+    write_private,
+)
 
 CA_NAME: Final = "crdkit"
 VALIDITY: Final = dt.timedelta(days=10 * 365)
@@ -43,32 +54,44 @@ def generate(directory: Path, hosts: Sequence[str]) -> None:
 
 
 def _issue(directory: Path, hosts: Sequence[str]) -> None:
-    """Generate a CA and a serving certificate for ``hosts``, and write them to ``directory``.
+    """Write a new serving certificate for ``hosts`` and a new certificate for the front proxy to ``directory``."""
+    names = x509.SubjectAlternativeName(list(map(_general_name, [*hosts, *_SERVICE_NAMES])))
+    server_usage = x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH])
+    _issue_with_ca(directory / CA_FILE, CA_NAME, directory / CERTIFICATE_FILE, "crdkit server", [names, server_usage])
+    _issue_with_ca(
+        directory / FRONT_PROXY_CA_FILE,
+        "front-proxy-ca",
+        directory / FRONT_PROXY_CERTIFICATE_FILE,
+        FRONT_PROXY_NAME,
+        [x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH])],
+    )
+    write_private(directory / HOSTS_FILE, json.dumps(hosts).encode())
 
-    Only the server's private key is saved, so that the CA can never sign another certificate.
+
+def _issue_with_ca(
+    ca_file: Path, ca_name: str, file: Path, name: str, extensions: Sequence[x509.ExtensionType]
+) -> None:
+    """Write a new CA to ``ca_file``, and a certificate that it has signed to ``file``, with that one's private key.
+
+    The CA's private key is not saved, so that it can never sign another certificate.
     """
     ca_key = ec.generate_private_key(ec.SECP256R1())
-    server_key = ec.generate_private_key(ec.SECP256R1())
+    key = ec.generate_private_key(ec.SECP256R1())
     ca = (
-        _builder(CA_NAME, ca_key.public_key(), is_ca=True)
+        _builder(ca_name, ca_name, ca_key.public_key(), is_ca=True)
         .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
         .sign(ca_key, hashes.SHA256())
     )
-    server = (
-        _builder("crdkit server", server_key.public_key(), is_ca=False)
-        .add_extension(x509.SubjectAlternativeName(list(map(_general_name, [*hosts, *_SERVICE_NAMES]))), critical=False)
-        .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
-        .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(ca_key.public_key()), critical=False)
-        .sign(ca_key, hashes.SHA256())
-    )
-    key_pem = server_key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-    write_private(directory / CERTIFICATE_FILE, server.public_bytes(Encoding.PEM) + key_pem)
-    write_private(directory / HOSTS_FILE, json.dumps(hosts).encode())
-    write_private(directory / CA_FILE, ca.public_bytes(Encoding.PEM))
-    (directory / CA_FILE).chmod(0o644)
+    builder = _builder(name, ca_name, key.public_key(), is_ca=False)
+    for extension in (*extensions, x509.AuthorityKeyIdentifier.from_issuer_public_key(ca_key.public_key())):
+        builder = builder.add_extension(extension, critical=False)
+    key_pem = key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+    write_private(file, builder.sign(ca_key, hashes.SHA256()).public_bytes(Encoding.PEM) + key_pem)
+    write_private(ca_file, ca.public_bytes(Encoding.PEM))
+    ca_file.chmod(0o644)
 
 
-def _builder(common_name: str, key: ec.EllipticCurvePublicKey, *, is_ca: bool) -> x509.CertificateBuilder:
+def _builder(common_name: str, issuer: str, key: ec.EllipticCurvePublicKey, *, is_ca: bool) -> x509.CertificateBuilder:
     now = dt.datetime.now(dt.UTC)
     key_usage = x509.KeyUsage(
         digital_signature=True,
@@ -84,7 +107,7 @@ def _builder(common_name: str, key: ec.EllipticCurvePublicKey, *, is_ca: bool) -
     return (
         x509.CertificateBuilder()
         .subject_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)]))
-        .issuer_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, CA_NAME)]))
+        .issuer_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, issuer)]))
         .public_key(key)
         .serial_number(x509.random_serial_number())
         .not_valid_before(now - CLOCK_SKEW)

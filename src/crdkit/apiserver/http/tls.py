@@ -13,7 +13,13 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Final
 
-from crdkit.apiserver.directories import CA_FILE, CERTIFICATE_FILE, HOSTS_FILE
+from crdkit.apiserver.directories import (
+    CA_FILE,
+    CERTIFICATE_FILE,
+    FRONT_PROXY_CA_FILE,
+    FRONT_PROXY_CERTIFICATE_FILE,
+    HOSTS_FILE,
+)
 
 GENERATION_TIMEOUT: Final = 30.0
 WILDCARD_HOSTS: Final = {"": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (only compared)
@@ -50,8 +56,9 @@ class ProvidedCertificate:
 class GeneratedCertificate:
     """A generated serving certificate for ``host``, localhost and pods, and the CA that signed it.
 
-    Both are cached in a directory that servers may share. They are generated in a subprocess if possible, because
-    importing the ``cryptography`` package would permanently add 13 MiB to the server's memory.
+    They are cached, with the front proxy's certificate, in a directory that servers may share. They are generated
+    in a subprocess if possible, because importing the ``cryptography`` package would permanently add 13 MiB to the
+    server's memory.
     """
 
     def __init__(self, directory: Path, host: str) -> None:
@@ -63,7 +70,7 @@ class GeneratedCertificate:
 
     def prepare(self) -> None:
         """Start loading the certificate in the background, or generating it if there is none; `load` waits for it."""
-        if self._covers_hosts():
+        if self._is_complete():
             executor = ThreadPoolExecutor(1)
             self._loading = executor.submit(self._load_if_valid)
             executor.shutdown(wait=False)
@@ -111,9 +118,11 @@ class GeneratedCertificate:
             _verify(context, self.ca_file)
         except OSError:  # includes ssl.SSLError
             return None
-        return context if self._covers_hosts() else None
+        return context if self._is_complete() else None
 
-    def _covers_hosts(self) -> bool:
+    def _is_complete(self) -> bool:
+        if not all((self._directory / name).exists() for name in (FRONT_PROXY_CA_FILE, FRONT_PROXY_CERTIFICATE_FILE)):
+            return False
         try:
             return set(self._hosts) <= set(json.loads((self._directory / HOSTS_FILE).read_bytes()))
         except (OSError, ValueError, TypeError):

@@ -18,6 +18,7 @@ from crdkit.apimachinery.meta.offload import run_in_thread
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import BuiltinKind
+from crdkit.apiserver.aggregation.remote_apis import RemoteAPIs
 from crdkit.apiserver.discovery.catalog import CRDLister
 from crdkit.apiserver.endpoints.messages import JSON, TEXT, HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.negotiation import parse_accept, wants_gzip
@@ -51,10 +52,16 @@ class DocumentSource:
 
 
 class OpenAPIHandler:
-    """Serves ``/openapi/v2``, the index at ``/openapi/v3`` and the documents that it lists."""
+    """Serves ``/openapi/v2``, the index at ``/openapi/v3`` and the documents that it lists.
 
-    def __init__(self, crds: CRDLister, kinds: Sequence[BuiltinKind], kube: KubeVersion) -> None:
+    The index also lists the documents of the ``remote`` APIs, which their own servers return.
+    """
+
+    def __init__(
+        self, crds: CRDLister, kinds: Sequence[BuiltinKind], kube: KubeVersion, remote: RemoteAPIs | None = None
+    ) -> None:
         self._crds = crds
+        self._remote = remote or RemoteAPIs()
         self._kinds = tuple(kinds)
         self._kube = kube
         self._etag_salt = f"{package_version('crdkit')} {kube.release} {sorted(kube.flipped_gates)} {sorted(kube.apis)}"
@@ -64,6 +71,7 @@ class OpenAPIHandler:
         self._v2_source = DocumentSource("")
         self._v3_sources: dict[str, DocumentSource] = {}
         self._v3_index = EncodedDocument(b"")
+        self._v3_index_etag = ""
 
     async def handle(self, request: HttpRequest) -> HttpResponse | None:
         """Return the response for an OpenAPI path, or None for any other path."""
@@ -75,7 +83,7 @@ class OpenAPIHandler:
         if path.rstrip("/") == "/openapi/v2":
             return await self._serve_v2(request)
         if path == _V3_ROOT:
-            return await _respond(request, self._v3_index, self._v2_source.etag, TEXT)
+            return await _respond(request, self._v3_index, self._v3_index_etag, TEXT)
         if path.startswith(f"{_V3_ROOT}/"):
             return await self._serve_v3(request, path.removeprefix(f"{_V3_ROOT}/"))
         return None
@@ -120,11 +128,11 @@ class OpenAPIHandler:
         return source.encodings[media_type]
 
     async def _refresh(self) -> None:
-        """Recompute which kinds each OpenAPI document covers, if any CRD has changed since the last call.
+        """Recompute which kinds each OpenAPI document covers, if a CRD or an APIService has changed.
 
         Documents that the change does not affect stay cached.
         """
-        generation = self._crds.generation
+        generation = self._crds.generation + self._remote.generation
         if generation == self._generation:
             return
         v3_sources = await run_in_thread(self._group_by_version, self._crds.all())
@@ -134,8 +142,13 @@ class OpenAPIHandler:
         for source in (v2_source, *v3_sources.values()):
             source.encodings = cached.get(source.etag, {})
         self._generation, self._v2_source, self._v3_sources = generation, v2_source, v3_sources
-        paths = {key: {"serverRelativeURL": _v3_url(key, source)} for key, source in v3_sources.items()}
+        urls = {key: _v3_url(key, source) for key, source in v3_sources.items()}
+        for api in self._remote.listed():
+            if api.discovered:
+                urls |= api.discovered.openapi_urls
+        paths = {key: {"serverRelativeURL": url} for key, url in sorted(urls.items())}
         self._v3_index = EncodedDocument(json.encode({"paths": paths}))
+        self._v3_index_etag = self._etag(urls.values())
 
     def _group_by_version(self, crds: Sequence[CRD]) -> dict[str, DocumentSource]:
         """Group the served kinds into OpenAPI v3 documents, keyed by paths such as ``apis/apps/v1``.

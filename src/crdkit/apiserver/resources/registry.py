@@ -11,6 +11,8 @@ from crdkit.apimachinery.meta.status import PlainTextError, StatusError, bad_req
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import MIGRATION, BuiltinKind, all_kinds
 from crdkit.apiserver.admission.admission import Admission
+from crdkit.apiserver.aggregation.client import ExtensionClient
+from crdkit.apiserver.aggregation.remote_apis import RemoteAPIs
 from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.registry.admission import AdmissionChain
@@ -28,7 +30,6 @@ from crdkit.apiserver.registry.store import Store
 from crdkit.apiserver.resources.admission_plugins.plugins import AdmissionPlugins
 from crdkit.apiserver.resources.apiextensions.crd_index import CRDIndex
 from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource
-from crdkit.apiserver.resources.apiregistration.availability import RemoteAPIs
 from crdkit.apiserver.resources.bootstrap.objects import bootstrap_objects
 from crdkit.apiserver.resources.bootstrap.seeding import seed
 from crdkit.apiserver.resources.builtin.resource import BuiltinResource
@@ -72,7 +73,8 @@ class CRDReconciler(Protocol):
 class Registry:
     """All built-in and custom resources of one server.
 
-    ``controllers`` says whether the built-in controllers run.
+    ``controllers`` says whether the built-in controllers run. Without ``extensions``, as in the offline checkers, no
+    extension API server is called.
     """
 
     def __init__(
@@ -83,6 +85,7 @@ class Registry:
         controllers: bool = True,
         access_control: AccessControl | None = None,
         conversion: ConverterFactory | None = None,
+        extensions: ExtensionClient | None = None,
         options: ClusterOptions = DEFAULT_OPTIONS,
     ) -> None:
         self.cache = cache
@@ -94,6 +97,7 @@ class Registry:
         self.crd_resource = CRDResource(kube)
         self.crds = CRDIndex(cache, self.crd_resource, conversion)
         self.remote_apis = RemoteAPIs()
+        self.extensions = extensions
         # Where the migration API is optional, it is served only if a controller will carry migrations out.
         by_default = controllers or kube.has(Feature.MIGRATION_API_BY_DEFAULT)
         self._kinds = [

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
-from crdkit.apiserver.http_client import MalformedResponse
+from crdkit.apiserver.http_client import MalformedResponse, UnusableResponse
 from crdkit.apiserver.webhooks.caller import CallFailed
 
 _ERRNO_MESSAGES: Final = {
@@ -62,6 +62,8 @@ def describe_read_error(error: OSError) -> str:
     if isinstance(error, MalformedResponse):
         detail = " ".join(error.detail[:200].split())
         return f"net/http: HTTP/1.x transport connection broken: malformed HTTP response {fmt.quote(detail)}"
+    if isinstance(error, UnusableResponse):
+        return str(error)
     if error.errno == errno.ECONNRESET:
         return "read tcp: read: connection reset by peer"
     return _tls_message(error) or "EOF"

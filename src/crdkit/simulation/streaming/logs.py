@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import base64
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import suppress
 from typing import Final
@@ -17,10 +16,6 @@ from crdkit.simulation.kubelet.pod_status import Container
 from crdkit.simulation.kubelet.script import LogEntry
 from crdkit.simulation.objects import name_of, seconds_of, timestamp_of
 
-_BASE64: Final = "base64.binary.k8s.io"
-SUBPROTOCOLS: Final = ("", "binary.k8s.io", _BASE64)
-"""The subprotocols of a log over WebSocket."""
-_MESSAGE_BYTES: Final = 2048
 _POLL_SECONDS: Final = 0.2
 """How often a client that follows a log checks whether the container has stopped."""
 _CHUNK_BYTES: Final = 16 * 1024
@@ -70,20 +65,6 @@ class Log:
                 piece = text[start : start + _CHUNK_BYTES]
                 first, self._is_at_line_start = prefix * self._is_at_line_start, piece.endswith(b"\n")
                 yield first + piece[:-1].replace(b"\n", b"\n" + prefix) + piece[-1:]
-
-
-async def with_empty_start(chunks: AsyncIterator[bytes]) -> AsyncIterator[bytes]:
-    """Yield an empty chunk, with which a log over WebSocket begins, and then the chunks of a log."""
-    yield b""
-    async for chunk in chunks:
-        yield chunk
-
-
-def split_messages(subprotocol: str, chunk: bytes) -> Iterator[str | bytes]:
-    """Yield the WebSocket messages for a chunk of a log. An empty chunk is one empty message."""
-    for start in range(0, len(chunk) or 1, _MESSAGE_BYTES):
-        data = chunk[start : start + _MESSAGE_BYTES]
-        yield base64.b64encode(data).decode() if subprotocol == _BASE64 else data
 
 
 def _last_lines(entries: list[LogEntry], count: int) -> list[LogEntry]:

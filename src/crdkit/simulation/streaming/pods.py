@@ -7,7 +7,7 @@ import asyncio
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.features import Feature
@@ -16,6 +16,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.authorization import Authorizer, require
 from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse, Tunnel, Upgrade
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
+from crdkit.apiserver.proxy.forwarding import STREAM_SECONDS, Forwarder
 from crdkit.apiserver.registry.options import flag
 from crdkit.apiserver.resources.builtin.streaming import log_options
 from crdkit.simulation.kubelet.pod_status import Container, containers_of
@@ -28,21 +29,17 @@ from crdkit.simulation.streaming import logs
 if TYPE_CHECKING:
     from crdkit.simulation.streaming.channels import Channel
 
-_FOLLOW_SECONDS: Final = 4 * 3600
-
 
 class PodStreams:
     """Runs each request on the simulation's clock, and takes over those that need a kubelet."""
 
-    def __init__(self, simulation: Simulation, authorizer: Authorizer) -> None:
+    def __init__(self, simulation: Simulation, authorizer: Authorizer, forwarder: Forwarder) -> None:
         self._simulation, self._authorizer = simulation, authorizer
-        self._streams: set[WatchStream] = set()
+        self._forwarder = forwarder
         self._connections: set[asyncio.Task[None]] = set()
 
     def stop(self) -> None:
-        """End all followed logs and proxied responses, and all exec and port-forward connections."""
-        for stream in self._streams:
-            stream.end()
+        """End all exec and port-forward connections. Logs and proxied responses end with the forwarder's streams."""
         for task in self._connections:
             task.cancel()
 
@@ -59,7 +56,7 @@ class PodStreams:
                 if info.subresource == "proxy" and info.resource in (POD.plural, SERVICE.plural):
                     from crdkit.simulation.streaming.proxy import proxy
 
-                    return await proxy(cluster.kubelet, request, self._streams)
+                    return await proxy(cluster.kubelet, request, self._forwarder)
                 if info.resource != POD.plural or (pod := self._pod(info.namespace, info.name)) is None:
                     raise
                 if info.subresource not in ("log", "exec", "portforward"):
@@ -106,12 +103,10 @@ class PodStreams:
         if request.wants_websocket:
             from crdkit.apiserver.endpoints import websocket
 
-            socket = websocket.negotiate(request, logs.SUBPROTOCOLS)
-            stream = WatchStream(logs.with_empty_start(chunks), _FOLLOW_SECONDS, self._streams)
-            return websocket.stream_response(socket, stream, partial(logs.split_messages, socket.protocol))
+            return websocket.log_response(request, chunks, STREAM_SECONDS, self._forwarder.streams)
         if request.in_process and not flag(request.query, "follow"):
             return HttpResponse(b"".join([chunk async for chunk in chunks]), content_type="text/plain")
-        return HttpResponse(WatchStream(chunks, _FOLLOW_SECONDS, self._streams), content_type="text/plain")
+        return HttpResponse(WatchStream(chunks, STREAM_SECONDS, self._forwarder.streams), content_type="text/plain")
 
     def _exec(self, request: HttpRequest, pod: JsonObject) -> Upgrade:
         from crdkit.simulation.streaming.connections import exec_upgrade

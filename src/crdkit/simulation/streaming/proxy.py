@@ -7,31 +7,20 @@ from __future__ import annotations
 
 import random
 import string
-from collections.abc import AsyncIterator
-from contextlib import ExitStack, closing, suppress
-from typing import Final, NamedTuple
+from contextlib import suppress
+from typing import NamedTuple
 from urllib.parse import quote, urlencode, urlsplit
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.status import StatusError, bad_request, failure
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
-from crdkit.apiserver.endpoints.watch_stream import WatchStream
-from crdkit.apiserver.http_client import Exchange
-from crdkit.apiserver.settings import LOOPBACK
+from crdkit.apiserver.http_client import open_exchange, unverified_tls_context
+from crdkit.apiserver.proxy.forwarding import Forwarder, quote_path
 from crdkit.simulation.kubelet.kubelet import PodKubelet
 from crdkit.simulation.objects import POD, SERVICE, integer, name_of
 from crdkit.simulation.recorder import NOT_SIMULATED
 from crdkit.simulation.services import ready_endpoints
-
-_STREAM_SECONDS: Final = 4 * 3600
-_MAX_BUFFERED_BYTES: Final = 64 * 1024 * 1024
-"""The limit on a response to a request from this process, which cannot be streamed."""
-_CONNECTION_HEADERS: Final = frozenset(
-    ("connection", "content-length", "expect", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade")
-)
-"""The headers that apply to one connection only (RFC 9110, section 7.6.1), and those that each side sets anew."""
-_PATH_CHARACTERS: Final = "/:@!$&'()*+,;="
 
 
 class _Destination(NamedTuple):
@@ -40,34 +29,31 @@ class _Destination(NamedTuple):
     port: int
 
 
-async def proxy(kubelet: PodKubelet, request: HttpRequest, open_streams: set[WatchStream]) -> HttpResponse:
+async def proxy(kubelet: PodKubelet, request: HttpRequest, forwarder: Forwarder) -> HttpResponse:
     """Pass a request on to the pod or Service that it names, which exists. Raises `StatusError`."""
     destination = _destination(kubelet, request)
     _check_is_simulated(kubelet, request, destination)
     prefix, path = _split_path(request.path)
     query = quote(request.raw_query, safe=string.punctuation) or urlencode(request.query, doseq=True)
     suffix = f"?{query}" if query else ""
-    if not path and request.method in ("GET", "HEAD"):  # so that a page's relative links work
+    if (
+        not path and request.method in ("GET", "HEAD") and not request.upgrade_protocol
+    ):  # so that a page's relative links work
         return HttpResponse(b"", 301, content_type="", headers=[("Location", f"{prefix}/{suffix}")])
     address = f"{destination.pod['status'].get('podIP', '')}:{destination.port}"
-    body = await request.read_body()
-    with ExitStack() as cleanup:
-        try:
-            reader, writer = await kubelet.connect(destination.pod, destination.port)
-            cleanup.enter_context(closing(writer))
-            exchange = Exchange(reader, writer)
-            if destination.scheme == "https":
-                await exchange.start_tls()
-            await exchange.send(request.method, (path or "/") + suffix, _request_headers(request, address), body)
-        except (OSError, LookupError) as error:
-            raise _unavailable(f"error trying to reach service: {_describe(error, address)}") from error
-        response = _response(exchange, prefix, (address, request.headers.get(b"host")))
-        if request.in_process:
-            response.body = await _read_all(exchange)
-            return response
-        response.body = WatchStream(_chunks(exchange, request), _STREAM_SECONDS, open_streams)
-        response.body.on_close.append(cleanup.pop_all().close)
-        return response
+    host = request.headers.get(b"host") or address
+    tls = unverified_tls_context() if destination.scheme == "https" else None
+    try:
+        exchange = await open_exchange(kubelet.connect(destination.pod, destination.port), tls)
+        headers = [("Host", host), ("X-Forwarded-Uri", quote_path(request.path))]
+        response = await forwarder.forward(request, exchange, (path or "/") + suffix, headers)
+    except (OSError, LookupError) as error:
+        raise _unavailable(f"error trying to reach service: {_describe(error, address)}") from error
+    response.headers = [
+        (name, _through_proxy(value, prefix, (address, host)) if name == "location" else value)
+        for name, value in response.headers
+    ]
+    return response
 
 
 def _destination(kubelet: PodKubelet, request: HttpRequest) -> _Destination:
@@ -115,12 +101,9 @@ def _endpoint(kubelet: PodKubelet, service: JsonObject, full_name: str, port: st
 
 
 def _check_is_simulated(kubelet: PodKubelet, request: HttpRequest, destination: _Destination) -> None:
-    if request.headers.get(b"upgrade"):
-        reason = "it cannot upgrade a connection"
-    elif not kubelet.can_connect(destination.pod, destination.port):
-        reason = kubelet.limitation(destination.pod) or f"no local port is registered for the port {destination.port}"
-    else:
+    if kubelet.can_connect(destination.pod, destination.port):
         return
+    reason = kubelet.limitation(destination.pod) or f"no local port is registered for the port {destination.port}"
     message = f"{request.info.resource}/proxy is not simulated: {reason}"
     kubelet.warn(destination.pod, NOT_SIMULATED, message)
     raise StatusError(failure(501, "NotImplemented", message))
@@ -128,62 +111,18 @@ def _check_is_simulated(kubelet: PodKubelet, request: HttpRequest, destination: 
 
 def _split_path(path: str) -> tuple[str, str]:
     """Return the path of the subresource, such as ``/api/v1/namespaces/a/pods/b/proxy``, and the rest."""
-    segments = quote(path, safe=_PATH_CHARACTERS, errors="replace").split("/")
+    segments = quote_path(path).split("/")
     prefix = "/".join(segments[:8])
     return prefix, "".join(f"/{segment}" for segment in segments[8:])
 
 
-def _request_headers(request: HttpRequest, address: str) -> list[tuple[str, str]]:
-    """Return the headers for the pod, which must never get the client's credentials for the API server."""
-    headers = [
-        (name, value)
-        for name, value in request.headers.with_prefix(b"")
-        if name not in (*_CONNECTION_HEADERS, "authorization", "host") and not name.startswith("impersonate-")
-    ]
-    headers.append(("Host", request.headers.get(b"host") or address))
-    headers.append(("X-Forwarded-Uri", quote(request.path, safe=_PATH_CHARACTERS, errors="replace")))
-    headers.append(("X-Forwarded-For", request.client_address or LOOPBACK))
-    return headers
-
-
-def _response(exchange: Exchange, prefix: str, hosts: tuple[str, ...]) -> HttpResponse:
-    """Return the response for the client, without its body. A redirect to one of ``hosts`` leads through the proxy."""
-    headers = []
-    for name, value in exchange.headers:
-        if name == "location":
-            headers.append((name, _through_proxy(value, prefix, hosts)))
-        elif name not in (*_CONNECTION_HEADERS, "content-type", "date"):
-            headers.append((name, value))
-    return HttpResponse(b"", exchange.status, exchange.header("content-type"), headers=headers, encoded=True)
-
-
 def _through_proxy(location: str, prefix: str, hosts: tuple[str, ...]) -> str:
+    """Return the location of a redirect, which leads through the proxy if it is to one of ``hosts``."""
     with suppress(ValueError):  # A malformed URL is passed on as it is.
         url = urlsplit(location)
         if url.netloc in ("", *hosts) and url.path.startswith("/") and not url.path.startswith(prefix):
             return url._replace(scheme="", netloc="", path=prefix + url.path).geturl()
     return location
-
-
-async def _chunks(exchange: Exchange, request: HttpRequest) -> AsyncIterator[bytes]:
-    try:
-        async for chunk in exchange.body():
-            yield chunk
-    except OSError:  # The client must not take a part of the body for all of it.
-        assert request.abort_connection is not None
-        request.abort_connection()
-
-
-async def _read_all(exchange: Exchange) -> bytes:
-    body = bytearray()
-    try:
-        async for chunk in exchange.body():
-            body += chunk
-            if len(body) > _MAX_BUFFERED_BYTES:
-                raise _unavailable(f"the response is larger than {_MAX_BUFFERED_BYTES} bytes")
-    except OSError as error:
-        raise _unavailable(f"error trying to reach service: {error}") from error
-    return bytes(body)
 
 
 def _describe(error: Exception, address: str) -> str:

@@ -20,16 +20,19 @@ _DEFAULTS: Final[Flags] = {
 _RENAMED: Final = {"bind-address": "host", "secure-port": "port", "token-auth-file": "token-file"}
 _UNCHANGED: Final = """
     allow-privileged api-audiences audit-log-path audit-policy-file client-ca-file etcd-cafile etcd-certfile
-    etcd-keyfile etcd-prefix event-ttl feature-gates min-request-timeout runtime-config service-account-issuer
-    service-account-key-file service-account-signing-key-file service-cluster-ip-range service-node-port-range
-    tls-cert-file tls-private-key-file
+    etcd-keyfile etcd-prefix event-ttl feature-gates min-request-timeout proxy-client-cert-file proxy-client-key-file
+    requestheader-allowed-names requestheader-client-ca-file requestheader-extra-headers-prefix
+    requestheader-group-headers requestheader-uid-headers requestheader-username-headers runtime-config
+    service-account-issuer service-account-key-file service-account-signing-key-file service-cluster-ip-range
+    service-node-port-range tls-cert-file tls-private-key-file
 """
 _IGNORED: Final = """
     advertise-address audit-log-maxage audit-log-maxbackup audit-log-maxsize contention-profiling
-    default-watch-cache-size delete-collection-workers enable-priority-and-fairness endpoint-reconciler-type
-    external-hostname goaway-chance http2-max-streams-per-connection log-flush-frequency logging-format logtostderr
-    max-mutating-requests-inflight max-requests-inflight profiling shutdown-delay-duration shutdown-send-retry-after
-    shutdown-watch-termination-grace-period storage-backend storage-media-type v vmodule watch-cache watch-cache-sizes
+    default-watch-cache-size delete-collection-workers enable-aggregator-routing enable-priority-and-fairness
+    endpoint-reconciler-type external-hostname goaway-chance http2-max-streams-per-connection log-flush-frequency
+    logging-format logtostderr max-mutating-requests-inflight max-requests-inflight profiling shutdown-delay-duration
+    shutdown-send-retry-after shutdown-watch-termination-grace-period storage-backend storage-media-type v vmodule
+    watch-cache watch-cache-sizes
 """
 """Flags for logging, performance and deployment, which are dropped without a warning."""
 _BUILT_IN: Final = {
@@ -37,6 +40,7 @@ _BUILT_IN: Final = {
     "anonymous-auth": "true",
     "enable-garbage-collector": "true",
     "insecure-port": "0",
+    "kubelet-preferred-address-types": "InternalIP",
 }
 """Flags that are dropped without a warning if they have these values, which match what crdkit always does."""
 _LIST_VALIDATORS: Final[Mapping[str, Callable[[tuple[str]], object]]] = {

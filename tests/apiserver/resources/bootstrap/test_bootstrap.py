@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36
 from crdkit.apimachinery.scheme.kinds import CONFIG_MAP
-from crdkit.apiserver.resources.bootstrap.client_ca import publish_client_ca
+from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
+from crdkit.apiserver.resources.bootstrap.authentication_config import publish_authentication_config
 from crdkit.apiserver.resources.bootstrap.objects import bootstrap_objects
 from crdkit.apiserver.resources.bootstrap.seeding import seed
 from crdkit.apiserver.resources.registry import Registry
@@ -46,10 +49,12 @@ async def test_removed_rules_are_restored_unless_the_role_opts_out(api: Api, aut
     assert rules == (own + defaults if auto_update == "true" else own)
 
 
-async def test_client_certificates_are_published_once_and_without_keys(api: Api) -> None:
+async def test_client_certificates_are_published_once_and_without_keys(api: Api, tmp_path: Path) -> None:
     first, second = (f"-----BEGIN CERTIFICATE-----\n{body}\n-----END CERTIFICATE-----\n" for body in ("AAAA", "BBBB"))
     for bundle in (first + first.replace("CERTIFICATE", "PRIVATE KEY"), first + second):
-        await publish_client_ca(api.registry.cache, api.registry.resource_of(CONFIG_MAP), bundle)
+        (tmp_path / "ca.crt").write_text(bundle)
+        config_maps = api.registry.resource_of(CONFIG_MAP)
+        await publish_authentication_config(api.registry.cache, config_maps, tmp_path / "ca.crt", RequestHeaderConfig())
     name = "extension-apiserver-authentication"
     response = await api.request("get", name, of=("", "v1", "configmaps"), namespace="kube-system")
     assert response.body["data"] == {"client-ca-file": second + first}

@@ -1,4 +1,4 @@
-"""APIService (apiregistration.k8s.io/v1). The objects are stored, but no requests are proxied to their Services."""
+"""APIService (apiregistration.k8s.io/v1). `crdkit.apiserver.aggregation` acts on those that name a Service."""
 
 from __future__ import annotations
 

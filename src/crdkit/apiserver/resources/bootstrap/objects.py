@@ -77,7 +77,7 @@ def new_namespace(name: str) -> JsonObject:
 def _api_services(kinds: Sequence[BuiltinKind]) -> Iterator[JsonObject]:
     for api_version in dict.fromkeys(kind.api_version for kind in kinds):
         group, _, version = api_version.rpartition("/")
-        if priority := _GROUP_PRIORITIES.get(group.partition(".")[0]):
+        if priority := group_priority(group):
             labels = {"kube-aggregator.kubernetes.io/automanaged": "onstart"}
             yield {
                 "apiVersion": "apiregistration.k8s.io/v1",
@@ -91,6 +91,11 @@ def _api_services(kinds: Sequence[BuiltinKind]) -> Iterator[JsonObject]:
                 },
                 "status": {"conditions": [dict(LOCAL_CONDITION)]},
             }
+
+
+def group_priority(group: str) -> int:
+    """Return the ``groupPriorityMinimum`` of a built-in API group, or 0 if the group has no APIService."""
+    return _GROUP_PRIORITIES.get(group.partition(".")[0], 0)
 
 
 def _kubernetes_service(options: ClusterOptions) -> JsonObject:

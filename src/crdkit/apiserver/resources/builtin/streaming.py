@@ -59,8 +59,9 @@ def log_options(query: Query, pod: str, kube: KubeVersion) -> LogOptions:
 
 
 async def reject_connection(store: Store, endpoint: Endpoint, request: Request) -> Response:
-    """Reject an attach, exec, log, portforward or proxy request with `StatusError` (501), since no nodes run.
+    """Reject an attach, exec, log, portforward or proxy request with `StatusError` (501).
 
+    The middleware that can reach a kubelet or a simulated pod takes over from there.
     Cases that kube-apiserver handles without contacting a node get its usual response instead: 404 for a missing
     object, 400 for an unknown container, 422 for invalid log options, or 204 for the log of an unscheduled pod.
     """

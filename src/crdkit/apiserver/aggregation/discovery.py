@@ -1,0 +1,105 @@
+"""Asks an extension API server which resources and OpenAPI documents it has for an API version."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.gocompat.json_scanner import JsonError
+from crdkit.apimachinery.meta.offload import run_in_thread
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme.decode_errors import DecodeError
+from crdkit.apimachinery.scheme.decoding import decode
+from crdkit.apiserver.aggregation.client import ExtensionClient, ExtensionError, ExtensionResponse
+from crdkit.apiserver.aggregation.remote_apis import Discovered, RemoteAPI
+from crdkit.apiserver.auth.user import MASTERS, User
+
+AGGREGATOR: Final = User("system:kube-aggregator", (MASTERS,))
+_OPENAPI_USER: Final = User("system:aggregator")
+_AGGREGATED_KIND: Final = "as=APIGroupDiscoveryList"
+_ACCEPT_AGGREGATED: Final = f"application/json;g=apidiscovery.k8s.io;v=v2;{_AGGREGATED_KIND}"
+_NO_KIND: Final = {"group": "", "version": "", "kind": ""}
+
+
+async def discover(client: ExtensionClient, api: RemoteAPI, kube: KubeVersion) -> Discovered:
+    """Return what the server of an API serves. Raises `ExtensionError` if it does not list its resources."""
+    return Discovered(await _resources(client, api, kube), await _openapi_urls(client, api))
+
+
+async def _resources(client: ExtensionClient, api: RemoteAPI, kube: KubeVersion) -> list[JsonObject]:
+    response = await client.request(api.target, "GET", "/apis", AGGREGATOR, accept=_ACCEPT_AGGREGATED)
+    if response.status == 200 and _AGGREGATED_KIND in response.content_type:
+        document = await decode_response(response, "apidiscovery.v2.APIGroupDiscoveryList", kube)
+        return _resources_of_version(document, api)
+    # Servers older than Kubernetes 1.30, and those that are not built on its libraries, have only this form.
+    response = await client.request(api.target, "GET", f"/apis/{api.api_version}", User(AGGREGATOR.name))
+    document = await decode_response(response, "meta.v1.APIResourceList", kube)
+    return aggregated_resources(document["resources"] or ())
+
+
+async def decode_response(response: ExtensionResponse, type_name: str, kube: KubeVersion) -> JsonObject:
+    """Return the body of a successful response as an object of a built-in type. Raises `ExtensionError`.
+
+    Checking the types keeps one server's malformed document from breaking discovery for every client.
+    """
+    if response.status != 200:
+        raise ExtensionError(f"the server responded with the status {response.status}")
+    try:
+        decoded = await run_in_thread(lambda: decode(type_name, json.decode(response.body), kube=kube))
+    except (JsonError, DecodeError, RecursionError) as error:
+        raise ExtensionError(f"malformed response: {error}") from error
+    document: JsonObject = decoded.value
+    return document
+
+
+def _resources_of_version(document: JsonObject, api: RemoteAPI) -> list[JsonObject]:
+    """Return the resources of one API version in an APIGroupDiscoveryList, each with a ``responseKind``."""
+    groups = [group for group in document["items"] or () if group["metadata"].get("name") == api.group]
+    versions = [version for group in groups for version in group.get("versions", ())]
+    resources: list[JsonObject] = next(
+        (version.get("resources", []) for version in versions if version["version"] == api.version), []
+    )
+    for resource in resources:
+        for entry in (resource, *resource.get("subresources", ())):
+            entry.setdefault("responseKind", _NO_KIND)  # Older versions of client-go crash without it.
+    return resources
+
+
+def aggregated_resources(entries: Iterable[JsonObject]) -> list[JsonObject]:
+    """Convert the entries of an APIResourceList to the form of aggregated discovery, which nests subresources."""
+    resources: dict[str, JsonObject] = {}
+    for entry in sorted(entries, key=lambda entry: "/" in entry["name"]):
+        name, _, subresource = entry["name"].partition("/")
+        scope = "Namespaced" if entry["namespaced"] else "Cluster"
+        kind = {field: entry.get(field, "") for field in _NO_KIND}
+        # A metrics adapter has subresources, such as pods/requests, without their resource.
+        empty = {"resource": name, "responseKind": _NO_KIND, "scope": scope, "singularResource": "", "verbs": None}
+        resource = resources.setdefault(name, empty)
+        if subresource:
+            nested = {"subresource": subresource, "responseKind": kind, "verbs": entry["verbs"]}
+            resource.setdefault("subresources", []).append(nested)
+        else:
+            resource |= {"responseKind": kind, "singularResource": entry["singularName"], "verbs": entry["verbs"]}
+            resource |= {field: entry[field] for field in ("shortNames", "categories") if field in entry}
+    return list(resources.values())
+
+
+async def _openapi_urls(client: ExtensionClient, api: RemoteAPI) -> dict[str, str]:
+    """Return the entries of the server's OpenAPI v3 index for an API's own group and version, if it has an index."""
+    try:
+        response = await client.request(api.target, "GET", "/openapi/v3", _OPENAPI_USER)
+        index = await run_in_thread(json.decode, response.body) if response.status == 200 else None
+    except (ExtensionError, JsonError, RecursionError):
+        return {}  # As on a cluster, an API works without OpenAPI.
+    urls = {}
+    for key in (f"apis/{api.group}", f"apis/{api.api_version}"):
+        url = _member(_member(_member(index, "paths"), key), "serverRelativeURL")
+        if isinstance(url, str) and url.partition("?")[0] == f"/openapi/v3/{key}":
+            urls[key] = url
+    return urls
+
+
+def _member(value: Json, name: str) -> Json:
+    return value.get(name) if isinstance(value, dict) else None

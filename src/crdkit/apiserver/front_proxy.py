@@ -1,0 +1,61 @@
+"""Provides the client certificate with which a server calls extension API servers, and publishes how to verify it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+
+from crdkit.apiserver.aggregation.client import ClientCertificate
+from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
+from crdkit.apiserver.directories import (
+    CA_FILE,
+    CERTIFICATES,
+    FRONT_PROXY_CA_FILE,
+    FRONT_PROXY_CERTIFICATE_FILE,
+    FRONT_PROXY_NAME,
+)
+from crdkit.apiserver.http.tls import GeneratedCertificate
+from crdkit.apiserver.settings import LOOPBACK, Settings
+
+
+class FrontProxy:
+    """The front proxy's certificate: that of the options or, if they say nothing about it, a generated one.
+
+    ``publish`` receives the client CA and the front proxy's settings, and adds them to the ConfigMap
+    extension-apiserver-authentication. The methods raise `OSError` if a file cannot be read or written.
+    """
+
+    def __init__(
+        self, settings: Settings, publish: Callable[[Path | None, RequestHeaderConfig], Awaitable[None]]
+    ) -> None:
+        self._settings = settings
+        self._publish = publish
+        self._directory = settings.directory / CERTIFICATES
+        is_configured = bool(settings.proxy_client_certificate or settings.request_header.client_ca_file)
+        # The extension API servers of a real cluster must not begin to trust a certificate of ours.
+        self._is_generated = not is_configured and not settings.shares_real_cluster
+        self._exists = isinstance(settings.certificate, GeneratedCertificate)
+        """Whether the generated certificate exists. It is generated together with the serving certificate."""
+
+    async def publish(self) -> None:
+        """Publish the CAs that exist so far. The serving certificate must have been loaded."""
+        settings = self._settings
+        if not (self._is_generated and self._exists):
+            await self._publish(settings.client_ca_file, settings.request_header)
+            return
+        # Extension API servers keep logging an error while there is no client CA. Ours signs no client certificate.
+        client_ca_file = settings.client_ca_file or self._directory / CA_FILE
+        config = RequestHeaderConfig.standard(self._directory / FRONT_PROXY_CA_FILE, FRONT_PROXY_NAME)
+        await self._publish(client_ca_file, config)
+
+    async def certificate(self) -> ClientCertificate | None:
+        """Return the client certificate, after generating and publishing it if start-up has had no time for that."""
+        if not self._is_generated:
+            return self._settings.proxy_client_certificate
+        if not self._exists:
+            await asyncio.to_thread(GeneratedCertificate(self._directory, LOOPBACK).load)
+            self._exists = True
+            await self.publish()
+        path = self._directory / FRONT_PROXY_CERTIFICATE_FILE
+        return ClientCertificate(path, path)

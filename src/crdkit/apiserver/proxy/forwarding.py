@@ -1,0 +1,208 @@
+"""Forwards one HTTP request to another server, and streams the bodies or the upgraded connection in both directions."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections.abc import AsyncIterator, Callable, Iterable, Sequence
+from contextlib import ExitStack, closing, suppress
+from functools import partial
+from typing import Final
+from urllib.parse import quote
+
+from typing_extensions import override
+
+from crdkit.apiserver.auth.authentication import TOKEN_SUBPROTOCOL
+from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
+from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse, Tunnel
+from crdkit.apiserver.endpoints.watch_stream import WatchStream
+from crdkit.apiserver.http_client import Exchange, MalformedResponse, UnusableResponse
+
+Header = tuple[str, str]
+
+STREAM_SECONDS: Final = 4 * 3600
+"""How long a response or an upgraded connection may last."""
+_MAX_BUFFERED_BYTES: Final = 64 * 1024 * 1024
+"""The limit on a response to a request from this process, which cannot be streamed."""
+_HOP_BY_HOP: Final = frozenset((
+    "connection", "keep-alive", "proxy-authenticate", "proxy-authorization", "proxy-connection", "te", "trailer",
+    "transfer-encoding", "upgrade",
+))  # fmt: skip
+"""The headers that apply to one connection only (RFC 9110, section 7.6.1)."""
+_SET_ANEW: Final = frozenset(("content-length", "expect", "host", "sec-websocket-protocol", "x-forwarded-for"))
+_PATH_CHARACTERS: Final = "/:@!$&'()*+,;="
+_CONTROL_CHARACTER: Final = re.compile(r"[\x00-\x08\x0a-\x1f\x7f]")
+_SWITCHING_PROTOCOLS: Final = 101
+
+
+def quote_path(path: str) -> str:
+    """Return a decoded URL path with the percent escapes that it needs in a request."""
+    return quote(path, safe=_PATH_CHARACTERS, errors="replace")
+
+
+class Forwarder:
+    """Forwards the requests of one server, and keeps track of the responses that are still being streamed.
+
+    ``front_proxy`` names further headers that a client must not pass on, beside those of credentials.
+    """
+
+    def __init__(self, front_proxy: RequestHeaderConfig) -> None:
+        self._front_proxy = front_proxy
+        self.streams: set[WatchStream] = set()
+
+    def end_streams(self) -> None:
+        """End every response and upgraded connection that is under way."""
+        for stream in self.streams:
+            stream.end()
+
+    async def forward(
+        self, request: HttpRequest, exchange: Exchange, target: str, added: Sequence[Header]
+    ) -> HttpResponse:
+        """Send a client's request to ``target``, a path with a query, and return the response. Raises `OSError`.
+
+        The ``added`` headers replace those of the client, and must include Host. The exchange is closed when the
+        response has been sent. `StatusError` is raised if the client disconnects before the end of its body.
+        """
+        with ExitStack() as cleanup:
+            cleanup.enter_context(closing(exchange))
+            headers = self._request_headers(request, added)
+            if request.upgrade_protocol:
+                headers += [("Connection", "Upgrade"), ("Upgrade", request.headers.get(b"upgrade"))]
+            body = _request_body(request, headers)
+            await exchange.send(request.method, target, headers, body, keep_alive=bool(request.upgrade_protocol))
+            response = await self.response(request, exchange)
+            if isinstance(response.body, WatchStream):
+                cleanup.pop_all()
+            return response
+
+    async def response(self, request: HttpRequest, exchange: Exchange) -> HttpResponse:
+        """Return the response that an exchange has begun to receive. Raises `OSError`.
+
+        If the result's body is a stream, closing that closes the exchange.
+        """
+        _check_response(request, exchange)
+        content_type = exchange.header("content-type")
+        response = HttpResponse(b"", exchange.status, content_type, headers=_response_headers(exchange), encoded=True)
+        if exchange.status == _SWITCHING_PROTOCOLS:
+            response.body = WatchStream(exchange.upgraded_data(), STREAM_SECONDS, self.streams)
+            response.upgrade = partial(_relay, exchange, response.body)
+        elif request.abort_connection is not None and request.method != "HEAD":
+            response.body = _Body(exchange, self.streams, request.abort_connection)
+        elif request.info.verb == "watch" or request.method == "HEAD":
+            response.body = WatchStream(exchange.body(), STREAM_SECONDS, self.streams)
+        else:
+            response.body = await exchange.read_all(_MAX_BUFFERED_BYTES)
+            return response
+        response.body.on_close.append(exchange.close)
+        return response
+
+    def _request_headers(self, request: HttpRequest, added: Sequence[Header]) -> list[Header]:
+        """Return the headers for the other server, which must get neither the client's credentials nor its claims."""
+        dropped = {"authorization", *_SET_ANEW, *(name.lower() for name, _ in added)}
+        headers = [
+            (name, value)
+            for name, value in _end_to_end(request.headers.with_prefix(b""))
+            if name not in dropped
+            and not name.startswith("impersonate-")
+            and not self._front_proxy.is_identity_header(name)
+        ]
+        # The token is still among the subprotocols if the client was authenticated in another way.
+        subprotocols = request.headers.tokens(b"sec-websocket-protocol")
+        if offered := [name for name in subprotocols if name and not name.startswith(TOKEN_SUBPROTOCOL)]:
+            headers.append(("Sec-WebSocket-Protocol", ", ".join(offered)))
+        addresses = [*request.headers.tokens(b"x-forwarded-for"), request.client_address or "127.0.0.1"]
+        headers.append(("X-Forwarded-For", ", ".join(filter(None, addresses))))
+        return [*added, *headers]
+
+
+def _end_to_end(headers: Sequence[Header]) -> list[Header]:
+    """Return headers without those that apply to one connection, which include any that Connection names."""
+    named = {token.strip().lower() for name, value in headers if name == "connection" for token in value.split(",")}
+    return [(name, value) for name, value in headers if name not in _HOP_BY_HOP and name not in named]
+
+
+def _request_body(request: HttpRequest, headers: list[Header]) -> bytes | AsyncIterator[bytes]:
+    """Return the body of a request, as a stream unless it has been read, and add the header that a stream needs."""
+    if isinstance(request.body, bytes):
+        return request.body
+    if request.headers.get(b"transfer-encoding"):
+        headers.append(("Transfer-Encoding", "chunked"))
+    elif length := request.headers.get(b"content-length"):
+        headers.append(("Content-Length", length))
+    else:
+        return b""
+    return request.body_chunks()
+
+
+def _check_response(request: HttpRequest, exchange: Exchange) -> None:
+    """Raise `OSError` unless the status and the headers of a response can be passed on."""
+    status = exchange.status
+    if status > 599:
+        raise MalformedResponse(f"status code {status}")
+    if request.upgrade_protocol and status != _SWITCHING_PROTOCOLS and status < 400:
+        raise UnusableResponse(f"invalid upgrade response: status code {status}")
+    for name, value in exchange.headers:
+        if _CONTROL_CHARACTER.search(value):
+            raise MalformedResponse(f"control character in the header {name}")
+
+
+def _response_headers(exchange: Exchange) -> list[Header]:
+    dropped = {"content-type", "date"}
+    if exchange.status in (204, 304) or exchange.header("transfer-encoding"):
+        dropped.add("content-length")
+    # With its CORS headers, the other server could let a web page read from this one.
+    return [
+        (name, value)
+        for name, value in _end_to_end(exchange.headers)
+        if name not in dropped and not name.startswith("access-control-allow-")
+    ]
+
+
+class _Body(WatchStream):
+    """The body of a response. If it ends early, the client's connection is aborted, so that it knows."""
+
+    def __init__(self, exchange: Exchange, open_streams: set[WatchStream], abort: Callable[[], None]) -> None:
+        super().__init__(self._chunks(exchange), STREAM_SECONDS, open_streams)
+        self._abort = abort
+        self._is_complete = False
+
+    async def _chunks(self, exchange: Exchange) -> AsyncIterator[bytes]:
+        try:
+            async for chunk in exchange.body():
+                yield chunk
+        except OSError:
+            self._abort()
+        self._is_complete = True
+
+    @override
+    def end(self, last_event: bytes = b"") -> None:
+        if not self._is_complete and not last_event:
+            self._abort()
+        super().end(last_event)
+
+
+async def _relay(exchange: Exchange, stream: WatchStream, tunnel: Tunnel) -> None:
+    """Send the 101 response of an exchange, and copy bytes in both directions until either side closes."""
+    upload = asyncio.create_task(_upload(tunnel, exchange, stream))
+    try:
+        await tunnel.write(_upgrade_head(exchange.headers))
+        with suppress(OSError):
+            async for data in stream:
+                await tunnel.write(data)
+    finally:
+        upload.cancel()
+        await stream.aclose()
+
+
+def _upgrade_head(headers: Iterable[Header]) -> bytes:
+    lines = ["HTTP/1.1 101 Switching Protocols", *(f"{name}: {value}" for name, value in headers), "", ""]
+    return "\r\n".join(lines).encode()
+
+
+async def _upload(tunnel: Tunnel, exchange: Exchange, stream: WatchStream) -> None:
+    try:
+        while data := await tunnel.read():
+            await exchange.send_upgraded(data)
+    except OSError:
+        return  # The server has stopped reading, but the client must still get what it has sent.
+    stream.end()
