@@ -17,7 +17,7 @@ import pytest
 
 from crdkit.apiserver.aggregation import client as extension_client
 from crdkit.apiserver.proxy import extensions
-from crdkit.testing import Server
+from crdkit.testing import Rejected, Server
 from scripts.compat.client import Client
 from tests.support.apiserver.extension_server import (
     AGGREGATED,
@@ -33,7 +33,7 @@ from tests.support.apiserver.webhook_servers import CertificateAuthority
 from tests.support.checkers.repository import stream
 from tests.support.cli.commands import crdkit
 from tests.support.server_process import server_process
-from tests.support.simulation.programs import service, workload
+from tests.support.simulation.programs import resource, service, workload
 from tests.support.waiting import TIMEOUT, wait_until
 
 NAME = f"v1.{GROUP}"
@@ -106,6 +106,14 @@ def test_a_server_without_generated_certificates_publishes_one_for_the_first_api
         assert extension.last_request(API).peer == "front-proxy-client"
 
 
+def test_identity_headers_count_for_nothing_by_default(server: Server) -> None:
+    context = ssl.create_default_context(cafile=server.certificate_authority)
+    context.load_cert_chain(server.certificate_authority.with_name("front-proxy-client.crt"))
+    with closing(http.client.HTTPSConnection(urlsplit(server.url).netloc, context=context)) as connection:
+        connection.request("GET", "/api/v1/secrets", headers={"X-Remote-User": "a", "X-Remote-Group": "system:masters"})
+        assert 'User "system:anonymous" cannot list' in json.load(connection.getresponse())["message"]
+
+
 def test_the_test_client_knows_the_kinds_of_an_extension(server: Server, extension: ExtensionServer) -> None:
     register(server, extension)
     extension.kites["default", "a"] = {"metadata": {"name": "a"}}
@@ -129,6 +137,27 @@ def test_the_certificate_must_be_for_the_service(server: Server, extension: Exte
     server.apply([SERVICE, extension.api_service()])
     assert condition(server)["message"].endswith("x509: certificate is valid for localhost, not kites.default.svc")
     assert extension.received == []
+
+
+def test_a_webhook_is_found_through_an_external_name_too(server: Server, extension: ExtensionServer) -> None:
+    def reject(handler: Handler) -> None:
+        review = json.loads(handler.record().body)
+        handler.respond(200, review | {"response": {"uid": review["request"]["uid"], "allowed": False}})
+
+    extension.routes["/"] = reject
+    spec = extension.api_service()["spec"]
+    webhook = {
+        "name": "kites.example.com",
+        "clientConfig": {"service": spec["service"], "caBundle": spec["caBundle"]},
+        "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["secrets"]}],
+        "sideEffects": "None",
+        "admissionReviewVersions": ["v1"],
+    }
+    kind = "ValidatingWebhookConfiguration"
+    server.apply([SERVICE, resource(kind, "kites", "admissionregistration.k8s.io/v1", webhooks=[webhook])])
+    with pytest.raises(Rejected, match="denied the request"):
+        server.apply(resource("Secret", "a"))
+    assert extension.last_request("/").peer is None
 
 
 def test_verification_can_be_turned_off(server: Server, extension: ExtensionServer) -> None:

@@ -15,8 +15,10 @@ from urllib.parse import urlsplit
 import pytest
 
 from crdkit.testing import Server
+from tests.support.apiserver.extension_server import echo_in_upper_case, extension_server
 from tests.support.apiserver.webhook_servers import CertificateAuthority, http_response
 from tests.support.simulation.programs import pod, service, workload
+from tests.support.websocket import WebSocketClient
 
 PREFIX = "/api/v1/namespaces/default"
 
@@ -88,6 +90,18 @@ def test_proxy_needs_permission(server: Server) -> None:
 def test_redirects_lead_through_the_proxy(server: Server, path: str, code: int, location: str) -> None:
     response, _ = send(server, "GET", f"pods/web-0/proxy{path}")
     assert (response.status, response.getheader("Location")) == (code, f"{PREFIX}/pods/web-0/proxy{location}")
+
+
+@pytest.mark.parametrize("name", ["pods/https:web-0:8443", "services/https:secure:443"])
+def test_connection_is_upgraded(server: Server, tmp_path: Path, name: str) -> None:
+    server.apply(service("secure", 443, 8443, selector={"app": "web"}))
+    with extension_server(tmp_path) as backend:
+        backend.routes["/talk"] = echo_in_upper_case
+        server.simulation.forward(8443, backend.server_port)
+        with WebSocketClient(f"{server.url}{PREFIX}/{name}/proxy/talk", server.token) as client:
+            client.socket.sendall(b"one\nbye\n")
+            assert (client.status, client.file.read()) == (101, b"hello\nONE\n")
+    assert "authorization" not in backend.last_request("/talk").headers
 
 
 def test_incomplete_response_is_an_error(server: Server) -> None:

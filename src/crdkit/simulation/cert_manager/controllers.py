@@ -20,6 +20,7 @@ from crdkit.apimachinery.scheme.kinds import (
     VALIDATING_WEBHOOKS,
     BuiltinKind,
 )
+from crdkit.apiserver.aggregation.remote_apis import API_SERVICE
 from crdkit.apiserver.auth.user import MASTERS
 from crdkit.apiserver.webhooks.caller import Caller, WebhookResponse
 from crdkit.apiserver.webhooks.client_config import ClientConfig
@@ -62,7 +63,7 @@ _ISSUER_SPEC: Final = _object(selfSigned=_object(), ca=_object("secretName", sec
 def cert_manager(environment: Environment) -> list[Reconciler]:
     """Return the controllers that simulate cert-manager."""
     issuance = [_Issuance(environment, kind) for kind in _CRDS.values()]
-    injectors = [_Injector(environment, kind) for kind in (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS)]
+    injectors = [_Injector(environment, kind) for kind in (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS, API_SERVICE)]
     return [_Installer(environment, CUSTOM_RESOURCE_DEFINITION), *issuance, *injectors]
 
 
@@ -150,7 +151,7 @@ class _Issuance(Reconciler):
 
 
 class _Injector(Reconciler):
-    """Sets the caBundle of the webhook configurations or CRDs whose annotations ask for it."""
+    """Sets the caBundle of the webhook configurations, CRDs or APIServices whose annotations ask for it."""
 
     component = "cert-manager-cainjector"
 
@@ -162,12 +163,18 @@ class _Injector(Reconciler):
     @override
     async def sync_object(self, obj: JsonObject) -> None:
         config: JsonObject = {"metadata": {name: obj["metadata"][name] for name in ("name", "resourceVersion")}}
-        injected = {"clientConfig": {"caBundle": (bundle := self._bundle(obj))}}
-        if webhooks := obj.get("webhooks", ()):
-            config["webhooks"] = [{"name": webhook["name"]} | injected for webhook in webhooks]
+        bundle = self._bundle(obj)
+        injected = {"clientConfig": {"caBundle": bundle}}
+        holders = [webhook["clientConfig"] for webhook in obj.get("webhooks", ())]
+        if holders:
+            config["webhooks"] = [{"name": webhook["name"]} | injected for webhook in obj["webhooks"]]
         elif string_at(obj, "spec", "conversion", "strategy") == "Webhook":
-            webhooks, config["spec"] = [obj["spec"]["conversion"]["webhook"]], {"conversion": {"webhook": injected}}
-        if bundle and any(webhook["clientConfig"].get("caBundle") != bundle for webhook in webhooks):
+            holders = [obj["spec"]["conversion"]["webhook"]["clientConfig"]]
+            config["spec"] = {"conversion": {"webhook": injected}}
+        elif self.kind is API_SERVICE and "service" in obj["spec"] and not obj["spec"].get("insecureSkipTLSVerify"):
+            holders = [obj["spec"]]
+            config["spec"] = {"caBundle": bundle}
+        if bundle and any(holder.get("caBundle") != bundle for holder in holders):
             await self.client.apply(self.kind, config, self.user(obj), self.component)
 
     def _bundle(self, obj: JsonObject) -> str:

@@ -115,6 +115,30 @@ while True:
     assert not any("still busy" in line for line in cluster.simulation.setup_warnings())
 
 
+def extension_api(port: int) -> list[Object]:
+    """Return a program that responds to every GET, and an APIService for it that gets its CA from cert-manager."""
+    spec = {"group": "example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1}
+    spec["service"] = {"namespace": "default", "name": "hook", "port": port}
+    api = resource("APIService", "v1.example.com", "apiregistration.k8s.io/v1", spec=spec)
+    api["metadata"]["annotations"] = {"cert-manager.io/inject-ca-from": "default/hook"}
+    return [*operator()[:-1], api]
+
+
+def test_api_of_a_program_is_waited_for(cluster: Server) -> None:
+    cluster.apply(extension_api(8443))
+    cluster.simulation.wait_until_ready()
+    assert cluster.request("GET", "/apis/example.com/v1/kites") == (200, {})
+
+
+def test_api_that_stays_unavailable_gets_a_warning(own_server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("crdkit.simulation.programs.startup.webhook_problems.MEDIUM_WAIT", 1)
+    own_server.apply(extension_api(1))
+    own_server.simulation.wait_until_ready()
+    assert any(
+        "the APIService v1.example.com is not available" in line for line in own_server.simulation.setup_warnings()
+    )
+
+
 def test_program_that_never_rests_gets_a_warning(own_server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("crdkit.simulation.programs.startup.waiting.MAX_BUSY_SECONDS", 1)
     own_server.apply(workload("app", shell("while :; do :; done")))

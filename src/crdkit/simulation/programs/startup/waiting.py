@@ -13,7 +13,7 @@ from crdkit.simulation.programs.containers.process import Process
 from crdkit.simulation.programs.kubelet import ProgramKubelet
 from crdkit.simulation.programs.startup import activity
 from crdkit.simulation.programs.startup.problems import CRASH_LOOP_RESTARTS, Problem, pod_problems
-from crdkit.simulation.programs.startup.webhook_problems import WebhookChecker
+from crdkit.simulation.programs.startup.webhook_problems import WebhookChecker, api_service_problems
 from crdkit.simulation.supervision import usage
 
 MAX_BUSY_SECONDS: Final = 15.0
@@ -50,7 +50,7 @@ class Startup:
         """The stages that containers have reached so far. Reaching another is progress."""
 
     async def wait_until_ready(self, tolerated: Collection[str], *, skip_delays: bool) -> list[Problem]:
-        """Wait until the programs pass their probes, their webhooks work, and their start-up work has ended.
+        """Wait until the programs pass their probes, their webhooks and APIs work, and their start-up has ended.
 
         Returns the problems that remain, after waiting for as long as they deserve. Warnings about the subjects in
         ``tolerated`` are not waited for.
@@ -89,7 +89,7 @@ class Startup:
         problems = list(pod_problems(self._kubelet))
         if any(problem.is_fatal for problem in problems):
             return problems  # These are the cause if a webhook does not work.
-        return problems + await self._webhooks.problems()
+        return [*problems, *await self._webhooks.problems(), *api_service_problems(self._kubelet)]
 
     @contextmanager
     def _starting(self, *, skip_delays: bool) -> Iterator[None]:

@@ -1,4 +1,4 @@
-"""Finds the webhooks that programs serve and that would not yet work."""
+"""Finds the webhooks and the aggregated APIs that programs serve, and that would not yet work."""
 
 from __future__ import annotations
 
@@ -74,6 +74,15 @@ class WebhookChecker:
             error = await handshake_error(host, int(port), webhook.service.host, webhook.ca_bundle)
             self._handshakes[key] = (time.monotonic(), error)
         return self._handshakes[key][1]
+
+
+def api_service_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
+    """Yield a warning for each APIService that a program serves, and that is not available."""
+    for api in kubelet.registry.remote_apis.by_name.values():
+        if not api.is_available and _is_served_by_program(kubelet, api.target.service):
+            title = f"the APIService {api.name}"
+            remedy = f"For the cause, run: kubectl describe apiservice {api.name}"
+            yield Problem(paragraph(f"{title} is not available", [remedy]), MEDIUM_WAIT, is_fatal=False, subject=title)
 
 
 def _webhooks(informers: Informers) -> Iterator[_Webhook]:
