@@ -25,6 +25,7 @@ subtrees:
   - file: docs/guides/explore
   - file: docs/guides/service-accounts
   - file: docs/guides/admission
+  - file: docs/guides/extension-servers
 - caption: Checking CRDs and manifests
   entries:
   - file: docs/guides/console
@@ -101,6 +102,7 @@ subtrees:
   - file: docs/reference/platforms
   - file: docs/reference/schemas
   - file: docs/reference/controllers
+  - file: docs/reference/extension-servers
   - file: docs/reference/simulation
   - file: docs/reference/programs
   - file: docs/reference/server
