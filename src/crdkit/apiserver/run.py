@@ -99,6 +99,7 @@ class Server:
         self._components = settings.components
         self._routes: Routes | None = None
         self._forwarder = Forwarder(settings.request_header)
+        self._front_proxy = FrontProxy(settings, self._publish_authentication_config)
         self._controllers: ControllerSet | ElectedControllers | None = None
         self._backend = AsyncExitStack()
 
@@ -150,6 +151,8 @@ class Server:
         # The token signing key is generated on first use, so it may be newer than the snapshot.
         keys = [entry for entry in self._cache.list(STORAGE_PREFIX).entries if entry not in snapshot.entries]
         await self._cache.roll_back([*snapshot.entries, *keys])
+        if self._tls is None:  # The front proxy's certificate is then published on first use too.
+            await self._front_proxy.publish()
         if snapshot.restore_components:
             snapshot.restore_components()
         await self._start_controllers()
@@ -171,9 +174,6 @@ class Server:
         authenticator = self._create_authenticator()
         rules = RuleResolver(self._cache)
         authorizer: Authorizer = RbacAuthorizer(rules) if settings.rbac else AlwaysAllow()
-        front_proxy = FrontProxy(settings, self._publish_authentication_config)
-        # A failed call of ours would make an APIService unavailable for the whole of a real cluster.
-        calls_extensions = not settings.shares_real_cluster
         caller: Caller = (http_caller := HttpCaller(settings.services, self._has_service, self._resolve))
         on_close(http_caller.close)
         if self._components:
@@ -184,9 +184,7 @@ class Server:
             controllers=settings.controllers,
             access_control=AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer)),
             conversion=ConverterFactory(self._wrap_caller(caller)),
-            extensions=ExtensionClient(settings.services, self._resolve, front_proxy.certificate)
-            if calls_extensions
-            else None,
+            extensions=self._extension_client(),
             options=settings.cluster,
         )
         self._crd_controllers = CRDControllers(self.registry)
@@ -196,11 +194,17 @@ class Server:
         if self._components:
             self._components.connect(tls.WILDCARD_HOSTS.get(ip, ip), port, settings.directory)
         if self._tls is not None:
-            await front_proxy.publish()
+            await self._front_proxy.publish()
         await self._start_controllers()
         on_close(self._stop_controllers)
         self._new_application = partial(self._build_application, authenticator, authorizer)
         self.application = self._new_application()
+
+    def _extension_client(self) -> ExtensionClient | None:
+        # A failed call of ours would make an APIService unavailable for the whole of a real cluster.
+        if self._settings.shares_real_cluster:
+            return None
+        return ExtensionClient(self._settings.services, self._resolve, self._front_proxy.certificate)
 
     async def _publish_authentication_config(self, client_ca_file: Path | None, config: RequestHeaderConfig) -> None:
         await publish_authentication_config(self._cache, self.registry.resource_of(CONFIG_MAP), client_ca_file, config)

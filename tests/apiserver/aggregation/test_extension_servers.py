@@ -106,6 +106,14 @@ def test_a_server_without_generated_certificates_publishes_one_for_the_first_api
         assert extension.last_request(API).peer == "front-proxy-client"
 
 
+def test_a_server_without_tls_still_publishes_its_certificate_after_a_reset(extension: ExtensionServer) -> None:
+    with Server(tls=False) as server:
+        register(server, extension)
+        published = server.request("GET", AUTHENTICATION).body["data"]
+        server.reset()
+        assert server.request("GET", AUTHENTICATION).body["data"] == published
+
+
 def test_identity_headers_count_for_nothing_by_default(server: Server) -> None:
     context = ssl.create_default_context(cafile=server.certificate_authority)
     context.load_cert_chain(server.certificate_authority.with_name("front-proxy-client.crt"))

@@ -81,7 +81,8 @@ def _flipped_gates(settings: dict[str, bool], kube: KubeVersion, reject: Callabl
         if name not in gates:
             reject(f"unrecognized feature gate: {name} (in Kubernetes {kube})")
         elif gates[name].locked and on != gates[name].default:
-            wanted, locked = ("true", "false") if on else ("false", "true")
+            wanted = str(on).lower()
+            locked = str(gates[name].default).lower()
             reject(f"cannot set feature gate {name} to {wanted}, feature is locked to {locked}")
         else:
             values[name] = on

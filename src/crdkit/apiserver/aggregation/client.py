@@ -85,7 +85,8 @@ class ExtensionClient:
         name = target.service.host
         try:
             parts = urlsplit(f"//{address}")
-            host, port = parts.hostname or "", parts.port or 0
+            host = parts.hostname or ""
+            port = parts.port or 0
             try:
                 return await http_client.open_exchange(asyncio.open_connection(host, port), context, name)
             except ssl.SSLCertVerificationError:

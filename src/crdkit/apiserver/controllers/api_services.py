@@ -179,7 +179,9 @@ class APIServiceController(Controller):
         """Return the condition for a Service that is missing or has no ready endpoints, or else None."""
         if self.registry.extensions and self.registry.extensions.services.find(service):
             return None  # As for a webhook, --service-resolver takes the place of the Service and its endpoints.
-        namespace, name, port = service.namespace, service.name, service.port
+        namespace = service.namespace
+        name = service.name
+        port = service.port
         subject = f"service/{name} in {quote(namespace)}"
         if (entry := self.cache.get(f"{_SERVICE.prefix}{namespace}/{name}")) is None:
             return _unavailable("ServiceNotFound", f"{subject} is not present")

@@ -36,9 +36,8 @@ async def proxy(kubelet: PodKubelet, request: HttpRequest, forwarder: Forwarder)
     prefix, path = _split_path(request.path)
     query = quote(request.raw_query, safe=string.punctuation) or urlencode(request.query, doseq=True)
     suffix = f"?{query}" if query else ""
-    if (
-        not path and request.method in ("GET", "HEAD") and not request.upgrade_protocol
-    ):  # so that a page's relative links work
+    if not path and request.method in ("GET", "HEAD") and not request.upgrade_protocol:
+        # A page's relative links work only with the final slash.
         return HttpResponse(b"", 301, content_type="", headers=[("Location", f"{prefix}/{suffix}")])
     address = f"{destination.pod['status'].get('podIP', '')}:{destination.port}"
     host = request.headers.get(b"host") or address

@@ -149,7 +149,8 @@ def review_rule_warnings(configuration: JsonObject) -> Iterator[str]:
     """Warn about each webhook rule without wildcards that names a review resource, for which no webhook is called."""
     for webhook, webhook_path in items(configuration, "webhooks", ROOT):
         for rule, path in items(webhook, "rules", webhook_path):
-            groups, resources = (dict.fromkeys(rule.get(name) or ()) for name in ("apiGroups", "resources"))
+            groups = dict.fromkeys(rule.get("apiGroups") or ())
+            resources = dict.fromkeys(rule.get("resources") or ())
             if "*" not in resources:
                 for review in _named_reviews(groups, resources):
                     yield f"{path}: {review} is excluded from admission webhooks; this rule will have no effect"
