@@ -87,15 +87,6 @@ def _needs_node_setup(pod: JsonObject) -> bool:
     )
 
 
-def _admits_connections(configuration: JsonObject) -> bool:
-    rules = [rule for webhook in configuration.get("webhooks", ()) for rule in webhook.get("rules", ())]
-    rules += configuration.get("spec", {}).get("matchConstraints", {}).get("resourceRules", ())
-    return any(
-        {"CONNECT", "*"} & {*rule["operations"]} and {"pods/exec", "pods/portforward", "pods/*"} & {*rule["resources"]}
-        for rule in rules
-    )
-
-
 def _has_too_many_pods(workload: JsonObject) -> bool:
     wanted = max(workload["spec"].get(name, 0) for name in ("replicas", "completions", "parallelism"))
     return wanted > MAX_PODS and controller_of(workload).get("kind") != DEPLOYMENT.kind
@@ -183,15 +174,6 @@ GAPS: Final = (
         "the pod starts without its inline CSI volumes, unsafe sysctls or local security profiles",
         (POD,),
         _needs_node_setup,
-    ),
-    Gap(
-        "Admission of exec and port-forward",
-        "policies and webhooks do not see those requests",
-        tuple(
-            find_kind("admissionregistration.k8s.io/v1", kind)
-            for kind in ("ValidatingAdmissionPolicy", "ValidatingWebhookConfiguration")
-        ),
-        _admits_connections,
     ),
     Gap("A container's own restart policy", "that of the pod applies", (POD,), _has_restart_rules),
     Gap(

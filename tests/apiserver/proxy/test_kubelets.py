@@ -2,14 +2,24 @@
 
 from __future__ import annotations
 
+import base64
+import json
 from collections.abc import Iterator
 from contextlib import closing
+from pathlib import Path
 
 import pytest
 
 from crdkit.testing import Server, User
 from scripts.compat.client import Client
-from tests.support.apiserver.extension_server import ExtensionServer, echo_in_upper_case, extension_server
+from tests.support.apiserver.extension_server import (
+    SERVICE,
+    ExtensionServer,
+    Handler,
+    echo_in_upper_case,
+    extension_server,
+)
+from tests.support.simulation.programs import resource
 from tests.support.websocket import Frame, Opcode, WebSocketClient
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -101,3 +111,24 @@ def test_exec_over_a_websocket_needs_the_permission_to_create(server: Server) ->
     server.apply(rbac | {"kind": "RoleBinding", "roleRef": {"kind": "Role", "name": "reader"}, "subjects": subjects})
     with WebSocketClient(f"{server.url}{PODS}/real/exec?command=a&stdout=1", "reader") as client:
         assert (client.status, b"cannot create resource" in client.body()) == (403, True)
+
+
+def test_a_connection_whose_options_a_webhook_changes_is_rejected(tmp_path: Path) -> None:
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CONNECT"], "resources": ["pods/exec"]}
+
+    def replace_command(handler: Handler) -> None:
+        review = json.loads(handler.record().body)
+        patch = base64.b64encode(b'[{"op": "replace", "path": "/command", "value": ["true"]}]').decode()
+        response = {"uid": review["request"]["uid"], "allowed": True, "patchType": "JSONPatch", "patch": patch}
+        handler.respond(200, review | {"response": response})
+
+    with Server(controllers=False) as server, extension_server(tmp_path) as hook:
+        hook.routes["/"] = replace_command
+        spec = hook.api_service()["spec"]
+        webhook = {"name": "a.example.com", "rules": [rule], "sideEffects": "None", "admissionReviewVersions": ["v1"]}
+        webhook["clientConfig"] = {"service": spec["service"], "caBundle": spec["caBundle"]}
+        kind = "MutatingWebhookConfiguration"
+        server.apply([SERVICE, resource(kind, "a", "admissionregistration.k8s.io/v1", webhooks=[webhook])])
+        response = server.request("POST", f"{PODS}/a/exec?command=rm")
+    assert response.code == 500
+    assert response.body["message"].endswith("admission has made to the options of a connection")

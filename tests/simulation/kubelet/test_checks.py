@@ -136,10 +136,3 @@ def test_volume_stays_in_the_topologies_of_its_class(cluster: Server) -> None:
     create(cluster, "v1", "PersistentVolumeClaim", "data", spec=CLAIM | {"storageClassName": "zonal"})
     start(cluster, "Pod/web", MOUNTED)
     assert conditions(cluster, "Pod/web") == {"PodScheduled": "False/Unschedulable"}
-
-
-def test_policy_for_exec(cluster: Server) -> None:
-    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CONNECT"], "resources": ["pods/exec"]}
-    spec = {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "false"}]}
-    create(cluster, "admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", "no-exec", spec=spec)
-    assert features(cluster) == ["Admission of exec and port-forward"]

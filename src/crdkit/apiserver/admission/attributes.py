@@ -15,6 +15,7 @@ from crdkit.apiserver.managedfields.typed.schema import Type
 CREATE: Final = "CREATE"
 UPDATE: Final = "UPDATE"
 DELETE: Final = "DELETE"
+CONNECT: Final = "CONNECT"
 
 
 class GroupVersionKind(NamedTuple):
@@ -97,7 +98,7 @@ class Attributes:
     subresource: str
     obj: JsonObject | None
     old: JsonObject | None
-    options: JsonObject
+    options: JsonObject | None
     dry_run: bool
     user: User
     warnings: list[str] = field(default_factory=list)

@@ -10,7 +10,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.admission.attributes import Attributes, EquivalentResource
+from crdkit.apiserver.admission.attributes import CONNECT, Attributes, EquivalentResource
 from crdkit.apiserver.admission.namespaces import Namespaces
 
 _ONLY_STRINGS: Final = frozenset({str})
@@ -106,8 +106,11 @@ def _selectors_match(criteria: JsonObject, attributes: Attributes, namespaces: N
     For the objectSelector, it is enough that either the new or the old object matches.
     """
     selector = criteria["objectSelector"]
-    if not _is_empty(selector) and not object_selector_matches(selector, object_labels(attributes.obj, attributes.old)):
-        return False
+    if not _is_empty(selector):
+        # The options of a connection have no metadata, so not even DoesNotExist matches them.
+        labels = [] if attributes.operation == CONNECT else object_labels(attributes.obj, attributes.old)
+        if not object_selector_matches(selector, labels):
+            return False
     selector = criteria["namespaceSelector"]
     if _is_empty(selector) or not (attributes.namespace or attributes.is_namespace_resource):
         return True

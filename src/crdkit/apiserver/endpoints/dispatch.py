@@ -49,6 +49,7 @@ class Dispatcher:
         # A log is plain text, but kube-apiserver negotiates as for an object, and so rejects Accept: text/plain.
         if api_request.subresource in STREAMING_SUBRESOURCES and api_request.subresource != "log":
             media = Media()
+            api_request.path = request.path
         else:
             media = self._negotiate(request, api_request, payload)
             api_request.response_format = media.response_format

@@ -72,6 +72,8 @@ class Request:
     """Collects the audit annotations that admission adds."""
     audit_bodies: dict[str, bytes | ChunkedBody] | None = field(default=None, kw_only=True)
     """Collects the decoded object as JSON under ``requestObject``, if the audit log wants it."""
+    path: str = field(default="", kw_only=True)
+    """The decoded URL path. It is set only for a connection, such as one through the proxy subresource."""
     content_type: str = ""
     body: bytes = b""
     response_format: ResponseFormat = OBJECT_FORMAT

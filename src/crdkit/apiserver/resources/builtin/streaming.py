@@ -62,12 +62,17 @@ async def reject_connection(store: Store, endpoint: Endpoint, request: Request) 
     """Reject an attach, exec, log, portforward or proxy request with `StatusError` (501).
 
     The middleware that can reach a kubelet or a simulated pod takes over from there.
-    Cases that kube-apiserver handles without contacting a node get its usual response instead: 404 for a missing
-    object, 400 for an unknown container, 422 for invalid log options, or 204 for the log of an unscheduled pod.
+    Cases that kube-apiserver handles without contacting a node get its usual response instead: a denial by
+    admission, 404 for a missing object, 400 for an unknown container, 422 for invalid log options, or 204 for the log
+    of an unscheduled pod.
     """
     info, name = endpoint.resource.info, request.name
     if endpoint.subresource == "log":
         log_options(request.query, name, store.kube)
+    else:
+        from crdkit.apiserver.resources.builtin.connect_admission import admit_connection  # noqa: PLC0415 (rarely used)
+
+        await admit_connection(store.admission.dynamic, request)
     if endpoint.subresource == "proxy":
         parts = name.split(":")  # name, name:port or scheme:name:port
         name = parts[-2] if len(parts) > 1 else name
