@@ -7,6 +7,7 @@ import itertools
 import json
 import ssl
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -24,6 +25,7 @@ from tests.support.apiserver.extension_server import (
     API,
     API_SERVICES,
     GROUP,
+    RESOURCES,
     SERVICE,
     ExtensionServer,
     Handler,
@@ -67,11 +69,11 @@ def versions(server: Server) -> Any:
     return next((item["versions"] for item in items if item["metadata"]["name"] == GROUP), None)
 
 
-def send(server: Server, path: str, **headers: str) -> closing[http.client.HTTPSConnection]:
+def send(server: Server, path: str, body: bytes | None = None, **headers: str) -> closing[http.client.HTTPSConnection]:
     """Send a GET request, and return its connection without reading the response."""
     context = ssl.create_default_context(cafile=server.certificate_authority)
     connection = http.client.HTTPSConnection(urlsplit(server.url).netloc, context=context, timeout=TIMEOUT)
-    connection.request("GET", path, headers={"Authorization": f"Bearer {server.token}", **headers})
+    connection.request("GET", path, body, {"Authorization": f"Bearer {server.token}", **headers})
     return closing(connection)
 
 
@@ -224,7 +226,16 @@ def test_aggregated_discovery_is_taken_only_for_the_own_api(server: Server, exte
     assert server.list("deployments") == []
 
 
-@pytest.mark.parametrize("body", [b"{", b"[]", b'{"resources": [{"name": 1}]}', b'{"resources": [{"verbs": {}}]}'])
+@pytest.mark.parametrize(
+    "body",
+    [
+        b"{",
+        b"[]",
+        b'{"resources": [{"name": 1}]}',
+        b'{"resources": [{"verbs": {}}]}',
+        pytest.param(b'{"resources": [{}%b]}' % (100_000 * b",{}"), id="too-many"),
+    ],
+)
 def test_a_malformed_discovery_document_is_stale(server: Server, extension: ExtensionServer, body: bytes) -> None:
     extension.routes[API] = lambda handler: handler.respond(200, body)
     register(server, extension)
@@ -234,7 +245,7 @@ def test_a_malformed_discovery_document_is_stale(server: Server, extension: Exte
 def test_an_endless_discovery_document_is_cut_off(server: Server, extension: ExtensionServer) -> None:
     extension.routes[API] = lambda handler: handler.stream(itertools.repeat(bytes(65536)))
     server.apply([SERVICE, extension.api_service()])
-    assert condition(server)["message"].endswith("the response is larger than 3145728 bytes")
+    assert condition(server)["message"].endswith("the response is larger than 16777216 bytes")
 
 
 def test_a_server_that_hangs_holds_up_nobody(
@@ -258,6 +269,40 @@ def test_a_server_that_hangs_holds_up_nobody(
         server.patch("Service", "kites", {"metadata": {"labels": {"check": "again"}}})
         wait_until(lambda: condition(server)["message"].endswith("context deadline exceeded"))
         extension.stopping.set()
+
+
+@pytest.mark.parametrize("body", [None, b"{}"])
+def test_a_request_is_cancelled_when_its_client_leaves(
+    server: Server, extension: ExtensionServer, body: bytes | None
+) -> None:
+    register(server, extension)
+
+    def hang(handler: Handler) -> None:
+        extension.finished.put(handler.record().body)
+        try:
+            handler.rfile.read()
+        finally:
+            extension.finished.put("closed")
+
+    extension.routes[f"{API}/kites"] = hang
+    with send(server, f"{API}/kites", body=body):
+        assert extension.finished.get(timeout=TIMEOUT) == (body or b"")
+    assert extension.finished.get(timeout=TIMEOUT) == "closed"
+
+
+def test_a_second_location_does_not_hide_a_redirect(server: Server, extension: ExtensionServer) -> None:
+    register(server, extension)
+    response = b"HTTP/1.1 302 Found\r\nLocation: http://example.com/\r\nLocation:\r\nContent-Length: 0\r\n\r\n"
+    extension.routes[f"{API}/moved"] = lambda handler: handler.wfile.write(response)
+    assert server.request("GET", f"{API}/moved").code == 502
+
+
+def test_a_condition_that_a_client_writes_is_corrected(server: Server, extension: ExtensionServer) -> None:
+    server.apply(extension.api_service())
+    forged = condition(server) | {"status": "True", "reason": "Passed"}
+    api_service = server.get("APIService", NAME) | {"status": {"conditions": [forged]}}
+    assert server.request("PUT", f"{API_SERVICES}/{NAME}/status", api_service).code == 200
+    wait_until(lambda: condition(server)["reason"] == "ServiceNotFound")
 
 
 def test_an_endless_response_is_read_only_as_fast_as_the_client_reads(
@@ -343,6 +388,26 @@ def test_a_namespace_stays_while_the_extension_fails_to_delete(server: Server, e
     server.wait_for("Namespace", "team", "NamespaceDeletionContentFailure")
     extension.routes.clear()
     server.wait_for_deletion("Namespace", "team")
+
+
+def test_a_namespace_waits_for_an_api_that_recovers_during_its_deletion(
+    server: Server, extension: ExtensionServer, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    other = "/apis/other.example.com/v1"
+    register(server, extension)
+    server.apply([extension.api_service(group="other.example.com"), resource("Namespace", "team")])
+
+    def recover(handler: Handler) -> None:
+        extension.routes[other] = lambda handler: handler.respond(200, {"resources": RESOURCES})
+        server.wait_for("APIService", "v1.other.example.com", "Available")
+        monkeypatch.setattr(extension_client, "DISCOVERY_SECONDS", 0.5)
+        time.sleep(0.6)  # Deletion may take longer than discovery.
+        handler.respond(200, {"items": []})
+
+    extension.routes[f"{API}/namespaces/team/kites"] = recover
+    server.delete("Namespace", "team")
+    server.wait_for_deletion("Namespace", "team")
+    assert extension.last_request(f"{other}/namespaces/team/kites").method == "GET"
 
 
 def test_a_simulated_pod_causes_one_warning(extension: ExtensionServer, caplog: pytest.LogCaptureFixture) -> None:

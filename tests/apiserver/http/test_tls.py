@@ -56,6 +56,15 @@ def test_invalid_certificate_is_replaced(tmp_path: Path, name: str, damage: str)
     assert load_ca(tmp_path / "ours") == replacement
 
 
+def test_another_host_keeps_the_front_proxy_that_a_running_server_has_published(tmp_path: Path) -> None:
+    files = [tmp_path / name for name in ("front-proxy-ca.crt", "front-proxy-client.crt", "ca.crt")]
+    GeneratedCertificate(tmp_path, "127.0.0.1").load()
+    before = {file: file.read_bytes() for file in files}
+    GeneratedCertificate(tmp_path, "127.0.0.2").load()
+    assert [file.read_bytes() == before[file] for file in files] == [True, True, False]
+    assert files[1].stat().st_mode & 0o777 == 0o600
+
+
 def load_ca(directory: Path) -> bytes:
     certificate = GeneratedCertificate(directory, "127.0.0.1")
     certificate.prepare()

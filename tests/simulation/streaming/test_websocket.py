@@ -244,9 +244,8 @@ def test_upgrade_must_be_a_connection_option(web: Server) -> None:
         assert (client.status, json.loads(client.body())["message"]) == (400, "Upgrade request required")
 
 
-@pytest.mark.parametrize("path", ["attach?stdout=1", "proxy/"])
-def test_upgrade_that_is_not_simulated_is_rejected(web: Server, path: str) -> None:
-    with connect(web, path, V4) as client:
+def test_upgrade_that_is_not_simulated_is_rejected(web: Server) -> None:
+    with connect(web, "attach?stdout=1", V4) as client:
         assert client.status == 501
     assert len(web.simulation.gaps()) == 1
 

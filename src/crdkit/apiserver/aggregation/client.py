@@ -25,7 +25,7 @@ from crdkit.apiserver.webhooks.services import ServiceResolver
 DISCOVERY_SECONDS: Final = 5.0
 """The time that an extension API server has to return a discovery document, as with kube-apiserver."""
 DEADLINE_EXCEEDED: Final = "context deadline exceeded"
-_MAX_DOCUMENT_BYTES: Final = 3 * 1024 * 1024
+_MAX_DOCUMENT_BYTES: Final = 16 * 1024 * 1024
 _TLS_CACHE_BYTES: Final = 16 * 1024 * 1024
 
 
@@ -111,10 +111,11 @@ class ExtensionClient:
         *,
         accept: str = "application/json",
         body: JsonObject | None = None,
+        seconds: float | None = None,
     ) -> ExtensionResponse:
         """Send a request of the server's own on behalf of ``user``. Raises `ExtensionError`.
 
-        The response must be small, and arrive within `DISCOVERY_SECONDS`.
+        The response must have at most 16 MiB, and arrive within ``seconds``, or else `DISCOVERY_SECONDS`.
         """
         address = await self.address(target.service)
         if address is None:
@@ -126,7 +127,7 @@ class ExtensionClient:
         await http_client.load()
         await self._tls_context(None)
         try:
-            async with asyncio.timeout(DISCOVERY_SECONDS):
+            async with asyncio.timeout(seconds or DISCOVERY_SECONDS):
                 with closing(await self.connect(target, address)) as exchange:
                     await exchange.send(method, path, headers, b"" if body is None else json.encode(body))
                     content = await exchange.read_all(_MAX_DOCUMENT_BYTES)

@@ -20,6 +20,8 @@ AGGREGATOR: Final = User("system:kube-aggregator", (MASTERS,))
 _OPENAPI_USER: Final = User("system:aggregator")
 _AGGREGATED_KIND: Final = "as=APIGroupDiscoveryList"
 _ACCEPT_AGGREGATED: Final = f"application/json;g=apidiscovery.k8s.io;v=v2;{_AGGREGATED_KIND}"
+_MAX_OBJECTS: Final = 100_000
+"""The limit on the JSON objects in a document. Decoding fills in their fields, so even empty ones take much memory."""
 _NO_KIND: Final = {"group": "", "version": "", "kind": ""}
 
 
@@ -46,6 +48,8 @@ async def decode_response(response: ExtensionResponse, type_name: str, kube: Kub
     """
     if response.status != 200:
         raise ExtensionError(f"the server responded with the status {response.status}")
+    if response.body.count(b"{") > _MAX_OBJECTS:
+        raise ExtensionError(f"the response has more than {_MAX_OBJECTS} JSON objects")
     try:
         decoded = await run_in_thread(lambda: decode(type_name, json.decode(response.body), kube=kube))
     except (JsonError, DecodeError, RecursionError) as error:
@@ -90,7 +94,8 @@ async def _openapi_urls(client: ExtensionClient, api: RemoteAPI) -> dict[str, st
     """Return the entries of the server's OpenAPI v3 index for an API's own group and version, if it has an index."""
     try:
         response = await client.request(api.target, "GET", "/openapi/v3", _OPENAPI_USER)
-        index = await run_in_thread(json.decode, response.body) if response.status == 200 else None
+        is_usable = response.status == 200 and response.body.count(b"{") <= _MAX_OBJECTS
+        index = await run_in_thread(json.decode, response.body) if is_usable else None
     except (ExtensionError, JsonError, RecursionError):
         return {}  # As on a cluster, an API works without OpenAPI.
     urls = {}

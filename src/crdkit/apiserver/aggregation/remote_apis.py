@@ -52,6 +52,8 @@ class RemoteAPI(NamedTuple):
     """False if a real cluster would call the Service, but nothing that crdkit can call stands behind it."""
     discovered: Discovered | None = None
     """The result of the last attempt at discovery, or None if that has failed or has not been made."""
+    message: str = ""
+    """The message of the Available condition."""
 
     @property
     def name(self) -> str:
@@ -135,6 +137,7 @@ class RemoteAPIs:
             _target(spec),
             is_available=condition.get("status") == "True",
             has_address=condition.get("reason") != NOT_PROXIED,
+            message=condition.get("message", ""),
         )
         if old and old.target == api.target:
             api = api._replace(has_address=old.has_address, discovered=old.discovered)

@@ -75,9 +75,13 @@ class APIServiceController(Controller):
 
     @override
     def on_event(self, event: Event) -> None:
-        is_settled = b'"service"' not in event.value and b'"reason":"Local"' in event.value
-        if not is_settled and not _is_result_of_check(event):
-            self.queue.add(event.key.removeprefix(self.prefix))
+        if b'"service"' not in event.value and b'"reason":"Local"' in event.value:
+            return
+        name = event.key.removeprefix(self.prefix)
+        if not _is_result_of_check(event):
+            self.queue.add(name)
+        elif not self.cache.shared:  # A client may have written that condition. Otherwise another server may have.
+            self.queue.add_after(name, FIRST_RETRY_SECONDS)
 
     def _on_backend_event(self, event: Event) -> None:
         for name, api in self._apis.by_name.items():
@@ -206,7 +210,7 @@ class APIServiceController(Controller):
 def _is_result_of_check(event: Event) -> bool:
     """Return whether a write to an APIService has only changed its condition to the result of a call.
 
-    Reacting to that would make two servers with different results call the Service without pause.
+    Reacting to that at once would call a Service without pause if its results keep changing.
     """
     if event.previous is None or not event.value:
         return False

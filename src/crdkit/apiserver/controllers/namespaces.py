@@ -18,6 +18,7 @@ from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import NAMESPACE, find_kind
 from crdkit.apiserver.aggregation.client import ExtensionError
+from crdkit.apiserver.aggregation.remote_apis import RemoteAPI
 from crdkit.apiserver.controllers.client import controller_user
 from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.controllers.remote_content import RemoteCollection, deletable_resources
@@ -133,17 +134,17 @@ class NamespaceController(Controller):
         if key not in self._terminating:
             return
         self._terminating[key] = True
-        remaining = await self._delete_content(key)
-        remaining.undiscovered = sorted(
-            api.api_version for api in self.registry.remote_apis.listed() if not api.discovered
-        )
+        # An API that is discovered only during this pass has not been asked, and so still counts as undiscovered.
+        apis = self.registry.remote_apis.listed()
+        remaining = await self._delete_content(key, apis)
+        remaining.undiscovered = sorted(api.api_version for api in apis if not api.discovered)
         await self._update(key, "status", lambda old: with_conditions(old, *conditions(remaining), now=time.now()))
         if remaining.errors or remaining.undiscovered or remaining.is_remote:
             self.queue.add_after(key, RETRY_SECONDS)
         elif not remaining.objects and not remaining.waits_for_pods:
             await self._update(key, "finalize", _without_finalizer)
 
-    async def _delete_content(self, name: str) -> RemainingContent:
+    async def _delete_content(self, name: str, apis: list[RemoteAPI]) -> RemainingContent:
         """Delete the pods in a namespace and, once they are gone, everything else (KEP-5080)."""
         remaining, pods = RemainingContent(), self.registry.resource_of(_POD)
         await self._delete_collection(pods, name, remaining)
@@ -154,13 +155,13 @@ class NamespaceController(Controller):
                 break
             if resource is not pods:
                 await self._delete_collection(resource, name, remaining)
-        await self._delete_remote_content(name, remaining)
+        await self._delete_remote_content(name, apis, remaining)
         return remaining
 
-    async def _delete_remote_content(self, name: str, remaining: RemainingContent) -> None:
+    async def _delete_remote_content(self, name: str, apis: list[RemoteAPI], remaining: RemainingContent) -> None:
         """Delete a namespace's objects on extension API servers, and add errors and what is left to ``remaining``."""
         client = self.registry.extensions
-        for resource in deletable_resources(self.registry.remote_apis.listed()):
+        for resource in deletable_resources(apis):
             if client is None or not self._terminating.get(name):
                 return
             group_resource = f"{resource.plural}.{resource.api.group}"

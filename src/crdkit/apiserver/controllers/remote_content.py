@@ -16,6 +16,7 @@ from crdkit.apiserver.auth.user import User
 _DELETE_OPTIONS: Final = {"kind": "DeleteOptions", "apiVersion": "v1", "propagationPolicy": "Background"}
 _ACCEPT_METADATA: Final = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 _PAGE_SIZE: Final = 250
+_REQUEST_SECONDS: Final = 60.0
 _NOT_SERVED: Final = (404, 405)
 
 
@@ -61,7 +62,9 @@ class RemoteCollection:
     async def _delete(self, path: str) -> bool:
         """Send a DELETE request, and return False if the server has no such path or does not allow the method."""
         target = self._resource.api.target
-        response = await self._client.request(target, "DELETE", path, self._user, body=_DELETE_OPTIONS)
+        response = await self._client.request(
+            target, "DELETE", path, self._user, body=_DELETE_OPTIONS, seconds=_REQUEST_SECONDS
+        )
         if response.status >= 300 and response.status not in _NOT_SERVED:
             raise ExtensionError(f"the server responded with the status {response.status}")
         return response.status < 300
@@ -71,7 +74,7 @@ class RemoteCollection:
             return []
         path = f"{self._path}?limit={_PAGE_SIZE}"
         response = await self._client.request(
-            self._resource.api.target, "GET", path, self._user, accept=_ACCEPT_METADATA
+            self._resource.api.target, "GET", path, self._user, accept=_ACCEPT_METADATA, seconds=_REQUEST_SECONDS
         )
         if response.status in _NOT_SERVED:
             return []

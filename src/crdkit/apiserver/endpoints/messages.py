@@ -138,6 +138,12 @@ class HttpRequest:
             if chunk:
                 yield chunk
 
+    async def wait_for_disconnect(self) -> None:
+        """Wait until the client closes its connection, and discard what `body_chunks` has left of the body."""
+        assert not isinstance(self.body, bytes)
+        while (await self.body())["type"] != "http.disconnect":
+            pass
+
 
 async def _receive_chunk(receive: Callable[[], Awaitable[Mapping[str, Any]]]) -> tuple[bytes, bool]:
     """Return the next part of a request's body, and whether more follows."""

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from cryptography import x509
+from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
@@ -43,6 +44,7 @@ def generate(directory: Path, hosts: Sequence[str]) -> None:
     staging = Path(tempfile.mkdtemp(prefix=f".{directory.name}-", dir=directory.parent))
     try:
         _issue(staging, hosts)
+        _keep_front_proxy(directory, staging)
         shutil.rmtree(directory, ignore_errors=True)
         try:
             staging.rename(directory)
@@ -66,6 +68,19 @@ def _issue(directory: Path, hosts: Sequence[str]) -> None:
         [x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH])],
     )
     write_private(directory / HOSTS_FILE, json.dumps(hosts).encode())
+
+
+def _keep_front_proxy(directory: Path, staging: Path) -> None:
+    """Copy a valid certificate of the front proxy to ``staging``, since a running server may have published its CA."""
+    try:
+        ca = x509.load_pem_x509_certificate((directory / FRONT_PROXY_CA_FILE).read_bytes())
+        certificate = x509.load_pem_x509_certificate((directory / FRONT_PROXY_CERTIFICATE_FILE).read_bytes())
+        certificate.verify_directly_issued_by(ca)
+    except (OSError, ValueError, TypeError, InvalidSignature):
+        return
+    if certificate.not_valid_before_utc < dt.datetime.now(dt.UTC) < certificate.not_valid_after_utc:
+        for name in (FRONT_PROXY_CA_FILE, FRONT_PROXY_CERTIFICATE_FILE):
+            shutil.copy(directory / name, staging / name)
 
 
 def _issue_with_ca(

@@ -71,7 +71,7 @@ def _unreachable(request: HttpRequest, reason: str) -> PlainTextError:
 
 async def _without_redirect(response: HttpResponse) -> HttpResponse:
     """Replace a redirect with an error, since a client could follow it with its credentials (CVE-2022-3172)."""
-    if not 300 <= response.code < 400 or not dict(response.headers).get("location"):
+    if not 300 <= response.code < 400 or not any(name == "location" and value for name, value in response.headers):
         return response
     if isinstance(response.body, WatchStream):
         await response.body.aclose()

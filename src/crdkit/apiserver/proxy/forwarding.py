@@ -68,8 +68,7 @@ class Forwarder:
             headers = self._request_headers(request, added)
             if request.upgrade_protocol:
                 headers += [("Connection", "Upgrade"), ("Upgrade", request.headers.get(b"upgrade"))]
-            body = _request_body(request, headers)
-            await exchange.send(request.method, target, headers, body, keep_alive=bool(request.upgrade_protocol))
+            await _send(request, exchange, target, headers)
             response = await self.response(request, exchange)
             if isinstance(response.body, WatchStream):
                 cleanup.pop_all()
@@ -121,17 +120,39 @@ def _end_to_end(headers: Sequence[Header]) -> list[Header]:
     return [(name, value) for name, value in headers if name not in _HOP_BY_HOP and name not in named]
 
 
-def _request_body(request: HttpRequest, headers: list[Header]) -> bytes | AsyncIterator[bytes]:
-    """Return the body of a request, as a stream unless it has been read, and add the header that a stream needs."""
+async def _send(request: HttpRequest, exchange: Exchange, target: str, headers: list[Header]) -> None:
+    """Send a request and receive the headers of its response. The exchange is closed if the client leaves meanwhile."""
+    is_upgrade = bool(request.upgrade_protocol)
     if isinstance(request.body, bytes):
-        return request.body
+        await exchange.send(request.method, target, headers, request.body, keep_alive=is_upgrade)
+        return
+    has_sent_body = asyncio.Event()
+    body: bytes | AsyncIterator[bytes] = b""
     if request.headers.get(b"transfer-encoding"):
-        headers.append(("Transfer-Encoding", "chunked"))
+        headers = [*headers, ("Transfer-Encoding", "chunked")]
+        body = _streamed_body(request, has_sent_body)
     elif length := request.headers.get(b"content-length"):
-        headers.append(("Content-Length", length))
+        headers = [*headers, ("Content-Length", length)]
+        body = _streamed_body(request, has_sent_body)
     else:
-        return b""
-    return request.body_chunks()
+        has_sent_body.set()
+    monitor = asyncio.create_task(_close_on_disconnect(request, exchange, has_sent_body))
+    try:
+        await exchange.send(request.method, target, headers, body, keep_alive=is_upgrade)
+    finally:
+        monitor.cancel()
+
+
+async def _streamed_body(request: HttpRequest, has_ended: asyncio.Event) -> AsyncIterator[bytes]:
+    async for chunk in request.body_chunks():
+        yield chunk
+    has_ended.set()
+
+
+async def _close_on_disconnect(request: HttpRequest, exchange: Exchange, has_sent_body: asyncio.Event) -> None:
+    await has_sent_body.wait()
+    await request.wait_for_disconnect()
+    exchange.close()
 
 
 def _check_response(request: HttpRequest, exchange: Exchange) -> None:
@@ -139,6 +160,8 @@ def _check_response(request: HttpRequest, exchange: Exchange) -> None:
     status = exchange.status
     if status > 599:
         raise MalformedResponse(f"status code {status}")
+    if request.method == "CONNECT" and status < 300:
+        raise UnusableResponse("the method CONNECT cannot open a tunnel")
     if request.upgrade_protocol and status != _SWITCHING_PROTOCOLS and status < 400:
         raise UnusableResponse(f"invalid upgrade response: status code {status}")
     for name, value in exchange.headers:

@@ -134,9 +134,9 @@ def test_api_that_stays_unavailable_gets_a_warning(own_server: Server, monkeypat
     monkeypatch.setattr("crdkit.simulation.programs.startup.webhook_problems.MEDIUM_WAIT", 1)
     own_server.apply(extension_api(1))
     own_server.simulation.wait_until_ready()
-    assert any(
-        "the APIService v1.example.com is not available" in line for line in own_server.simulation.setup_warnings()
-    )
+    warnings = " ".join(own_server.simulation.setup_warnings())
+    assert "the APIService v1.example.com is not available" in warnings
+    assert 'service/hook in "default" is not listening on port 1' in warnings
 
 
 def test_program_that_never_rests_gets_a_warning(own_server: Server, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -81,8 +81,8 @@ def api_service_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
     for api in kubelet.registry.remote_apis.by_name.values():
         if not api.is_available and _is_served_by_program(kubelet, api.target.service):
             title = f"the APIService {api.name}"
-            remedy = f"For the cause, run: kubectl describe apiservice {api.name}"
-            yield Problem(paragraph(f"{title} is not available", [remedy]), MEDIUM_WAIT, is_fatal=False, subject=title)
+            text = paragraph(f"{title} is not available", [api.message or "It has not been checked yet."])
+            yield Problem(text, MEDIUM_WAIT, is_fatal=False, subject=title)
 
 
 def _webhooks(informers: Informers) -> Iterator[_Webhook]:
