@@ -35,8 +35,11 @@ class FrontProxy:
         is_configured = bool(settings.proxy_client_certificate or settings.request_header.client_ca_file)
         # The extension API servers of a real cluster must not begin to trust a certificate of ours.
         self._is_generated = not is_configured and not settings.shares_real_cluster
-        self._exists = isinstance(settings.certificate, GeneratedCertificate)
+        self._exists = False
         """Whether the generated certificate exists. It is generated together with the serving certificate."""
+        if isinstance(settings.certificate, GeneratedCertificate):
+            self._directory = settings.certificate.ca_file.parent
+            self._exists = True
 
     async def publish(self) -> None:
         """Publish the CAs that exist so far. The serving certificate must have been loaded."""
