@@ -32,7 +32,9 @@ def deletable_resources(apis: Iterable[RemoteAPI]) -> Iterator[RemoteResource]:
     """Yield each namespaced resource that supports deletion once, in the first of the ``apis`` that has it."""
     seen = set()
     for api in apis:
-        for resource in api.discovered.resources if api.discovered else ():
+        if api.discovered is None:
+            continue
+        for resource in api.discovered.resources:
             key = api.group, resource["resource"]
             verbs = resource["verbs"] or []
             if resource["scope"] == "Namespaced" and "delete" in verbs and key not in seen:
