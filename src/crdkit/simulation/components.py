@@ -52,6 +52,8 @@ class SimulatedComponents(ClusterComponents):
     @override
     async def resolve(self, service: Service) -> str | None:
         cluster = self.simulation.running
+        if cluster is None and self.simulation.programs:  # The programs are about to start, or have stopped.
+            raise LookupError(f'no endpoints available for service "{service.name}"')
         if cluster is None or cluster.programs is None:
             return None
         return await cluster.programs.resolve(service)
