@@ -15,6 +15,8 @@ from typing import Any
 import psutil
 import pytest
 
+from crdkit.simulation.supervision import messages
+from crdkit.simulation.supervision.isolation import helper_command
 from crdkit.simulation.supervision.runtime import KILLED, PrivateNetwork, Runtime
 from crdkit.simulation.supervision.specs import ContainerSpec, Mount
 from tests.support.programs import require_user_namespaces
@@ -202,3 +204,13 @@ async def test_pods_reach_each_other_and_nothing_else(
         with pytest.raises(ConnectionRefusedError):
             await network.connect(address, 80)
     await other.close()
+
+
+def test_runtime_exits_quietly_if_crdkit_stops_while_it_starts() -> None:
+    require_user_namespaces()
+    ours, theirs = messages.new_channel()
+    ours.close()
+    with theirs:
+        command = helper_command("linux.runtime_process", str(theirs.fileno()), "")
+        result = subprocess.run(command, pass_fds=[theirs.fileno()], capture_output=True, text=True, check=False)
+    assert (result.returncode, result.stderr) == (0, "")

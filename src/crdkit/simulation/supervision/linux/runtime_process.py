@@ -39,7 +39,8 @@ def main(descriptor: str, temporary: str) -> int:
         except OSError as error:
             _report_error(channel, error)
             return 2
-        messages.send(channel, {})
+        with contextlib.suppress(ConnectionError):  # crdkit has already stopped, which also ends the loop.
+            messages.send(channel, {})
         while request := messages.receive(channel):
             reply, *attached = request.descriptors
             with socket.socket(fileno=reply) as responses:
