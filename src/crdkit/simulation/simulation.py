@@ -32,7 +32,8 @@ from crdkit.simulation.gaps import GapReporter, gap_reporters
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.kubelet import provisioners
 from crdkit.simulation.kubelet.behavior import parse_behavior
-from crdkit.simulation.kubelet.kubelet import NODE_NAME, NodeKubelet, PodKubelet
+from crdkit.simulation.kubelet.kubelet import PodKubelet
+from crdkit.simulation.kubelet.nodes import NODE_NAME, NodeKubelet
 from crdkit.simulation.kubelet.script import ExecHandler, LogEntry, PodMatcher, Script
 from crdkit.simulation.objects import NODE
 from crdkit.simulation.programs.options import Programs, split_pattern

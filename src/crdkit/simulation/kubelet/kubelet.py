@@ -1,4 +1,4 @@
-"""The kubelet of every Node, which reports the status of Nodes and pods without running anything."""
+"""The kubelet of every Node, which reports the status of pods without running anything."""
 
 from __future__ import annotations
 
@@ -12,173 +12,36 @@ from typing import Final, TypeAlias
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt, json
-from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, LEASE, NAMESPACE, SECRET
-from crdkit.apiserver.auth.user import AUTHENTICATED, User
-from crdkit.apiserver.controllers.events import reference
+from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, SECRET
+from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet import checks, pod_status
-from crdkit.simulation.kubelet.behavior import ANNOTATION, Behavior, parse_behavior
-from crdkit.simulation.kubelet.pod_status import Container, Reference, State, WaitingReason, containers_of, deadline
-from crdkit.simulation.kubelet.script import ExecHandler, LogEntry, Script
+from crdkit.simulation.kubelet.behavior import Behavior
+from crdkit.simulation.kubelet.containers import Container, State, WaitingReason, containers_of
+from crdkit.simulation.kubelet.machine import DEFAULT_BEHAVIOR, Machine
+from crdkit.simulation.kubelet.nodes import NODE_NAME, node_user
+from crdkit.simulation.kubelet.pod_status import Reference, deadline
+from crdkit.simulation.kubelet.script import ExecHandler, LogEntry
 from crdkit.simulation.objects import (
     CLAIM,
-    DEPLOYMENT,
     NODE,
     POD,
-    WORKLOADS,
-    annotations_of,
     claims_of,
-    condition_of,
     is_deleted,
-    labels_of,
     name_of,
     namespace_of,
     seconds_of,
-    timestamp_of,
     uid_of,
-    with_condition,
 )
-from crdkit.simulation.reconciler import Environment, Reconciler
-from crdkit.simulation.recorder import INVALID_ANNOTATION, NOT_SIMULATED
+from crdkit.simulation.recorder import NOT_SIMULATED
 
-NODE_NAME: Final = "crdkit"
-_CAPACITY: Final = {"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti", "pods": "1000"}
 # Operators dial these addresses, so they are in a reserved range (RFC 1112) where no real machine is.
-_NODE_NETWORK: Final = IPv4Network("240.1.0.0/16")
 _POD_NETWORK: Final = IPv4Network("240.128.0.0/9")
-_KUBELET_PORT: Final = 10250
-_LEASE_SECONDS: Final = 40
-_DEFAULT: Final = Behavior()
-_HEALTHY: Final = {
-    "MemoryPressure": "KubeletHasSufficientMemory",
-    "DiskPressure": "KubeletHasNoDiskPressure",
-    "PIDPressure": "KubeletHasSufficientPID",
-}
 _Decode: TypeAlias = Callable[[bytes], JsonObject]
-
-
-class Machine(Reconciler):
-    """The base class of the controllers that stand in for machines and read the ``crdkit/simulate`` annotation."""
-
-    def __init__(self, environment: Environment, script: Script) -> None:
-        self.script = script
-        super().__init__(environment)
-        for kind in (NAMESPACE, *WORKLOADS) if self.kind.namespaced else ():
-            self.informers[kind].handlers.append(self._on_parent_change)
-
-    def _on_parent_change(self, old: JsonObject | None, new: JsonObject | None) -> None:
-        if (parent := new or old) and annotations_of(old or {}).get(ANNOTATION) != annotations_of(new or {}).get(
-            ANNOTATION
-        ):
-            self.queue.add(*map(self.key_of, self.objects.in_namespace(namespace_of(parent) or name_of(parent))))
-
-    def behavior(self, obj: JsonObject, rules: Sequence[Behavior] = ()) -> Behavior:
-        """Return how an object behaves, by its annotation, its workloads', the first of ``rules`` or its namespace's.
-
-        An invalid annotation is reported in an Event, and counts as ``pending``.
-        """
-        sources = [obj]
-        while len(sources) < 3 and (owner := self.informers.controller(sources[-1], WORKLOADS)):
-            sources.append(owner)
-        if len(sources) == 3 and sources[2]["kind"] == DEPLOYMENT.kind:
-            del sources[1]  # A ReplicaSet keeps the annotations that its Deployment no longer has.
-        value = next(filter(None, (annotations_of(source).get(ANNOTATION) for source in sources)), None)
-        if value is None and rules:
-            return rules[0]
-        value = value or annotations_of(self.informers[NAMESPACE].get("", namespace_of(obj)) or {}).get(ANNOTATION)
-        try:
-            return parse_behavior(value) if value else _DEFAULT
-        except ValueError as error:
-            self.warn(obj, INVALID_ANNOTATION, f"{ANNOTATION}: {error}")
-            return Behavior("pending")
-
-
-def _node_user(name: str) -> User:
-    return User(f"system:node:{name}", ("system:nodes", AUTHENTICATED))
-
-
-class NodeKubelet(Machine):
-    """Registers the first Node, reports the status of every Node, and renews their Leases."""
-
-    kind, component, field_manager = NODE, "kubelet", "kubelet"
-
-    @override
-    def user(self, obj: JsonObject) -> User:
-        return _node_user(name_of(obj))
-
-    @override
-    async def start(self) -> None:
-        await super().start()
-        self._is_registered = self.objects.get("", NODE_NAME) is not None
-        self.queue.add(self.objects.key("", NODE_NAME))
-
-    @override
-    async def sync_absent(self, key: str) -> None:
-        if not self._is_registered and key == self.objects.key("", NODE_NAME):
-            labels = {"kubernetes.io/hostname": NODE_NAME, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"}
-            await self.create(NODE, {"metadata": {"name": NODE_NAME, "labels": labels}})
-            self._is_registered = True
-
-    @override
-    async def sync_object(self, obj: JsonObject) -> None:
-        outcome = self.behavior(obj).outcome
-        if outcome != "manual":
-            await self._report_status(obj, outcome)
-            await self._renew_lease(obj)
-
-    async def _report_status(self, node: JsonObject, outcome: str) -> None:
-        now = self.clock.now()
-        status = self._described(node)
-        is_ready = outcome in ("succeed", "running")
-        conditions = {name: (False, reason) for name, reason in _HEALTHY.items() if not condition_of(status, name)}
-        if condition_of(status, "Ready").get("status") != str(is_ready):
-            conditions["Ready"] = is_ready, "KubeletReady" if is_ready else "KubeletNotReady"
-        for name, (value, reason) in conditions.items():
-            status = with_condition(status, name, value, now, reason=reason, lastHeartbeatTime=timestamp_of(now))
-        await self.update_status(NODE, node, status)
-
-    def _described(self, node: JsonObject) -> JsonObject:
-        """Return the status of a Node, with defaults for its capacity, port, addresses and system."""
-        status: JsonObject = dict(node["status"])
-        status["capacity"] = _CAPACITY | status.get("capacity", {})
-        status["allocatable"] = status["capacity"] | status.get("allocatable", {})
-        if not status.get("daemonEndpoints", {}).get("kubeletEndpoint", {}).get("Port"):
-            status["daemonEndpoints"] = {"kubeletEndpoint": {"Port": _KUBELET_PORT}}
-        if "addresses" not in status:
-            # No two objects share a resourceVersion, so that addresses need no allocator.
-            address = str(
-                _NODE_NETWORK[int(node["metadata"]["resourceVersion"]) % (_NODE_NETWORK.num_addresses - 2) + 1]
-            )
-            status["addresses"] = [
-                {"type": "InternalIP", "address": address},
-                {"type": "Hostname", "address": name_of(node)},
-            ]
-        system = {
-            "architecture": labels_of(node).get("kubernetes.io/arch", "amd64"),
-            "operatingSystem": labels_of(node).get("kubernetes.io/os", "linux"),
-            "kubeletVersion": self.registry.kube.git_version,
-            "containerRuntimeVersion": "crdkit://1",
-            "kernelVersion": "6.0.0",
-            "osImage": "crdkit",
-            **dict.fromkeys(("machineID", "systemUUID", "bootID"), uid_of(node)),
-        }
-        return status | {
-            "nodeInfo": system | {name: value for name, value in status.get("nodeInfo", {}).items() if value}
-        }
-
-    async def _renew_lease(self, node: JsonObject) -> None:
-        self.queue.add_after(self.key_of(node), _LEASE_SECONDS / 4)
-        metadata = {"name": name_of(node), "namespace": "kube-node-lease", "ownerReferences": [reference(node)]}
-        renewed = time.now().replace("Z", ".000000Z")
-        spec = {"holderIdentity": name_of(node), "leaseDurationSeconds": _LEASE_SECONDS, "renewTime": renewed}
-        stored = self.informers[LEASE].get("kube-node-lease", name_of(node))
-        lease = (stored or {"metadata": metadata}) | {"spec": spec}
-        await self.client.write("update" if stored else "create", LEASE, lease, self.user(node))
 
 
 def _held_back(behaviors: Sequence[Behavior]) -> WaitingReason | None:
@@ -211,7 +74,7 @@ class PodKubelet(Machine):
 
     @override
     def user(self, obj: JsonObject) -> User:
-        return _node_user(obj["spec"].get("nodeName", NODE_NAME))  # Some Events are about a workload.
+        return node_user(obj["spec"].get("nodeName", NODE_NAME))  # Some Events are about a workload.
 
     def on_dependency_event(self, event: Event) -> None:
         """Reconcile the pods that need a ConfigMap, Secret or claim which has changed."""
@@ -296,7 +159,7 @@ class PodKubelet(Machine):
         if container.role == "regular":
             return self.behavior(pod, self.script.behaviors.newest_first(pod, container.spec))
         rules = (rule for rule in reversed(self.script.behaviors.items) if rule.matcher.matches(pod, container.spec))
-        return next((rule.value for rule in rules if not rule.matcher.matches(pod)), _DEFAULT)
+        return next((rule.value for rule in rules if not rule.matcher.matches(pod)), DEFAULT_BEHAVIOR)
 
     # Containers. A subclass overrides these methods to run programs.
 
@@ -315,7 +178,7 @@ class PodKubelet(Machine):
             times[container.name] = now
         started = times.get(container.name) or seconds_of(pod["status"].get("startTime"))
         state = pod_status.next_state(container, behavior, started, now)
-        if behavior is _DEFAULT and container.role == "regular" and container.policy != "Always":
+        if behavior is DEFAULT_BEHAVIOR and container.role == "regular" and container.policy != "Always":
             gaps.COMPLETION.report(self, pod)
         return state
 

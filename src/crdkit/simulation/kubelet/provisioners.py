@@ -12,7 +12,8 @@ from crdkit.apiserver.controllers.events import reference
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
 from crdkit.apiserver.resources.core.volumes.common import storage_class_name
 from crdkit.apiserver.resources.storage.classes import is_default_storage_class
-from crdkit.simulation.kubelet.kubelet import NODE_NAME, Machine
+from crdkit.simulation.kubelet.machine import Machine
+from crdkit.simulation.kubelet.nodes import NODE_NAME
 from crdkit.simulation.objects import (
     CLAIM,
     NODE,

@@ -11,7 +11,7 @@ from typing import Any, Final, Generic, NamedTuple, Protocol, TypeAlias, TypeVar
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.kubelet.behavior import Behavior
-from crdkit.simulation.kubelet.pod_status import containers_of
+from crdkit.simulation.kubelet.containers import containers_of
 from crdkit.simulation.objects import labels_of, name_of, namespace_of
 
 T = TypeVar("T")

@@ -16,8 +16,8 @@ from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet.behavior import Behavior
+from crdkit.simulation.kubelet.containers import Container, State, WaitingReason, containers_of, grace_period
 from crdkit.simulation.kubelet.kubelet import PodKubelet
-from crdkit.simulation.kubelet.pod_status import Container, State, WaitingReason, containers_of, grace_period
 from crdkit.simulation.kubelet.script import ExecHandler, ExecSession, LogEntry, Script, Stream
 from crdkit.simulation.objects import (
     CLAIM,

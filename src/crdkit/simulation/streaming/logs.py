@@ -11,8 +11,8 @@ from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.status import bad_request
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.builtin.streaming import LogOptions
+from crdkit.simulation.kubelet.containers import Container
 from crdkit.simulation.kubelet.kubelet import PodKubelet
-from crdkit.simulation.kubelet.pod_status import Container
 from crdkit.simulation.kubelet.script import LogEntry
 from crdkit.simulation.objects import name_of, seconds_of, timestamp_of
 

@@ -19,7 +19,7 @@ from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.proxy.forwarding import STREAM_SECONDS, Forwarder
 from crdkit.apiserver.registry.options import flag
 from crdkit.apiserver.resources.builtin.streaming import log_options
-from crdkit.simulation.kubelet.pod_status import Container, containers_of
+from crdkit.simulation.kubelet.containers import Container, containers_of
 from crdkit.simulation.kubelet.script import ExecSession
 from crdkit.simulation.objects import POD, SERVICE, integer, name_of, namespace_of, uid_of
 from crdkit.simulation.recorder import NOT_SIMULATED

@@ -10,7 +10,7 @@ from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apiserver.controllers.client import Client, controller_user, ignore_concurrent_changes
 from crdkit.apiserver.directories import write_private
 from crdkit.apiserver.resources.registry import Registry
-from crdkit.simulation.kubelet.kubelet import NODE_NAME
+from crdkit.simulation.kubelet.nodes import NODE_NAME
 from crdkit.simulation.objects import POD
 
 _OWN, _SWITCHES = (

@@ -7,7 +7,7 @@ from typing import Any, cast
 
 import pytest
 
-from crdkit.simulation.kubelet.pod_status import Container, State, WaitingReason
+from crdkit.simulation.kubelet.containers import Container, State, WaitingReason
 from crdkit.simulation.programs.containers.container import ProgramContainer
 from crdkit.simulation.programs.containers.process import Process
 from crdkit.simulation.programs.containers.restarts import Restarts

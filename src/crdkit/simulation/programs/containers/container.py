@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from crdkit.simulation.kubelet.pod_status import Container, State, WaitingReason
+from crdkit.simulation.kubelet.containers import Container, State, WaitingReason
 from crdkit.simulation.programs.containers.process import Process
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.simulation.kubelet.pod_status import back_off
+from crdkit.simulation.kubelet.containers import back_off
 from crdkit.simulation.programs.containers.process import Process
 
 _LONGEST_START_BACK_OFF: Final = 2.0

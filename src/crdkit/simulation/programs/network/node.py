@@ -15,7 +15,7 @@ from pathlib import Path
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.http.tls import SERVICE_ADDRESS
 from crdkit.simulation.informers import Informers
-from crdkit.simulation.kubelet.pod_status import containers_of
+from crdkit.simulation.kubelet.containers import containers_of
 from crdkit.simulation.objects import SERVICE
 from crdkit.simulation.programs.network.dns import DnsServer
 from crdkit.simulation.programs.network.records import Records

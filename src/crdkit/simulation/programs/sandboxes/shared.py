@@ -18,7 +18,7 @@ from typing_extensions import override
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.kubeconfig import encode_kubeconfig
 from crdkit.simulation.informers import Informers
-from crdkit.simulation.kubelet.pod_status import containers_of
+from crdkit.simulation.kubelet.containers import containers_of
 from crdkit.simulation.objects import SERVICE, namespace_of, uid_of
 from crdkit.simulation.programs.containers.actions import port_of
 from crdkit.simulation.programs.containers.process import Launch

@@ -20,7 +20,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, SECRET
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
 from crdkit.apiserver.storage.cache import Cache
-from crdkit.simulation.kubelet.pod_status import containers_of
+from crdkit.simulation.kubelet.containers import containers_of
 from crdkit.simulation.objects import name_of, namespace_of
 from crdkit.simulation.services import cluster_ip
 

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import EVENT
-from crdkit.simulation.kubelet.pod_status import Container, containers_of
+from crdkit.simulation.kubelet.containers import Container, containers_of
 from crdkit.simulation.objects import (
     DAEMON_SET,
     JOB,

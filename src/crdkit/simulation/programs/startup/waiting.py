@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Collection, Iterator
 from contextlib import contextmanager
 from typing import Final, NamedTuple
 
-from crdkit.simulation.kubelet.pod_status import Container, containers_of
+from crdkit.simulation.kubelet.containers import Container, containers_of
 from crdkit.simulation.programs.containers.process import Process
 from crdkit.simulation.programs.kubelet import ProgramKubelet
 from crdkit.simulation.programs.startup import activity
