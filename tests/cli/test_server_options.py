@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import time
 from pathlib import Path
 
 import pytest
 
+from crdkit.apiserver.controllers.garbage_collection.collector import REACTION_SECONDS
 from tests.support.cli.commands import crdkit
 from tests.support.connection import connected
 from tests.support.server_process import server_process
@@ -35,3 +37,17 @@ async def test_options_reach_the_server(tmp_path: Path) -> None:
             await connection.request_ok("POST", "/api/v1/namespaces/missing/secrets", {"metadata": {"name": "a"}})
             service_cidr = await connection.request_ok("GET", "/apis/networking.k8s.io/v1/servicecidrs/kubernetes")
     assert service_cidr["spec"]["cidrs"] == ["10.96.0.0/12"]
+
+
+async def test_dependents_outlive_their_owner_as_on_a_cluster(tmp_path: Path) -> None:
+    path = "/api/v1/namespaces/default/secrets"
+    with server_process(tmp_path, "--http", "--memory") as server:
+        async with connected(server) as connection:
+            owner = await connection.request_ok("POST", path, {"metadata": {"name": "a"}})
+            reference = {"apiVersion": "v1", "kind": "Secret", "name": "a", "uid": owner["metadata"]["uid"]}
+            await connection.request_ok("POST", path, {"metadata": {"name": "b", "ownerReferences": [reference]}})
+            start = time.monotonic()
+            await connection.request_ok("DELETE", f"{path}/a")
+            while (await connection.request_ok("GET", path))["items"]:
+                assert time.monotonic() - start < 30
+            assert time.monotonic() - start >= REACTION_SECONDS

@@ -241,6 +241,7 @@ class Server:
             built_in = ControllerManager(
                 self.registry,
                 grace=self._settings.namespace_grace,
+                collection_delay=self._settings.collection_delay,
                 root_ca=self._root_ca(),
                 has_kubelet=self._components is not None,
             )

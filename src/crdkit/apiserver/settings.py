@@ -61,6 +61,8 @@ class Settings:
     publish_root_ca: bool = True
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""
+    collection_delay: float = 0
+    """Seconds before the garbage collector deletes the dependents of a deleted owner."""
     services: ServiceResolver = field(default_factory=ServiceResolver)
     """Maps the Services that webhooks and APIServices refer to onto addresses."""
     shutdown_timeout: float = SHUTDOWN_GRACE_SECONDS

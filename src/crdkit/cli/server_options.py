@@ -368,6 +368,7 @@ def settings(flags: ServerFlags, directory: Path, programs: Programs | None = No
     shared_directory = bool(flags.memory or flags.etcd) and not _try_lock(directory)
     certificate = _certificate(flags, directory)  # first, so that it is generated during the imports below
     from crdkit.apiserver.auth.authentication import TokenFileError, read_token_file
+    from crdkit.apiserver.controllers.garbage_collection.collector import REACTION_SECONDS
     from crdkit.apiserver.resources.admission_plugins.plugins import PluginNameError, check_plugin_names
     from crdkit.apiserver.settings import Settings
     from crdkit.apiserver.webhooks.services import ServiceResolver
@@ -397,6 +398,7 @@ def settings(flags: ServerFlags, directory: Path, programs: Programs | None = No
         controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
         components=_simulated_components(flags, programs),
         publish_root_ca=flags.publish_root_ca,
+        collection_delay=REACTION_SECONDS,
         services=replace(services, skip_unresolved=flags.skip_unresolved_webhooks),
         cluster=flags.cluster,
         shutdown_timeout=flags.shutdown_timeout,

@@ -61,8 +61,9 @@ class CRDControllers(ControllerSet):
 class ControllerManager(ControllerSet):
     """Runs crdkit's equivalents of kube-controller-manager's controllers, such as the garbage collector.
 
-    ``grace`` is the number of seconds to wait before emptying a deleted namespace. ``root_ca`` is the PEM bundle for
-    each namespace's ``kube-root-ca.crt`` ConfigMap. ``has_kubelet`` leaves the deletion of pods to a kubelet.
+    ``grace`` is the number of seconds to wait before emptying a deleted namespace, and ``collection_delay`` before
+    deleting the dependents of a deleted owner. ``root_ca`` is the PEM bundle for each namespace's ``kube-root-ca.crt``
+    ConfigMap. ``has_kubelet`` leaves the deletion of pods to a kubelet.
     """
 
     def __init__(
@@ -70,13 +71,14 @@ class ControllerManager(ControllerSet):
         registry: Registry,
         *,
         grace: float = DELETION_GRACE_SECONDS,
+        collection_delay: float = 0,
         root_ca: str | None = None,
         has_kubelet: bool = False,
     ) -> None:
         super().__init__(
             NamespaceController(registry, grace=grace),
             RoleAggregationController(registry),
-            GarbageCollector(registry),
+            GarbageCollector(registry, delay=collection_delay),
             NamespaceDefaultsController(registry, root_ca),
             TokenSecretController(registry, root_ca),
             QuotaStatusController(registry),

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import time
 from collections.abc import AsyncIterator
 from typing import Any
 
@@ -101,6 +103,27 @@ async def test_dependents_are_deleted_with_their_owner(cluster: Cluster) -> None
     assert await cluster.remaining() == []
     assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == ["d"]
     assert len(cluster.collector._index) == 0
+
+
+@pytest.mark.parametrize("policy", ["Background", "Foreground"])
+async def test_dependents_outlive_their_owner_by_the_delay(cluster: Cluster, policy: str) -> None:
+    await cluster.collector.stop()
+    cluster.collector = GarbageCollector(cluster.api.registry, delay=0.5)
+    await cluster.collector.start()
+    owner = await cluster.create("a")
+    for number in range(5 * GarbageCollector.workers):
+        await cluster.create(f"b{number}", owner)
+    await cluster.collector.sync()
+    start = time.monotonic()
+    await cluster.delete("a", policy)
+    while "name" in await cluster.metadata("b0"):  # Writes to a dependent neither shorten nor prolong the delay.
+        await cluster.api.request("patch", "b0", {"metadata": {"labels": {"at": str(time.monotonic())}}}, type=MERGE)
+        await asyncio.sleep(0.01)
+    assert time.monotonic() - start >= 0.5
+    assert await cluster.remaining() == []
+    assert time.monotonic() - start < 5 * 0.5  # The workers do not wait once for each dependent.
+    assert cluster.collector._due == {}
+    await cluster.collector.stop()
 
 
 async def test_terminating_owner_keeps_its_dependents(cluster: Cluster) -> None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import time
+from collections.abc import Iterable
 from typing import Final
 
 from typing_extensions import override
@@ -42,6 +43,11 @@ logger = logging.getLogger(__name__)
 
 _COMPONENT: Final = "garbage-collector-controller"
 USER: Final = controller_user("generic-garbage-collector")
+REACTION_SECONDS: Final = 0.12
+"""About how much longer kube-controller-manager takes to remove a dependent than this collector would.
+
+Tests that were written for a cluster rely on that time. Tekton's delete a PipelineRun, and then read its claim.
+"""
 
 
 class _NotServed(Exception):
@@ -54,14 +60,18 @@ class _NotServed(Exception):
 class GarbageCollector(Controller):
     """Deletes objects whose owners are gone, and completes foreground and orphan deletions.
 
-    Objects to check are queued by storage key, such as ``/registry/pods/default/web``.
+    Objects to check are queued by storage key, such as ``/registry/pods/default/web``. An object is checked
+    ``delay`` seconds after a change to its owner or dependent.
     """
 
     prefix = ""
     workers = 20  # as in kube-controller-manager; concurrent writes share a commit
 
-    def __init__(self, registry: Registry) -> None:
+    def __init__(self, registry: Registry, *, delay: float = 0) -> None:
         super().__init__(registry)
+        self._delay = delay
+        self._due: dict[str, float] = {}
+        """For each queued key that is delayed, the monotonic time at which to check it."""
         self._index = DependencyIndex()
         self._waitlist = CRDWaitlist()
         self._kinds = KindMapper(registry)
@@ -79,15 +89,25 @@ class GarbageCollector(Controller):
             self.queue.add(*self._waitlist.take(group))
         if event.kind is EventKind.DELETE:
             if event.previous is not None and len(self._index):
-                self.queue.add(*self._index.remove(key, decode_metadata(event.previous.value).get("uid", "")))
+                self._queue_affected(key, self._index.remove(key, decode_metadata(event.previous.value).get("uid", "")))
         elif b'"ownerReferences"' in event.value or b'"deletionTimestamp"' in event.value or self._index.tracks(key):
-            self.queue.add(*self._index.put(key, decode_metadata(event.value)))
+            self._queue_affected(key, self._index.put(key, decode_metadata(event.value)))
         if not self._index.tracks(key):
             self._waitlist.remove(key)
             self._reported.pop(key, None)
 
+    def _queue_affected(self, changed_key: str, affected_keys: Iterable[str]) -> None:
+        """Queue the objects that a change affects. The changed one has no delay, or frequent writes could keep it."""
+        for key in affected_keys:
+            if self._delay and key != changed_key:
+                self._due.setdefault(key, time.monotonic() + self._delay)
+            self.queue.add(key)
+
     @override
     async def reconcile(self, key: str) -> None:
+        if key in self._due:
+            await asyncio.sleep(self._due[key] - time.monotonic())  # `sync` would not wait for a timer of the queue.
+            del self._due[key]
         entry = self.cache.get(key)
         if entry is None:
             return
