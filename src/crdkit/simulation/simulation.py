@@ -33,7 +33,7 @@ from crdkit.simulation.informers import Informers
 from crdkit.simulation.kubelet import provisioners
 from crdkit.simulation.kubelet.behavior import parse_behavior
 from crdkit.simulation.kubelet.kubelet import PodKubelet
-from crdkit.simulation.kubelet.nodes import NODE_NAME, NodeKubelet
+from crdkit.simulation.kubelet.nodes import NodeKubelet, is_new_cluster
 from crdkit.simulation.kubelet.script import ExecHandler, LogEntry, PodMatcher, Script
 from crdkit.simulation.objects import NODE
 from crdkit.simulation.programs.options import Programs, split_pattern
@@ -280,7 +280,7 @@ class SimulatedCluster(ControllerSet):
     @override
     async def start(self) -> None:
         """Start the controllers. On a new cluster, wait until the first Node accepts pods."""
-        is_new = self.environment.informers[NODE].get("", NODE_NAME) is None
+        is_new = is_new_cluster(self.environment.informers[NODE])
         with self._simulation.clock.active():
             await super().start()
         self._simulation.running = self

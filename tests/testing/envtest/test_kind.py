@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import os
 import subprocess
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
 
+from crdkit.apiserver.http.certificates import issue_client_certificate
 from tests.support.programs import needs_kubectl
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(os.name != "posix", reason="crdkit run needs Linux or macOS")]
@@ -22,9 +25,20 @@ def isolated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("KIND_CLUSTER_NAME", raising=False)
 
 
-def run(*commands: str) -> tuple[list[str], list[str]]:
+def run(*commands: str, options: Sequence[str] = ()) -> tuple[list[str], list[str]]:
     """Run shell commands that must all succeed, and return the lines of their standard output and error."""
-    arguments = [sys.executable, "-m", "crdkit", "run", "--fake-kind", "--", "sh", "-c", " && ".join(commands)]
+    arguments = [
+        sys.executable,
+        "-m",
+        "crdkit",
+        "run",
+        "--fake-kind",
+        *options,
+        "--",
+        "sh",
+        "-c",
+        " && ".join(commands),
+    ]
     result = subprocess.run(arguments, capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stderr
     return result.stdout.splitlines(), result.stderr.splitlines()
@@ -49,7 +63,7 @@ def test_a_suite_creates_uses_and_deletes_a_cluster() -> None:
         "kind delete clusters --all",
         "kind get clusters",
     )
-    assert output == ["e2e", "kind-e2e", "4", "3", "node/crdkit", "e2e"]
+    assert output == ["e2e", "kind-e2e", "4", "3", "node/e2e-control-plane", "e2e"]
 
 
 def test_differences_from_kind_are_reported() -> None:
@@ -89,3 +103,92 @@ def test_other_kubeconfigs_are_merged_but_the_users_own_is_not_touched() -> None
     )
     assert Path(".kube/config").read_text() == "contexts: [{name: production}]"
     assert [each["name"] for each in json.loads(Path("other").read_bytes())["contexts"]] == ["production", "kind-kind"]
+
+
+@needs_kubectl
+def test_the_administrator_has_a_client_certificate() -> None:
+    whoami = "kubectl auth whoami -o jsonpath='{.status.userInfo.username} {.status.userInfo.groups}{\"\\n\"}'"
+    other = issue_client_certificate("ann", "team")
+    for name, content in other._asdict().items():
+        Path(name).write_bytes(content)
+    output, _ = run(
+        whoami,
+        "kind create cluster --name e2e --kubeconfig own",
+        f"{whoami} --kubeconfig own",
+        "kubectl config set-credentials ann --client-certificate certificate --client-key key > /dev/null",
+        f"{whoami} --user ann",
+        "kubectl --kubeconfig own auth can-i -A '*' '*'",
+        "kubectl --kubeconfig own get --raw /crdkit/clock | grep -o now",
+        options=["--client-ca-file", "ca"],
+    )
+    admin = 'kubernetes-admin ["kubeadm:cluster-admins","system:authenticated"]'
+    assert output == [admin, admin, 'ann ["team","system:authenticated"]', "yes", "now"]
+    config = json.loads(Path("own").read_bytes())
+    assert config["contexts"] == [{"name": "kind-e2e", "context": {"cluster": "kind-e2e", "user": "kind-e2e"}}]
+    (user,) = config["users"]
+    assert {key: base64.b64decode(value).splitlines()[0] for key, value in user["user"].items()} == {
+        "client-certificate-data": b"-----BEGIN CERTIFICATE-----",
+        "client-key-data": b"-----BEGIN RSA PRIVATE KEY-----",
+    }
+
+
+@needs_kubectl
+def test_the_only_node_is_named_after_the_cluster() -> None:
+    output, errors = run(
+        "kubectl get nodes -o name",
+        "kind create cluster --name e2e",
+        "kubectl run web --image nginx > /dev/null",
+        "kubectl wait pod/web --for condition=Ready > /dev/null",
+        "kubectl get pods -A --no-headers -o custom-columns=:spec.nodeName | uniq",
+        "kubectl get nodes -o json > nodes",
+    )
+    assert (output, errors) == (["node/kind-control-plane", "e2e-control-plane"], [])
+    (node,) = json.loads(Path("nodes").read_bytes())["items"]
+    assert node["metadata"]["labels"] == {
+        "beta.kubernetes.io/arch": "amd64",
+        "beta.kubernetes.io/os": "linux",
+        "kubernetes.io/arch": "amd64",
+        "kubernetes.io/hostname": "e2e-control-plane",
+        "kubernetes.io/os": "linux",
+        "node-role.kubernetes.io/control-plane": "",
+    }
+    assert node["spec"] == {"providerID": "kind://docker/e2e/e2e-control-plane"}
+
+
+@needs_kubectl
+def test_a_node_with_pods_keeps_its_name_also_after_a_restart(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("KIND_CLUSTER_NAME", "first")
+    run("kubectl run web --image nginx", "kubectl wait pod/web --for condition=Ready", options=["--data-dir", "data"])
+    output, errors = run("kind create cluster --name e2e", "kubectl get nodes -o name", options=["--data-dir", "data"])
+    assert output == ["node/first-control-plane"]
+    assert errors == [
+        (
+            "crdkit's kind: warning: the Node keeps the name first-control-plane, because it already has pods. "
+            "To name it e2e-control-plane from the start, set KIND_CLUSTER_NAME=e2e for crdkit run"
+        )
+    ]
+
+
+@needs_kubectl
+def test_pytest_kind_uses_the_stand_in_and_the_installed_kubectl() -> None:
+    Path("pytest_kind").mkdir()
+    Path("pytest_kind/cluster.py").write_text(
+        "from pathlib import Path\n"
+        "class KindCluster:\n"
+        "    def __init__(self, name, kubectl_path=Path('not-downloaded')):\n"
+        "        self.kind_path, self.kubectl_path = Path('downloaded'), kubectl_path\n"
+    )
+    Path("test_suite.py").write_text(
+        "from pathlib import Path\n"
+        "from shutil import which\n"
+        "from pytest_kind.cluster import KindCluster\n"
+        "def test_paths():\n"
+        "    assert vars(KindCluster('a')) == {f'{name}_path': Path(which(name)) for name in ('kind', 'kubectl')}\n"
+        "    assert KindCluster('a', kubectl_path=Path(__file__)).kubectl_path == Path(__file__)\n"
+    )
+    Path("test_other.py").write_text("def test_without_pytest_kind(): assert True")
+    output, _ = run(
+        f"{sys.executable} -m pytest -q -p pytest_kind.cluster test_suite.py | grep -o '1 passed'",
+        f"{sys.executable} -m pytest -q test_other.py | grep -o '1 passed'",
+    )
+    assert output == ["1 passed", "1 passed"]

@@ -11,6 +11,8 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 
 MASTERS: Final = "system:masters"
+KUBEADM_ADMINS: Final = "kubeadm:cluster-admins"
+"""The group of the administrator of a cluster from kubeadm or kind, which bind it to the ClusterRole cluster-admin."""
 AUTHENTICATED: Final = "system:authenticated"
 UNAUTHENTICATED: Final = "system:unauthenticated"
 _SERVICE_ACCOUNT_PREFIX: Final = "system:serviceaccount:"

@@ -13,12 +13,13 @@ import sys
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.asymmetric import ec, rsa
+from cryptography.hazmat.primitives.asymmetric.types import CertificatePublicKeyTypes
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
@@ -36,6 +37,27 @@ CA_NAME: Final = "crdkit"
 VALIDITY: Final = dt.timedelta(days=10 * 365)
 CLOCK_SKEW: Final = dt.timedelta(days=1)
 _SERVICE_NAMES: Final = ("kubernetes", *(f"kubernetes.default{end}" for end in ("", ".svc", ".svc.cluster.local")))
+
+
+class ClientCredentials(NamedTuple):
+    """A client certificate, its private key and the CA that has signed it, each in PEM."""
+
+    certificate: bytes
+    key: bytes
+    ca: bytes
+
+
+def issue_client_certificate(user: str, group: str) -> ClientCredentials:
+    """Return a certificate for a user in one group, from a new CA.
+
+    The key is an RSA key in PKCS #1, as from kubeadm, since some clients need a further library for any other.
+    """
+    key = rsa.generate_private_key(public_exponent=65537, key_size=2048)
+    subject = x509.Name([x509.NameAttribute(NameOID.ORGANIZATION_NAME, group), *_name(user)])
+    usage = x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH])
+    certificate, ca = _sign_with_new_ca("kubernetes", subject, key.public_key(), [usage])
+    key_pem = key.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, NoEncryption())
+    return ClientCredentials(certificate, key_pem, ca)
 
 
 def generate(directory: Path, hosts: Sequence[str]) -> None:
@@ -86,27 +108,40 @@ def _keep_front_proxy(directory: Path, staging: Path) -> None:
 def _issue_with_ca(
     ca_file: Path, ca_name: str, file: Path, name: str, extensions: Sequence[x509.ExtensionType]
 ) -> None:
-    """Write a new CA to ``ca_file``, and a certificate that it has signed to ``file``, with that one's private key.
+    """Write a new CA to ``ca_file``, and a certificate that it has signed to ``file``, with its key."""
+    key = ec.generate_private_key(ec.SECP256R1())
+    certificate, ca = _sign_with_new_ca(ca_name, _name(name), key.public_key(), extensions)
+    write_private(file, certificate + key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
+    write_private(ca_file, ca)
+    ca_file.chmod(0o644)
+
+
+def _sign_with_new_ca(
+    ca_name: str, subject: x509.Name, key: CertificatePublicKeyTypes, extensions: Sequence[x509.ExtensionType]
+) -> tuple[bytes, bytes]:
+    """Return a certificate for ``key``, and the new CA that has signed it, both in PEM.
 
     The CA's private key is not saved, so that it can never sign another certificate.
     """
     ca_key = ec.generate_private_key(ec.SECP256R1())
-    key = ec.generate_private_key(ec.SECP256R1())
     ca = (
-        _builder(ca_name, ca_name, ca_key.public_key(), is_ca=True)
+        _builder(_name(ca_name), ca_name, ca_key.public_key(), is_ca=True)
         .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
         .sign(ca_key, hashes.SHA256())
     )
-    builder = _builder(name, ca_name, key.public_key(), is_ca=False)
+    builder = _builder(subject, ca_name, key, is_ca=False)
     for extension in (*extensions, x509.AuthorityKeyIdentifier.from_issuer_public_key(ca_key.public_key())):
         builder = builder.add_extension(extension, critical=False)
-    key_pem = key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-    write_private(file, builder.sign(ca_key, hashes.SHA256()).public_bytes(Encoding.PEM) + key_pem)
-    write_private(ca_file, ca.public_bytes(Encoding.PEM))
-    ca_file.chmod(0o644)
+    return builder.sign(ca_key, hashes.SHA256()).public_bytes(Encoding.PEM), ca.public_bytes(Encoding.PEM)
 
 
-def _builder(common_name: str, issuer: str, key: ec.EllipticCurvePublicKey, *, is_ca: bool) -> x509.CertificateBuilder:
+def _name(common_name: str) -> x509.Name:
+    return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
+
+
+def _builder(
+    subject: x509.Name, issuer: str, key: CertificatePublicKeyTypes, *, is_ca: bool
+) -> x509.CertificateBuilder:
     now = dt.datetime.now(dt.UTC)
     key_usage = x509.KeyUsage(
         digital_signature=True,
@@ -121,8 +156,8 @@ def _builder(common_name: str, issuer: str, key: ec.EllipticCurvePublicKey, *, i
     )
     return (
         x509.CertificateBuilder()
-        .subject_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)]))
-        .issuer_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, issuer)]))
+        .subject_name(subject)
+        .issuer_name(_name(issuer))
         .public_key(key)
         .serial_number(x509.random_serial_number())
         .not_valid_before(now - CLOCK_SKEW)

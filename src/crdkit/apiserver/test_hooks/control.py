@@ -9,14 +9,14 @@ from typing import ClassVar, Final
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError, bad_request, failure
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.auth.user import MASTERS
+from crdkit.apiserver.auth.user import KUBEADM_ADMINS, MASTERS
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
 
 PREFIX: Final = "/crdkit/"
 
 
 class ControlHandler(ABC):
-    """Serves some paths under ``/crdkit/``, to members of ``system:masters`` only."""
+    """Serves some paths under ``/crdkit/``, only to members of ``system:masters`` and to kind's administrator."""
 
     max_body_bytes: ClassVar[int] = 4096
 
@@ -31,8 +31,10 @@ class ControlHandler(ABC):
         """Serve a request under ``/crdkit/``, or return None for other paths. Raises `StatusError`."""
         if not request.path.startswith(PREFIX):
             return None
-        if MASTERS not in request.user.groups:  # RBAC is not enough: it may be off, or grant all non-resource URLs.
-            raise StatusError(failure(403, "Forbidden", f"only members of {MASTERS} may use {PREFIX}"))
+        # RBAC is not enough: it may be off, or grant all non-resource URLs.
+        if MASTERS not in request.user.groups and KUBEADM_ADMINS not in request.user.groups:
+            message = f"only members of {MASTERS} or {KUBEADM_ADMINS} may use {PREFIX}"
+            raise StatusError(failure(403, "Forbidden", message))
         body = await request.read_body()
         try:
             if len(body) > self.max_body_bytes or type(values := json.decode(body or b"{}")) is not dict:

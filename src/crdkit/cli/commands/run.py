@@ -28,8 +28,10 @@ from crdkit.simulation.supervision.python_site.sitecustomize import write_servic
 from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
+    from crdkit.apiserver.settings import Settings
     from crdkit.simulation.components import SimulatedComponents
     from crdkit.simulation.simulation import Simulation
+    from crdkit.testing.envtest.kind.installation import StandIn
 
 
 @click.command(
@@ -90,11 +92,9 @@ def run(  # noqa: PLR0913 (one parameter per option)
     flags.simulate |= fake_kind or bool(programs)
     manifests = _read(paths, reading) if paths else ()
 
-    async def job(simulation: Simulation | None, server: Server, address: Address) -> int:
-        if fake_kind:
-            from crdkit.testing.envtest.kind import install  # noqa: PLC0415 (it imports the simulation)
-
-            await install(server.registry, address.kubeconfig)
+    async def job(simulation: Simulation | None, kind: StandIn | None, server: Server, address: Address) -> int:
+        if kind:
+            await kind.install(address.kubeconfig)
         if failure := await _prepare(server, simulation, manifests):
             return failure
         status = await _run_command(command, address.kubeconfig, in_cluster, is_temporary=not flags.data_dir)
@@ -103,10 +103,17 @@ def run(  # noqa: PLR0913 (one parameter per option)
     with serving.configured(flags, temporary=True, programs=programs) as settings:
         components = cast("SimulatedComponents | None", settings.components)
         simulation = components.simulation if components else None
-        status = process.run_job(settings, partial(job, simulation))
+        kind = _kind_stand_in(settings) if fake_kind else None
+        status = process.run_job(kind.settings if kind else settings, partial(job, simulation, kind))
     if status is None:
         raise click.Abort
     raise SystemExit(status)
+
+
+def _kind_stand_in(settings: Settings) -> StandIn:
+    from crdkit.testing.envtest.kind.installation import StandIn  # noqa: PLC0415 (start-up time)
+
+    return StandIn(settings)
 
 
 def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:

@@ -12,6 +12,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import LEASE
 from crdkit.apiserver.auth.user import AUTHENTICATED, User
 from crdkit.apiserver.controllers.events import reference
+from crdkit.simulation.informers import Informer
 from crdkit.simulation.kubelet.machine import Machine
 from crdkit.simulation.objects import (
     NODE,
@@ -24,6 +25,7 @@ from crdkit.simulation.objects import (
 )
 
 NODE_NAME: Final = "crdkit"
+CONTROL_PLANE_LABEL: Final = "node-role.kubernetes.io/control-plane"
 _CAPACITY: Final = {"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti", "pods": "1000"}
 # Operators dial these addresses, so they are in a reserved range (RFC 1112) where no real machine is.
 _NODE_NETWORK: Final = IPv4Network("240.1.0.0/16")
@@ -41,6 +43,16 @@ def node_user(name: str) -> User:
     return User(f"system:node:{name}", ("system:nodes", AUTHENTICATED))
 
 
+def default_labels(name: str) -> dict[str, str]:
+    """Return the labels with which a kubelet registers its Node."""
+    return {"kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"}
+
+
+def is_new_cluster(nodes: Informer) -> bool:
+    """Return whether a cluster lacks both the first Node and a control-plane Node, such as kind's, in its place."""
+    return not any(name_of(node) == NODE_NAME or CONTROL_PLANE_LABEL in labels_of(node) for node in nodes.all())
+
+
 class NodeKubelet(Machine):
     """Registers the first Node, reports the status of every Node, and renews their Leases."""
 
@@ -53,14 +65,13 @@ class NodeKubelet(Machine):
     @override
     async def start(self) -> None:
         await super().start()
-        self._is_registered = self.objects.get("", NODE_NAME) is not None
+        self._is_registered = not is_new_cluster(self.objects)
         self.queue.add(self.objects.key("", NODE_NAME))
 
     @override
     async def sync_absent(self, key: str) -> None:
         if not self._is_registered and key == self.objects.key("", NODE_NAME):
-            labels = {"kubernetes.io/hostname": NODE_NAME, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"}
-            await self.create(NODE, {"metadata": {"name": NODE_NAME, "labels": labels}})
+            await self.create(NODE, {"metadata": {"name": NODE_NAME, "labels": default_labels(NODE_NAME)}})
             self._is_registered = True
 
     @override

@@ -13,7 +13,7 @@ from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_
 from crdkit.apiserver.resources.core.volumes.common import storage_class_name
 from crdkit.apiserver.resources.storage.classes import is_default_storage_class
 from crdkit.simulation.kubelet.machine import Machine
-from crdkit.simulation.kubelet.nodes import NODE_NAME
+from crdkit.simulation.kubelet.nodes import is_new_cluster
 from crdkit.simulation.objects import (
     CLAIM,
     NODE,
@@ -63,7 +63,7 @@ class VolumeProvisioner(Machine):
     @override
     async def start(self) -> None:
         await super().start()
-        if self.informers[NODE].get("", NODE_NAME) is None:  # a new cluster
+        if is_new_cluster(self.informers[NODE]):
             self.queue.add(_DEFAULT_CLASS)
 
     @override

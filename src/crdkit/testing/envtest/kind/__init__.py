@@ -1,0 +1,1 @@
+"""A stand-in for ``kind``, whose only cluster is the server of ``crdkit run``."""
