@@ -123,7 +123,6 @@ PROGRAM_IMAGE_FILES: Final = Gap("File ownership in a program's image", "its use
 PROGRAM_LOW_PORT: Final = Gap("A port below 1024 with a read-only /proc/sys", "only user and group 0 can use it")
 PROGRAM_LIMITS: Final = Gap("A limit on a program's resources or emptyDir", "it is not enforced")
 PROGRAM_VOLUME: Final = Gap("A program's hostPath, CSI, network or block volume", "it is an empty directory, or absent")
-PROGRAM_DIRECTORY: Final = Gap("A working directory in a program's image", "it starts in that of crdkit")
 PROGRAM_NAMESPACES: Final = Gap("A program's host port or shared namespace", "it has its own network and processes")
 PROGRAM_HOSTNAME: Final = Gap("A program's setHostnameAsFQDN or hostnameOverride", "it has the usual host name")
 PROGRAM_TERMINAL: Final = Gap("A program's standard input or terminal", "it reads an empty input")
@@ -146,7 +145,6 @@ GAPS: Final = (
     PROGRAM_LOW_PORT,
     PROGRAM_LIMITS,
     PROGRAM_VOLUME,
-    PROGRAM_DIRECTORY,
     PROGRAM_NAMESPACES,
     PROGRAM_HOSTNAME,
     PROGRAM_TERMINAL,

@@ -220,7 +220,10 @@ class Simulation:
         lines = (
             f"no pod matched the {sort} rule for {rule.matcher}" for sort, rule in unmatched if rule.is_shared == shared
         )
-        images = sorted({container["image"] for pod in pods for container in pod["spec"]["containers"]})
+        containers = [
+            spec for pod in pods for field in ("initContainers", "containers") for spec in pod["spec"].get(field, ())
+        ]
+        images = sorted({container["image"] for container in containers})
         hint = f"; pods have the images {', '.join(images[:8])}" if images else ""
         return [line + hint * ("--exec" in line) for line in dict.fromkeys(lines)]
 

@@ -18,6 +18,7 @@ from tests.support.simulation.programs import (
     ADMINISTRATOR,
     CHECKED,
     FOREVER,
+    SCRATCH,
     WEBHOOK,
     Object,
     operator,
@@ -80,12 +81,12 @@ def test_port_forward_reaches_the_program() -> None:
 
 
 def test_summary_shows_crashes_and_unused_programs() -> None:
-    file = write("in.yaml", pod(shell("echo broken; exit 1")))
+    file = write("in.yaml", pod(shell("echo broken; exit 1"), initContainers=[shell("true", "first", image="shell:2")]))
     result = run(SHELL, "--exec=typo=sh", file, script="kubectl wait pod app --for jsonpath={.status.phase}=Failed")
     assert result.stderr.splitlines() == [
         "crdkit run: pod default/app container main exited with 1",
         "    broken",
-        "crdkit run: warning: no pod matched the --exec rule for image=typo; pods have the images shell:1",
+        "crdkit run: warning: no pod matched the --exec rule for image=typo; pods have the images shell:1, shell:2",
     ]
 
 
@@ -165,6 +166,17 @@ def test_program_finds_its_files_without_user_namespaces() -> None:
     script = "kubectl wait pod app --for jsonpath={.status.phase}=Succeeded > /dev/null; kubectl logs app"
     result = run(SHELL, write("in.yaml", pod(container, volumes=[volume])), script=script, prefix=WITHOUT_NAMESPACES)
     assert result.stdout == "appappsystem:serviceaccount:default:default"
+
+
+@pytest.mark.parametrize(("directory", "files"), [("/data", "key\n"), ("/data/new", ""), ("/usr", "")])
+def test_working_directory_without_user_namespaces(directory: str, files: str) -> None:
+    Path("list.sh").write_text("ls; echo done\n")
+    container = shell("", workingDir=directory, volumeMounts=[{"name": "scratch", "mountPath": "/data"}])
+    first = container | {"name": "first", "image": "touch:1", "args": ["/data/key"]}
+    file = write("in.yaml", pod(container, initContainers=[first], volumes=[SCRATCH]))
+    script = "kubectl wait pod app --for jsonpath={.status.phase}=Succeeded > /dev/null; kubectl logs app -c main"
+    result = run("--exec=shell:*=sh list.sh", "--exec=touch:*=touch", file, script=script, prefix=WITHOUT_NAMESPACES)
+    assert result.stdout == f"{files}done\n"
 
 
 @pytest.mark.parametrize("prefix", [(), WITHOUT_NAMESPACES], ids=["isolated", "shared"])

@@ -70,7 +70,7 @@ def test_failed_init_container_stops_the_pod(cluster: Server) -> None:
 def test_sidecar_is_stopped_after_the_job(cluster: Server) -> None:
     output(cluster, pod(shell("true"), initContainers=[shell(FOREVER, "side", restartPolicy="Always")]))
     found = cluster.get("Pod", "app")["status"]
-    assert (found["phase"], found["initContainerStatuses"][0]["state"]["terminated"]["exitCode"]) == ("Succeeded", 143)
+    assert (found["phase"], found["initContainerStatuses"][0]["state"]["terminated"]["exitCode"]) == ("Succeeded", 137)
     assert (found["initContainerStatuses"][0]["restartCount"], cluster.simulation.last_output()) == (0, [])
 
 
@@ -148,7 +148,7 @@ def test_unexpected_error_in_a_probe_is_logged(
 def test_failed_post_start_hook_stops_the_program(cluster: Server) -> None:
     cluster.apply(pod(shell(FOREVER, lifecycle={"postStart": {"exec": {"command": ["false"]}}})))
     found = container_status(cluster, lambda status: status["state"]["terminated"])
-    assert found["state"]["terminated"]["exitCode"] == 143
+    assert found["state"]["terminated"]["exitCode"] == 137
     wait_until(lambda: "The postStart hook failed: the command exited with 1" in event_messages(cluster))
 
 
@@ -183,7 +183,9 @@ def test_ephemeral_container_is_not_restarted(cluster: Server) -> None:
 
 def test_pre_stop_hook_runs_before_the_signal(cluster: Server) -> None:
     hook = {"preStop": {"exec": {"command": ["sh", "-c", "sleep 0.2; echo hook > /tmp/file"]}}}
-    obj = pod(shell(f"trap 'cat /tmp/file; exit' TERM; echo up; {FOREVER}", lifecycle=hook))
+    obj = pod(
+        shell(f"trap 'cat /tmp/file; exit' TERM; echo up; {FOREVER}", lifecycle=hook), terminationGracePeriodSeconds=60
+    )
     obj["metadata"]["finalizers"] = ["example.com/keep"]
     cluster.apply(obj)
     wait_for_log(cluster, "up")

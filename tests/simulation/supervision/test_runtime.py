@@ -5,6 +5,7 @@ from __future__ import annotations
 # ruff: noqa: ASYNC230, ASYNC240 (nothing else runs on the event loop)
 import asyncio
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -15,17 +16,20 @@ from typing import Any
 import psutil
 import pytest
 
-from crdkit.simulation.supervision import messages
+from crdkit.simulation.supervision import messages, pipes
 from crdkit.simulation.supervision.isolation import helper_command
 from crdkit.simulation.supervision.runtime import KILLED, PrivateNetwork, Runtime
-from crdkit.simulation.supervision.specs import ContainerSpec, Mount
+from crdkit.simulation.supervision.specs import CAPABILITIES, ContainerSpec, Identity, Mount
 from tests.support.programs import require_user_namespaces
 
 Shell = Callable[..., Awaitable[str]]
 AS_ANOTHER_USER = (
     "test_writes_to_tmp_are_private_and_its_files_are_readable",
+    "test_writes_to_the_machine_are_private",
+    "test_only_a_shared_directory_can_be_changed",
+    "test_missing_working_directory_is_created_privately",
     "test_read_only_root",
-    "test_first_process_has_the_log_and_none_of_the_variables_of_crdkit",
+    "test_program_is_process_1_and_has_nothing_of_crdkit",
     "test_pods_reach_each_other_and_nothing_else",
 )
 
@@ -55,7 +59,7 @@ def in_tmp() -> Iterator[Path]:
 
 @pytest.fixture
 def outside_tmp() -> Iterator[Path]:
-    """Provide a directory of the machine that a container shares."""
+    """Provide a directory of the machine that is not a temporary one."""
     build = Path(__file__).parents[3] / "build"
     build.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(dir=build) as directory:
@@ -63,7 +67,7 @@ def outside_tmp() -> Iterator[Path]:
 
 
 def spec_for(script: str, staging: Path, **fields: Any) -> ContainerSpec:
-    return ContainerSpec(["sh", "-c", script], {"PATH": os.defpath}, "/", "pod", str(staging), **fields)
+    return ContainerSpec(["sh", "-c", script], {"PATH": os.defpath}, "/", "pod", str(staging))._replace(**fields)
 
 
 @pytest.fixture
@@ -85,6 +89,83 @@ async def test_writes_to_tmp_are_private_and_its_files_are_readable(shell: Shell
     script = f"cd '{in_tmp}'; cat old; echo pod > old; echo new > new; cat old new"
     assert [await shell(script) for _ in range(2)] == ["machine\npod\nnew\n"] * 2
     assert {path.name: path.read_text() for path in in_tmp.iterdir()} == {"old": "machine\n"}
+
+
+async def test_writes_to_the_machine_are_private(shell: Shell, outside_tmp: Path) -> None:
+    (outside_tmp / "old").write_text("machine\n")
+    directories = [Path(parent, outside_tmp.name) for parent in ("/", "/etc", "/usr/share", "/var", "/var/tmp", "/run")]
+    script = f"cd {outside_tmp}; cat old; rm old; echo new > new; cat new"
+    for directory in directories:
+        script += f"; mkdir {directory} && echo private > {directory}/file && cat {directory}/file"
+    assert [await shell(script) for _ in range(2)] == ["machine\nnew\n" + "private\n" * len(directories)] * 2
+    assert list(outside_tmp.iterdir()) == [outside_tmp / "old"]
+    assert [directory for directory in directories if directory.exists()] == []
+
+
+async def test_only_a_shared_directory_can_be_changed(shell: Shell, outside_tmp: Path) -> None:
+    (project := outside_tmp / "project").mkdir()
+    (project / "link").symlink_to(outside_tmp)
+    script = f"cd {project}; touch shared ../beside link/linked; ls .."
+    assert await shell(script, shared_directories=[str(project)]) == "beside\nlinked\nproject\n"
+    assert sorted(outside_tmp.rglob("*")) == [project, project / "link", project / "shared"]
+
+
+async def test_mount_in_a_shared_directory_leaves_no_mount_point(
+    shell: Shell, tmp_path: Path, outside_tmp: Path
+) -> None:
+    (outside_tmp / "old").mkdir()
+    (volume := tmp_path / "volume").mkdir()
+    fields = {"mounts": [Mount(str(volume), f"{outside_tmp}/new/data")], "shared_directories": [str(outside_tmp)]}
+    assert await shell(f"cd {outside_tmp}; touch old/file new/data/file", **fields) == ""
+    assert sorted(outside_tmp.rglob("*")) == [outside_tmp / "old", outside_tmp / "old/file"]
+    assert list(volume.iterdir()) == [volume / "file"]
+
+
+async def test_privileged_program_cannot_uncover_the_machine(shell: Shell, outside_tmp: Path) -> None:
+    top = Path(*outside_tmp.parts[:2])
+    script = f"umount -l {top} 2> /dev/null || echo locked; touch {outside_tmp}/file /proc/1/root{outside_tmp}/other"
+    assert await shell(script, identity=Identity(0, 0, capabilities=CAPABILITIES)) == "locked\n"
+    assert list(outside_tmp.iterdir()) == []
+
+
+async def test_missing_working_directory_is_created_privately(shell: Shell, outside_tmp: Path) -> None:
+    directory = f"/usr/share/{outside_tmp.name}/app"
+    assert await shell("touch file; pwd; ls", working_directory=directory) == f"{directory}\nfile\n"
+    assert not Path(directory).parent.exists()
+
+
+WRITE_TO_MOUNTS = """
+import os, pathlib, sys
+from crdkit.simulation.supervision.linux import file_tree, namespaces
+directory, staging = map(pathlib.Path, sys.argv[1:3])
+namespaces.unshare(namespaces.Namespace.MOUNT)
+namespaces.mount("tmpfs", directory / "deep/mount")
+(directory / "deep/mount/old").touch()
+if sys.argv[3] == "without":
+    mount = namespaces.mount
+    namespaces.mount = lambda name, *rest, **flags: mount(name.replace("overlay", "missing"), *rest, **flags)
+if not os.fork():
+    namespaces.unshare(namespaces.Namespace.MOUNT)
+    tree = file_tree.FileTree(staging)
+    tree.add_container_directories()
+    tree.enter(directory)
+    os.system("ls deep/mount; for path in new plain/new deep/mount/new; do touch $path 2> /dev/null && echo $path; done")
+    os._exit(0)
+os.wait()
+print(*sorted(path.name for path in directory.rglob("*")))
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("overlays", "writable"), [("with", "new\nplain/new\n"), ("without", "new\n")])
+def test_what_cannot_be_private_is_read_only(tmp_path: Path, outside_tmp: Path, overlays: str, writable: str) -> None:
+    require_user_namespaces()
+    (outside_tmp / "deep/mount").mkdir(parents=True)
+    (outside_tmp / "plain").mkdir()
+    output = subprocess.check_output(
+        [sys.executable, "-c", WRITE_TO_MOUNTS, outside_tmp, tmp_path, overlays], text=True
+    )
+    assert output == f"old\n{writable}deep mount old plain\n"
 
 
 async def test_private_files_are_bounded(shell: Shell) -> None:
@@ -146,8 +227,35 @@ async def test_mount_replaces_a_file_of_the_other_type_in_tmp(shell: Shell, tmp_
     assert ((in_tmp / "file").read_text(), (in_tmp / "directory").is_dir()) == ("machine", True)
 
 
-async def test_first_process_has_the_log_and_none_of_the_variables_of_crdkit(shell: Shell) -> None:
-    assert await shell("echo log > /proc/1/fd/1; grep -c PYTEST /proc/1/environ >> /proc/1/fd/1") == "log\n0\n"
+async def test_program_is_process_1_and_has_nothing_of_crdkit(shell: Shell) -> None:
+    script = "echo $$ > /proc/1/fd/1; exec >> /proc/1/fd/1; grep -c PYTEST /proc/1/environ; echo /proc/[0-9]*"
+    assert await shell(script) == "1\n0\n/proc/1\n"
+    assert await shell("ls /proc/1/fd; grep SigIgn /proc/1/status") == f"0\n1\n2\nSigIgn:\t{0:016}\n"
+
+
+@pytest.mark.parametrize(
+    ("set_up", "wait", "status"),
+    [
+        ("pass", "time.sleep(0.3)", 0),
+        ("signal.signal(15, lambda *_: sys.exit(3))", "time.sleep(60)", 3),
+        ("signal.pthread_sigmask(signal.SIG_BLOCK, [15])", "sys.exit(signal.sigwait([15]))", 15),  # as in tini
+    ],
+)
+async def test_program_gets_only_a_signal_that_it_handles(
+    runtime: Runtime, network: PrivateNetwork, tmp_path: Path, set_up: str, wait: str, status: int
+) -> None:
+    code = f"import signal, sys, time; {set_up}; print(flush=True); {wait}"
+    reader, writer = os.pipe()
+    container = await runtime.run(spec_for("", tmp_path, arguments=[sys.executable, "-c", code]), network, writer)
+    os.close(writer)
+    await pipes.read(reader)
+    container.send_signal(signal.SIGTERM)
+    assert await container.wait() == status
+    os.close(reader)
+
+
+async def test_container_cannot_kill_a_program_without_a_handler(shell: Shell) -> None:
+    assert await shell("kill 1; sh -c 'kill -KILL 1'; echo alive") == "alive\n"
 
 
 @pytest.mark.slow
@@ -184,8 +292,8 @@ async def test_commands_end_with_their_caller_or_the_program(
         while all(process.is_running() for process in processes):  # noqa: ASYNC110
             await asyncio.sleep(0.01)
         assert not waiting.done()
-        await container.execute(["sh", "-c", "kill 1"], streams, has_terminal=False)
-    assert (await container.wait(), await waiting) == (143, KILLED)
+    container.send_signal(signal.SIGKILL)
+    assert (await container.wait(), await waiting) == (KILLED, KILLED)
     assert not any(process.is_running() for process in processes)
 
 

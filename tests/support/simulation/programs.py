@@ -20,6 +20,8 @@ PROGRAMS = {
     "shared:*#chosen": "sh -c",
 }
 FOREVER = "while sleep 0.05; do :; done"
+SHORT_GRACE = {"terminationGracePeriodSeconds": 2}
+"""The default for these pods, since a script without a handler for SIGTERM lasts for its whole grace period."""
 SERVE_HOSTNAME = """
 import socket
 listener = socket.create_server(("", 8080))
@@ -48,7 +50,7 @@ def python(script: str, *arguments: str, **fields: Any) -> Object:
 def workload(name: str, container: Object, kind: str = "Deployment", replicas: int = 1, **spec: Any) -> Object:
     """Return a workload whose pods have the label ``app: NAME``."""
     labels = {"app": name}
-    template = {"metadata": {"labels": labels}, "spec": {"containers": [container]} | spec}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [container]} | SHORT_GRACE | spec}
     fields = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
     if kind == "StatefulSet":
         fields["serviceName"] = name
@@ -62,7 +64,7 @@ def service(name: str, port: int = 80, target_port: int = 8080, **spec: Any) -> 
 
 
 def pod(container: Object, name: str = "app", **spec: Any) -> Object:
-    return resource("Pod", name, spec={"containers": [container], "restartPolicy": "Never"} | spec)
+    return resource("Pod", name, spec={"containers": [container], "restartPolicy": "Never"} | SHORT_GRACE | spec)
 
 
 def log(cluster: Server, name: str = "app", query: str = "") -> str:
@@ -101,7 +103,7 @@ def operator(*, target_port: int | str = "https", replicas: int = 1) -> list[Obj
         "volumeMounts": [{"name": "certs", "mountPath": "/certs"}],
     }
     labels, volumes = {"app": "hook"}, [{"name": "certs", "secret": {"secretName": "hook"}}]
-    template = {"metadata": {"labels": labels}, "spec": {"containers": [container], "volumes": volumes}}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [container], "volumes": volumes} | SHORT_GRACE}
     certificate = {"secretName": "hook", "issuerRef": {"name": "own"}, "dnsNames": ["hook.default.svc"]}
     webhook = {
         "name": "hook.example.com",

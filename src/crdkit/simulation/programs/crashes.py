@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from typing import Final
 
@@ -10,6 +11,19 @@ from crdkit.simulation.objects import name_of, namespace_of
 from crdkit.simulation.programs.containers.process import Process
 
 _MAX_CRASHES: Final = 10
+_FAILED_WRITE: Final = re.compile(r"read-only file system|permission denied", re.IGNORECASE)
+_FAILED_WRITE_REMEDY: Final = (
+    "It has no workingDir, so it started in the directory of crdkit, and not in that of its image. "
+    "If it writes to a relative path, give --exec a script that changes the directory, as with `cd /`."
+)
+_MISSING_CODE: Final = re.compile(
+    r"no such file|no module named|(cannot|can't|could not) (find|open)|go\.mod|main module", re.IGNORECASE
+)
+"""Matches what shells, Python, Node.js, Java and Go print if they do not find the code to run."""
+_MISSING_CODE_REMEDY: Final = (
+    "It started in its workingDir, {}, which lacks the files of the image. "
+    "If it needs those of your project, give --exec a script that changes to your project's directory."
+)
 
 
 class Crashes:
@@ -27,7 +41,7 @@ class Crashes:
     def reports(self) -> list[str]:
         """Return a paragraph for each crash."""
         return [
-            paragraph(f"{subject} {describe_exit(process)}", process.output.last_lines())
+            paragraph(f"{subject} {describe_exit(process)}", [*process.output.last_lines(), *directory_hints(process)])
             for subject, process in self._processes.items()
         ]
 
@@ -45,6 +59,17 @@ def describe_exit(process: Process) -> str:
     if process.stop_reason:
         return f"was stopped. {process.stop_reason}"
     return f"exited with {process.exit_code}"
+
+
+def directory_hints(process: Process) -> list[str]:
+    """Return a remedy if the last output of a process suggests that it expected another working directory."""
+    output = "\n".join(process.output.last_lines())
+    working_directory = process.container.get("workingDir")
+    if working_directory and _MISSING_CODE.search(output):
+        return [_MISSING_CODE_REMEDY.format(working_directory)]
+    if not working_directory and _FAILED_WRITE.search(output):
+        return [_FAILED_WRITE_REMEDY]
+    return []
 
 
 def paragraph(title: str, lines: Iterable[str]) -> str:

@@ -9,10 +9,10 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation import gaps
 from crdkit.simulation.objects import selects
 from crdkit.simulation.programs.options import Isolation
-from crdkit.simulation.programs.sandboxes import mounts, security
+from crdkit.simulation.programs.sandboxes import security
 from crdkit.simulation.programs.sandboxes.variables import PROBES
 from crdkit.simulation.programs.sandboxes.volumes import PROJECTED
-from crdkit.simulation.supervision.specs import DEFAULT_CAPABILITIES, Mount
+from crdkit.simulation.supervision.specs import DEFAULT_CAPABILITIES
 
 _PROVIDED_VOLUMES: Final = (*PROJECTED, "emptyDir", "persistentVolumeClaim", "ephemeral")
 _PROFILES: Final = ("seccompProfile", "appArmorProfile", "seLinuxOptions", "sysctls")
@@ -73,10 +73,6 @@ def _container_gaps(container: JsonObject, isolation: Isolation) -> Iterator[gap
         yield gaps.PROGRAM_TERMINAL
     if container.get("volumeDevices"):
         yield gaps.PROGRAM_VOLUME
-    if "workingDir" in container:
-        targets = [Mount("", mounts.absolute(mount["mountPath"])) for mount in container.get("volumeMounts", ())]
-        if isolation.error or not mounts.is_provided(container["workingDir"], targets):
-            yield gaps.PROGRAM_DIRECTORY
 
 
 def _volume_gaps(volume: JsonObject) -> Iterator[gaps.Gap]:

@@ -30,12 +30,14 @@ def isolated(
     environment: Mapping[str, str],
     mounts: Sequence[Mount],
     network_of: int | None = None,
+    working_directory: Path = Path(),
 ) -> list[str]:
     """Return a command that runs a program with ``mounts``, and in the network of the process ``network_of``.
 
     The command's own files are written to ``directory``. It exits with 2 if the machine lacks user namespaces.
     """
     request = {"arguments": arguments, "environment": dict(environment), "mounts": mounts, "network_of": network_of}
+    request["working_directory"] = str(working_directory)
     (directory / "program.json").write_text(json.dumps(request), encoding="ascii")
     return helper_command("isolation", str(directory / "program.json"))
 
@@ -52,6 +54,7 @@ def main(request_file: str) -> int:
     for number in (signal.SIGPIPE, signal.SIGXFSZ):  # Python ignores these, and the program would inherit that.
         signal.signal(number, signal.SIG_DFL)
     try:
+        os.chdir(request["working_directory"])
         os.execvpe(request["arguments"][0], request["arguments"], request["environment"])  # noqa: S606
     except (OSError, ValueError) as error:
         sys.stderr.write(f"crdkit: cannot run {request['arguments'][0]}: {error}\n")

@@ -51,7 +51,7 @@ class Runtime:
         channel.settimeout(_SEND_SECONDS)
         with theirs:
             command = helper_command("linux.runtime_process", str(theirs.fileno()), str(temporary or ""))
-            # A program can read the variables of its container's first process, which inherits these.
+            # Where a container cannot have a /proc of its own, its program can read the variables of its supervisor.
             variables = {name: os.environ[name] for name in ("LD_LIBRARY_PATH",) if name in os.environ}
             process = subprocess.Popen(  # noqa: S603, ASYNC220
                 command, env=variables, stdin=subprocess.DEVNULL, pass_fds=[theirs.fileno()], start_new_session=True
@@ -147,7 +147,7 @@ class RunningContainer:
         self.pid = pid
 
     def send_signal(self, number: int) -> None:
-        """Send a signal to the program, unless it has exited."""
+        """Send a signal to the program. As process 1, it gets only SIGKILL and the signals that it handles."""
         with contextlib.suppress(OSError):
             messages.send(self._control, {"signal": number})
 
@@ -201,5 +201,5 @@ async def _response(channel: socket.socket) -> messages.Message:
 async def _exit_status(channel: socket.socket) -> int:
     try:
         return int((await _response(channel)).fields["status"])
-    except OSError:  # The container's first process has been killed, and all others with it.
+    except OSError:  # The container's supervisor has been killed, and all others with it.
         return KILLED

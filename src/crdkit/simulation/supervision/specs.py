@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 SERVICE_ACCOUNT: Final = "/var/run/secrets/kubernetes.io/serviceaccount"
 SHARED_MEMORY: Final = "/dev/shm"  # noqa: S108
+TEMPORARY_DIRECTORIES: Final = ("/tmp", "/var/tmp")  # noqa: S108
 GATEWAY: Final = "169.254.1.1"
 """The Node's address in the network of every pod."""
 CAPABILITIES: Final = (
@@ -57,7 +58,9 @@ class ContainerSpec(NamedTuple):
     """An existing directory in which the file tree is assembled."""
     mounts: Sequence[Mount] = ()
     keep: Sequence[str] = ()
-    """The machine's paths that stay readable although they are below a mount."""
+    """The machine's paths that stay readable, even below a mount or a directory that only root can pass."""
+    shared_directories: Sequence[str] = ()
+    """The only directories of the machine that the program can change."""
     empty_directories: Sequence[str] = ()
     has_read_only_root: bool = False
     identity: Identity = Identity()

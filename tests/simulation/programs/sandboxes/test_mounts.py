@@ -11,7 +11,7 @@ from crdkit.simulation.programs.sandboxes import mounts
 from crdkit.simulation.programs.sandboxes.shared import rewrite
 from crdkit.simulation.supervision.specs import Mount
 from crdkit.testing import Server
-from tests.support.simulation.programs import SCRATCH, container_status, output, pod, shell
+from tests.support.simulation.programs import SCRATCH, Object, container_status, output, pod, shell
 
 
 @pytest.mark.parametrize("target", ["/", "/usr", "/bin", "/usr/lib", "/dev", "/proc/sys"])
@@ -74,14 +74,56 @@ def test_read_only_root_includes_home_but_not_a_volume_at_tmp(cluster: Server) -
     assert cluster.simulation.gaps() == []
 
 
-def test_working_directory_applies_if_it_is_in_a_volume(cluster: Server) -> None:
+def test_working_directory_applies(cluster: Server) -> None:
     container = shell("pwd", volumeMounts=[{"name": "scratch", "mountPath": "/data"}])
     assert output(cluster, pod(container | {"workingDir": "/data/new"}, "a", volumes=[SCRATCH])) == "/data/new\n"
     read_only = container | {"workingDir": "/tmp/no/such", "securityContext": {"readOnlyRootFilesystem": True}}
     assert output(cluster, pod(read_only, "read-only", volumes=[SCRATCH])) == "/tmp/no/such\n"
+    assert output(cluster, pod(container | {"workingDir": "/app"}, "b", volumes=[SCRATCH])) == "/app\n"
+    assert output(cluster, pod(container, "c", volumes=[SCRATCH])) == f"{Path.cwd()}\n"
     assert cluster.simulation.gaps() == []
-    assert output(cluster, pod(container | {"workingDir": "/app"}, "b", volumes=[SCRATCH])) == f"{Path.cwd()}\n"
-    assert "working directory" in cluster.simulation.gaps()[0]
+
+
+def test_paths_in_a_command_become_absolute(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("main.py").touch()
+    Path("cmd").mkdir()
+    words = mounts.with_absolute_paths(["main.py", "./cmd", ".", "cmd", "a/b", "x" * 5000])
+    assert words == [f"{tmp_path}/main.py", f"{tmp_path}/cmd", str(tmp_path), "cmd", "a/b", "x" * 5000]
+
+
+@pytest.mark.parametrize("directory", ["/", "/usr", "/var", "/tmp", "~", "~/.."])
+def test_general_directory_is_not_shared(directory: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "home").mkdir()
+    monkeypatch.setenv("HOME", str(tmp_path / "home"))
+    monkeypatch.chdir(Path(directory).expanduser())
+    assert mounts.shared_directories() == []
+
+
+def test_program_changes_only_the_directory_of_crdkit(
+    cluster: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (project := tmp_path / "project").mkdir()
+    monkeypatch.chdir(project)
+    assert output(cluster, pod(shell("touch inside ../outside; ls .."))) == "outside\nproject\n"
+    assert sorted(tmp_path.rglob("*")) == [project, project / "inside"]
+
+
+@pytest.mark.parametrize(
+    ("script", "fields", "hints"),
+    [
+        ("mkdir certificates", {"securityContext": {"readOnlyRootFilesystem": True}}, ["It has no workingDir"]),
+        ("cat main.py", {"workingDir": "/app"}, ["It started in its workingDir"]),
+        ("mkdir new", {"workingDir": "/app", "securityContext": {"readOnlyRootFilesystem": True}}, []),
+        ("cat /no/such/file", {}, []),
+    ],
+)
+def test_crash_in_an_unexpected_directory_gets_a_hint(
+    cluster: Server, script: str, fields: Object, hints: list[str]
+) -> None:
+    output(cluster, pod(shell(script, **fields)))
+    (report,) = cluster.simulation.last_output()
+    assert [line.strip().partition(",")[0] for line in report.splitlines()[2:]] == hints
 
 
 @pytest.mark.slow

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -100,9 +99,9 @@ class IsolatedSandbox(Sandbox):
         mounts.check_system_stays_visible(invocation.mounts)
         program = invocation.program
         working_directory = str(Path.cwd())
-        if "workingDir" in container and mounts.is_provided(container["workingDir"], invocation.mounts):
+        if container.get("workingDir"):
             working_directory = mounts.absolute(container["workingDir"])
-            program = _with_absolute_files(program)
+            program = mounts.with_absolute_paths(program)
         variables = with_machine_variables(invocation.variables, program[0])
         variables["HOME"] = mounts.home_directory(invocation.variables, invocation.mounts) or _HOME
         termination_log = invocation.directory / "termination-log"
@@ -128,6 +127,7 @@ class IsolatedSandbox(Sandbox):
             staging=str(invocation.directory),
             mounts=[*own_mounts, *volumes],  # The last mount at a path wins.
             keep=mounts.program_files(program),
+            shared_directories=mounts.shared_directories(),
             empty_directories=_empty_directories(invocation.mounts),
             has_read_only_root=has_read_only_root,
             identity=identity,
@@ -148,11 +148,6 @@ def _empty_directories(volumes: Sequence[Mount]) -> list[str]:
     if own_clusters.is_dir() and not any(own_clusters.is_relative_to(mount.target) for mount in volumes):
         return [_HOME, str(own_clusters)]
     return [_HOME]
-
-
-def _with_absolute_files(command: Sequence[str]) -> list[str]:
-    """Return a command whose files, such as a script, are found from any working directory."""
-    return [str(Path(word).absolute()) if os.path.isfile(word) else word for word in command]  # noqa: PTH113
 
 
 def _termination_path(container: JsonObject) -> str:

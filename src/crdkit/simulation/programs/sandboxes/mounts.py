@@ -12,7 +12,7 @@ from typing import Final
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.programs.sandboxes.variables import expand
 from crdkit.simulation.programs.sandboxes.volumes import Volume, inside
-from crdkit.simulation.supervision.specs import Mount
+from crdkit.simulation.supervision.specs import TEMPORARY_DIRECTORIES, Mount
 
 _SYSTEM_DIRECTORIES: Final = ("/bin", "/dev", "/lib", "/lib64", "/proc", "/usr/bin", "/usr/lib")
 """The directories without which hardly any program of the machine runs."""
@@ -82,7 +82,27 @@ def program_files(command: Sequence[str]) -> list[str]:
     return [str(path) for path in paths if os.access(path, os.R_OK)]
 
 
-def is_provided(path: str, mounts: Sequence[Mount]) -> bool:
+def with_absolute_paths(command: Sequence[str]) -> list[str]:
+    """Return a command whose paths, such as ``main.py`` or ``./cmd``, are found from any working directory."""
+    return [str(Path(word).absolute()) if _is_path(word) else word for word in command]
+
+
+def _is_path(word: str) -> bool:
+    # The name of a directory alone is more likely a subcommand or a module, as in `python -m operator`.
+    has_path_syntax = "/" in word or word == "."
+    return os.path.isfile(word) or (has_path_syntax and os.path.isdir(word))  # noqa: PTH112, PTH113 (it may be too long)
+
+
+def shared_directories() -> list[str]:
+    """Return crdkit's working directory, in which programs may write, unless it holds more than a project."""
+    directory = Path.cwd()
+    general = [Path(name).resolve() for name in (Path.home(), *TEMPORARY_DIRECTORIES, *_SYSTEM_DIRECTORIES)]
+    if any(path.is_relative_to(directory) for path in general):
+        return []
+    return [str(directory)]
+
+
+def _is_provided(path: str, mounts: Sequence[Mount]) -> bool:
     """Return whether a path of a container is in a volume or in /tmp. Any other would be part of its image."""
     directories = ["/tmp", *(mount.target for mount in mounts)]  # noqa: S108
     return any(PurePosixPath(absolute(path)).is_relative_to(directory) for directory in directories)
@@ -91,6 +111,6 @@ def is_provided(path: str, mounts: Sequence[Mount]) -> bool:
 def home_directory(variables: Mapping[str, str], mounts: Sequence[Mount]) -> str | None:
     """Return the home directory that a manifest provides, or None if only the image would have one."""
     if "HOME" in variables:
-        return variables["HOME"] if is_provided(variables["HOME"], mounts) else None
+        return variables["HOME"] if _is_provided(variables["HOME"], mounts) else None
     # The image's user is not known, but a writable volume at such a path is meant for that user.
     return next((mount.target for mount in mounts if _HOME.fullmatch(mount.target) and not mount.is_read_only), None)

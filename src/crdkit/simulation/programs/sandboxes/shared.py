@@ -22,6 +22,7 @@ from crdkit.simulation.kubelet.containers import containers_of
 from crdkit.simulation.objects import SERVICE, namespace_of, uid_of
 from crdkit.simulation.programs.containers.actions import port_of
 from crdkit.simulation.programs.containers.process import Launch
+from crdkit.simulation.programs.sandboxes.mounts import absolute, with_absolute_paths
 from crdkit.simulation.programs.sandboxes.sandbox import Invocation, Sandbox
 from crdkit.simulation.programs.sandboxes.variables import PROBES, with_machine_variables
 from crdkit.simulation.programs.sandboxes.volumes import inside
@@ -127,7 +128,14 @@ class SharedSandbox(Sandbox):
         variables["HOME"] = str(_new_directory(invocation.directory / "home"))
         variables["KUBECONFIG"] = str(self._write_kubeconfig(invocation))
         variables["TMPDIR"] = str(self._link_temporary_volumes(invocation))
-        command = isolated(invocation.directory, [*invocation.program, *arguments], variables, ())
+        program = invocation.program
+        working_directory = Path.cwd()
+        if invocation.container.get("workingDir"):
+            working_directory = _create_working_directory(invocation)
+            program = with_absolute_paths(program)
+        command = isolated(
+            invocation.directory, [*program, *arguments], variables, (), working_directory=working_directory
+        )
         return Launch(partial(_start, command, self._parent), read_termination_message=lambda: b"")
 
     def _write_kubeconfig(self, invocation: Invocation) -> Path:
@@ -162,6 +170,18 @@ def rewrite(text: str, mounts: Sequence[Mount]) -> str:
         return innermost.source + path[0].removeprefix(innermost.target)
 
     return _ABSOLUTE_PATH.sub(rewritten, text)
+
+
+def _create_working_directory(invocation: Invocation) -> Path:
+    """Return the directory that stands in for a container's ``workingDir``: one in a volume, or else an empty one."""
+    path = Path(absolute(invocation.container["workingDir"]))
+    above = (mount for mount in invocation.mounts if path.is_relative_to(mount.target))
+    mount = max(above, key=lambda mount: len(mount.target), default=None)
+    if mount is None:
+        return _new_directory(invocation.directory / "work")
+    directory = inside(Path(mount.source), str(path.relative_to(mount.target)))
+    directory.mkdir(parents=True, exist_ok=True)
+    return directory
 
 
 def _check_probed_ports_are_free(container: JsonObject) -> None:

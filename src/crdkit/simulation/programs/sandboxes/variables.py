@@ -160,7 +160,9 @@ def with_machine_variables(variables: Mapping[str, str], program: str) -> dict[s
     result["PYTHONUNBUFFERED"] = "1"
     result |= variables
     for name in _SEARCH_PATHS:
-        parts = [variables.get(name), os.environ.get(name)]
+        parts = [variables.get(name)]
+        if entries := os.environ.get(name):  # A relative entry would not be found from a container's workingDir.
+            parts += [str(Path(entry).absolute()) for entry in entries.split(os.pathsep)]
         if name == "PATH":
             parts.append(str(Path(program).parent))
         if any(parts):

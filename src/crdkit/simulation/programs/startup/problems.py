@@ -25,7 +25,7 @@ from crdkit.simulation.objects import (
     uid_of,
 )
 from crdkit.simulation.programs.containers.process import Process, describe_failure
-from crdkit.simulation.programs.crashes import describe_exit, paragraph, subject_of
+from crdkit.simulation.programs.crashes import describe_exit, directory_hints, paragraph, subject_of
 from crdkit.simulation.programs.kubelet import ProgramKubelet
 from crdkit.simulation.programs.startup import hints
 
@@ -142,6 +142,7 @@ def _exit_problems(
     title = f"{subject_of(pod, container.name)} keeps restarting. Last time, it {describe_exit(process)}"
     remedies = hints.unreachable_names(kubelet, pod)
     remedies += _read_only_remedies(container)
+    remedies += directory_hints(process)
     if process.exit_code == 0 and not process.stop_reason:
         remedies.append("A program in this pod must keep running, and stay in the foreground.")
     remedies += _GENERAL_REMEDIES

@@ -1,6 +1,8 @@
-"""The first process of a container. It sets up the file tree, and then starts the program and any other commands.
+"""The supervisor of a container. It starts the program and any other commands, and reports how they exit.
 
-It has the process ID 1 in the container, so Linux kills all the others when it exits. See pid_namespaces(7).
+The program is process 1 of the container, so Linux itself drops each signal for which the program has no handler.
+The supervisor is process 1 of a PID namespace around that one, so the container cannot see it, and ends with it.
+See pid_namespaces(7).
 """
 
 from __future__ import annotations
@@ -16,7 +18,7 @@ import sys
 import termios
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NoReturn
 
 assert sys.platform == "linux"
 
@@ -27,93 +29,125 @@ from crdkit.simulation.supervision.linux.file_tree import FileTree
 from crdkit.simulation.supervision.linux.namespaces import Namespace
 from crdkit.simulation.supervision.specs import ContainerSpec
 
-_FORWARDED_SIGNALS: Final = (
-    signal.SIGHUP,
-    signal.SIGINT,
-    signal.SIGQUIT,
-    signal.SIGTERM,
-    signal.SIGUSR1,
-    signal.SIGUSR2,
-)
+_OWN_NAMESPACES: Final = Namespace.MOUNT | Namespace.HOSTNAME | Namespace.IPC
+"""The namespaces that a container creates inside its user namespace."""
 
 
 def run(spec: ContainerSpec, control: socket.socket, output: int, user_namespace: int) -> None:
     """Run a container until its program exits or ``control`` is closed. Its programs are in ``user_namespace``.
 
     This process must be in new PID and mount namespaces. The first message on ``control`` has the ``pid`` of this
-    process on the machine, and the last the program's exit ``status``. Raises `OSError` or `ValueError` if the program
-    cannot be started.
+    process on the machine, and the last the program's exit ``status``. Raises `OSError` if the program cannot be
+    started.
     """
-    assert os.getpid() == 1  # Otherwise the signal to all other processes would reach the machine's.
     pid = int(Path("/proc/self").readlink().name)
     os.umask(0o022)  # as in a container, whatever the user's is
+    for number in signal.valid_signals() - {signal.SIGKILL, signal.SIGSTOP}:
+        signal.signal(number, signal.SIG_DFL)  # The program would inherit an ignored signal.
+    program = _start_program(spec, output, user_namespace)
+    supervisor = _Supervisor(spec.environment, control, program)
+    messages.send(control, {"pid": pid})
+    status = supervisor.supervise()
+    messages.send(control, {"status": status})
+
+
+def _start_program(spec: ContainerSpec, output: int, user_namespace: int) -> int:
+    """Start the program in a new container, and return its process ID. All later children are in that container too."""
+    ours, theirs = messages.new_channel()
+    namespaces.unshare(Namespace.PID)
+    program = os.fork()
+    if not program:
+        _become_program(spec, output, user_namespace, theirs)
+    theirs.close()
+    with ours:
+        _wait_for_step(ours)
+        namespaces.enter_those_of(program, Namespace.USER | _OWN_NAMESPACES)
+        os.chdir(spec.working_directory)
+        users.drop_privileges(spec.identity)
+        messages.send(ours, {})
+        _wait_for_step(ours)  # The channel closes when the program is executed.
+    return program
+
+
+def _wait_for_step(channel: socket.socket) -> None:
+    """Wait until `_become_program` has sent a message or closed its channel. Raises `OSError` if it has failed."""
+    message = messages.receive(channel)
+    if message and "error" in message.fields:
+        raise OSError(message.fields["error"])
+
+
+def _become_program(spec: ContainerSpec, output: int, user_namespace: int, supervisor: socket.socket) -> NoReturn:
+    """Set up the container, wait until the supervisor has entered it, and execute the program."""
+    try:
+        _enter_file_tree(spec, user_namespace)
+        namespaces.enter(user_namespace)
+        # Linux locks the mounts that are copied to another user namespace, so no capability can make them writable.
+        namespaces.unshare(_OWN_NAMESPACES)
+        socket.sethostname(spec.hostname)
+        messages.send(supervisor, {})
+        messages.receive(supervisor)
+        os.setsid()
+        os.dup2(output, 1)
+        os.dup2(output, 2)
+        users.drop_privileges(spec.identity)
+        os.execvpe(spec.arguments[0], list(spec.arguments), spec.environment)  # noqa: S606
+    except (OSError, ValueError) as error:
+        messages.send(supervisor, {"error": str(error)})
+    finally:
+        os._exit(1)
+
+
+def _enter_file_tree(spec: ContainerSpec, user_namespace: int) -> None:
     tree = FileTree(Path(spec.staging), user_namespace)
     tree.add_container_directories()
     for path in spec.empty_directories:
         tree.add_empty_directory(path)
     tree.add_volumes(spec.mounts, spec.keep)
+    for path in spec.shared_directories:
+        tree.add_shared_directory(path)
     tree.enter(Path(spec.working_directory), is_read_only=spec.has_read_only_root)
-    namespaces.enter(user_namespace)
-    # Linux locks the mounts that are copied to another user namespace, so no capability can make them writable.
-    namespaces.unshare(Namespace.MOUNT | Namespace.HOSTNAME | Namespace.IPC)
-    socket.sethostname(spec.hostname)
-    # Hooks often write to /proc/1/fd/1, which they may only open if this process has no more privileges than they.
-    os.dup2(output, 1)
-    os.dup2(output, 2)
-    users.drop_privileges(spec.identity)
-    init = _Init(spec, control, output)
-    messages.send(control, {"pid": pid})
-    status = init.supervise()
-    messages.send(control, {"status": status})
 
 
-class _Init:
-    """Starts the program, and serves the requests to signal it or to run a command beside it."""
+class _Supervisor:
+    """Serves the requests to signal the process ``program``, or to run a command beside it."""
 
-    def __init__(self, spec: ContainerSpec, control: socket.socket, output: int) -> None:
-        self._environment = spec.environment
+    def __init__(self, environment: dict[str, str], control: socket.socket, program: int) -> None:
+        self._environment = environment
         self._control = control
+        self._program = program
+        self._return_code: int | None = None
         self._commands: dict[socket.socket, subprocess.Popen[bytes]] = {}
         """The commands that are running, by the channel that waits for their exit status."""
-        self._signals, writer = os.pipe()
+        self._exits, writer = os.pipe()
         os.set_blocking(writer, False)
         signal.set_wakeup_fd(writer)
-        for number in (signal.SIGCHLD, *_FORWARDED_SIGNALS):
-            signal.signal(number, lambda *_: None)  # The number arrives on the pipe.
+        signal.signal(signal.SIGCHLD, lambda *_: None)  # The signal arrives on the pipe.
         self._selector = selectors.DefaultSelector()
-        self._selector.register(self._signals, selectors.EVENT_READ)
+        self._selector.register(self._exits, selectors.EVENT_READ)
         self._selector.register(control, selectors.EVENT_READ)
-        self._program = self._spawn(spec.arguments, [subprocess.DEVNULL, output, output])
 
     def supervise(self) -> int:
-        """Serve requests until the program exits. Then kill the other processes, and return its exit status."""
-        while self._program.returncode is None:
+        """Serve requests until the program exits, which kills the other processes, and return its exit status."""
+        self._reap()  # It may have exited before there was a handler.
+        while self._return_code is None:
             source = self._selector.select()[0][0].fileobj
-            if source == self._signals:
-                self._on_signals(os.read(self._signals, 1024))
+            if source == self._exits:
+                os.read(self._exits, 1024)
+                self._reap()
             elif source is self._control:
                 self._on_request(messages.receive(self._control))
             elif isinstance(source, socket.socket):  # Nobody waits for this command any more.
                 self._selector.unregister(source)
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(self._commands[source].pid, signal.SIGKILL)
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(-1, signal.SIGKILL)
-        self._reap(0)
-        return _exit_status(self._program)
-
-    def _on_signals(self, numbers: bytes) -> None:
-        for number in numbers:
-            if number != signal.SIGCHLD:
-                os.kill(self._program.pid, number)  # as after `kill 1` in the container
-        self._reap(os.WNOHANG)
+        return _exit_status(self._return_code)
 
     def _on_request(self, request: messages.Message | None) -> None:
         if request is None:  # crdkit has died.
             self._selector.unregister(self._control)
-            os.kill(self._program.pid, signal.SIGKILL)
+            os.kill(self._program, signal.SIGKILL)
         elif "signal" in request.fields:
-            os.kill(self._program.pid, request.fields["signal"])
+            os.kill(self._program, request.fields["signal"])
         else:
             channel, *streams = request.descriptors
             self._start_command(request.fields, socket.socket(fileno=channel), streams)
@@ -135,7 +169,7 @@ class _Init:
             self._selector.register(channel, selectors.EVENT_READ)
 
     def _spawn(
-        self, arguments: Sequence[str], streams: Sequence[int], *, has_terminal: bool = False
+        self, arguments: Sequence[str], streams: Sequence[int], *, has_terminal: bool
     ) -> subprocess.Popen[bytes]:
         return subprocess.Popen(  # noqa: S603
             arguments,
@@ -147,27 +181,30 @@ class _Init:
             preexec_fn=_acquire_terminal if has_terminal else None,  # noqa: PLW1509 (this process has no threads)
         )
 
-    def _reap(self, options: int) -> None:
-        """Collect the children that have exited, including orphans, and report the exits of commands."""
+    def _reap(self) -> None:
+        """Collect the children that have exited, and report the exits of commands."""
         with contextlib.suppress(ChildProcessError):
-            while (child := os.waitpid(-1, options))[0]:
-                for process in (self._program, *self._commands.values()):
-                    if process.pid == child[0] and process.returncode is None:
-                        process.returncode = os.waitstatus_to_exitcode(child[1])
+            while (child := os.waitpid(-1, os.WNOHANG))[0]:
+                return_code = os.waitstatus_to_exitcode(child[1])
+                if child[0] == self._program:
+                    self._return_code = return_code
+                for command in self._commands.values():
+                    if command.pid == child[0]:
+                        command.returncode = return_code
         for channel, command in list(self._commands.items()):
             if command.returncode is not None:
                 del self._commands[channel]
                 with contextlib.suppress(KeyError):  # It has been abandoned.
                     self._selector.unregister(channel)
-                _report_exit(channel, _exit_status(command))
+                _report_exit(channel, _exit_status(command.returncode))
 
 
 def _acquire_terminal() -> None:
     fcntl.ioctl(0, termios.TIOCSCTTY, 0)
 
 
-def _exit_status(process: subprocess.Popen[bytes]) -> int:
-    return process.returncode if process.returncode >= 0 else 128 - process.returncode
+def _exit_status(return_code: int) -> int:
+    return return_code if return_code >= 0 else 128 - return_code
 
 
 def _report_exit(channel: socket.socket, status: int) -> None:

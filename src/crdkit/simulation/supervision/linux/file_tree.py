@@ -1,14 +1,17 @@
 """Builds the file tree that a program sees: the machine's, with volumes mounted. Needs a private mount namespace.
 
-No mount point is created on the machine. Each directory on the way to one is a copy in memory, an overlay or a volume.
+A container sees the machine's directories through overlays, which keep its writes in memory. Where an overlay is not
+possible, a directory is either read-only or a mirror: a new directory in memory, with a mount for each of its entries.
+
+No mount point is created on the machine. Each directory on the way to one is a mirror, an overlay or a volume.
 """
 
 from __future__ import annotations
 
 import contextlib
+import itertools
 import os
 import re
-import stat
 import sys
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -20,11 +23,12 @@ assert sys.platform == "linux"
 # ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
 from crdkit.simulation.supervision.linux import namespaces
 from crdkit.simulation.supervision.linux.namespaces import MountFlag
-from crdkit.simulation.supervision.specs import Mount
+from crdkit.simulation.supervision.specs import TEMPORARY_DIRECTORIES, Mount
 
 _SIZE: Final = "size=1g"
-"""The limit of each file system in memory, such as the one that takes a container's writes to /tmp."""
-_TEMPORARY: Final = ("/tmp", "/var/tmp")  # noqa: S108
+"""The limit of each file system in memory, such as the one that takes a container's writes to the overlays."""
+_MAX_MIRROR_DEPTH: Final = 2
+"""A directory with mounts below it is read-only if it is deeper than this. /var/lib/docker would take seconds."""
 _DEVICES: Final = ("full", "null", "random", "tty", "urandom", "zero")
 _DEVICE_LINKS: Final = {
     "fd": "/proc/self/fd",
@@ -53,62 +57,67 @@ class FileTree:
         self._is_container = False
         self._root = staging.resolve() / "root"
         self._overlays = staging.resolve() / "overlays"
+        self._overlay_numbers = itertools.count()
         self._layers: dict[Path, Callable[[Path], None]] = {}
         """The paths that differ from the machine's, each with the function that sets it up at a mount point."""
         self._volumes: dict[Path, Mount] = {}
         self._writable: list[Path] = []
-        self._known: set[Path] = set()
-        """Paths that the program needs, and their parents."""
-        self._in_the_way: set[Path] = set()
-        """The machine's files where a mount needs a directory, and its directories where a mount needs a file."""
+        self._directories = {Path("/")}
+        """The directories that the tree must have, with their parents. Every user can pass through them."""
+        self._files: set[Path] = set()
+        """The files that the tree must have as mount points."""
+        self._kept: set[Path] = set()
+        """The machine's paths that the program needs."""
+        self._without_overlay: set[Path] = set()
 
     def add_container_directories(self) -> None:
-        """Add a container's own /dev and /proc, make the kernel's settings read-only, and temporary files private."""
+        """Add a container's own /dev and /proc, make the kernel's settings read-only, and all other files private."""
         self._is_container = True
-        self._layers[Path("/dev")] = self._mount_devices
-        self._layers[Path("/proc")] = self._mount_processes
-        for name in filter(os.path.isdir, _TEMPORARY):
-            directory = Path(name).resolve()
-            self._layers[directory] = partial(self._overlay, directory)
+        self._add_layer(Path("/dev"), self._mount_devices)
+        self._add_layer(Path("/proc"), self._mount_processes)
+        if Path("/sys").is_dir():
+            self._add_layer(Path("/sys"), partial(self._share, Path("/sys")))
+        for name in TEMPORARY_DIRECTORIES:
+            self._add_directory(Path(name).resolve())
 
     def add_empty_directory(self, path: str) -> None:
         """Add a directory that is empty, whatever the machine has at that path."""
-        self._layers[Path(path).resolve()] = _mount_memory
+        self._add_layer(Path(path).resolve(), _mount_memory)
 
     def add_volumes(self, mounts: Sequence[Mount], keep: Sequence[str] = ()) -> None:
         """Add mounts. A path in ``keep`` that one of them would hide stays readable, and writes to it are private."""
-        resolved: dict[Path, Path] = {}
         for mount in sorted(mounts, key=lambda mount: Path(mount.target)):
-            path = Path(mount.target)
-            # The machine's symbolic links, such as /var/run, do not exist inside a volume.
-            outer = next((parent for parent in path.parents if parent in resolved), None)
-            target = resolved[outer] / path.relative_to(outer) if outer else path.resolve()
-            resolved[path] = target
+            target = self._resolve(Path(mount.target))
             self._volumes[target] = mount
-            self._layers[target] = partial(self._mount_volume, mount)
+            self._add_layer(target, partial(self._mount_volume, mount), is_directory=Path(mount.source).is_dir())
             self._machine_mounts.discard(Path(mount.source))  # It need not be visible at its source.
-            existing = next(candidate for candidate in (target, *target.parents) if os.path.lexists(candidate))
-            needs_directory = existing != target or Path(mount.source).is_dir()
-            if existing.is_dir() != needs_directory:
-                self._in_the_way.add(existing)
         for path in sorted(map(Path, keep)):
-            self._known.update([path, *path.parents])
+            self._kept.add(path)
+            self._add_directory(path.parent)
             outer = next((parent for parent in path.parents if parent in self._layers), None)
             if outer in self._volumes and path not in self._layers:
-                self._layers[path] = partial(self._show_privately, path)
-            elif outer is None and _is_reached_only_as_root(path):
-                self._open_way_to(path)
+                self._add_layer(path, partial(self._keep, path), is_directory=path.is_dir())
+
+    def add_shared_directory(self, path: str) -> None:
+        """Let a container change a directory of the machine, unless something that was added before hides it."""
+        directory = Path(path).resolve()
+        if not any(directory.is_relative_to(layer) for layer in self._layers):
+            self._add_layer(directory, partial(self._share, directory))
 
     def enter(self, working_directory: Path, *, is_read_only: bool = False) -> None:
         """Make the tree this process's root. With ``is_read_only``, only volumes and /dev can be written.
 
-        The working directory is created if it is missing from a volume or a temporary directory.
+        The working directory is created if it is missing.
         """
-        self._known.update([working_directory, *working_directory.parents])
+        working_directory = self._resolve(working_directory)
+        self._kept.add(working_directory)
+        if self._is_container:
+            self._add_directory(working_directory)
+            self._without_overlay = self._find_directories_without_overlay()
         _mount_memory(self._root)
         _mount_memory(self._overlays)
         namespaces.change_mount(self._root, MountFlag.UNBINDABLE)  # Otherwise the tree would contain itself.
-        self._mirror(Path("/"))
+        self._mirror(Path("/"), self._root, self._show_privately if self._is_container else self._show_shared)
         for path, set_up in sorted(self._layers.items()):
             set_up(self._point_without_links(path))
         if not self._point(working_directory).exists():
@@ -126,10 +135,32 @@ class FileTree:
         namespaces.change_root(self._root)
         os.chdir(working_directory)
 
-    def _open_way_to(self, path: Path) -> None:
-        """Replace the directories above a path with copies that every user can pass, as those above a layer are."""
-        if not any(layer.is_relative_to(path) for layer in self._layers):
-            self._layers[path] = partial(_bind, path)
+    def _resolve(self, path: Path) -> Path:
+        """Follow the machine's symbolic links in a path, such as /var/run. They do not exist inside a volume."""
+        targets = {Path(mount.target): target for target, mount in self._volumes.items()}
+        outer = next((parent for parent in path.parents if parent in targets), None)
+        return targets[outer] / path.relative_to(outer) if outer else path.resolve()
+
+    def _add_layer(self, path: Path, set_up: Callable[[Path], None], *, is_directory: bool = True) -> None:
+        self._layers[path] = set_up
+        if is_directory:
+            self._add_directory(path)
+        else:
+            self._add_directory(path.parent)
+            self._files.add(path)
+
+    def _add_directory(self, path: Path) -> None:
+        while path not in self._directories:
+            self._directories.add(path)
+            path = path.parent
+
+    def _find_directories_without_overlay(self) -> set[Path]:
+        """Return the directories above a mount, which an overlay would not show, or on a way that is closed to us."""
+        directories = {parent for mount in self._machine_mounts for parent in mount.parents}
+        for directory in self._directories:
+            if os.path.isdir(directory) and not os.access(directory, os.X_OK):  # noqa: PTH112 (it may be out of reach)
+                directories.update([directory, *directory.parents])
+        return directories
 
     def _protect_kernel_settings(self) -> None:
         """Make /sys read-only, all of /proc that is not about a process, and any other mounts of the two."""
@@ -142,8 +173,7 @@ class FileTree:
                 namespaces.set_read_only(point, recursive=True)
         for point in processes.iterdir():
             if not point.name.isdigit() and not point.is_symlink():
-                namespaces.bind(point, point)
-                namespaces.set_read_only(point, recursive=True)
+                namespaces.bind_read_only(point, point)
 
     def _mount_volume(self, mount: Mount, point: Path) -> None:
         source = Path(mount.source)
@@ -164,51 +194,68 @@ class FileTree:
             raise ValueError(f"{path} is behind a symbolic link in a volume")
         return point
 
-    def _mirror(self, directory: Path) -> None:
-        """Make the entries of one of the machine's directories appear in a new directory in memory."""
-        on_the_way = {parent for path in self._layers for parent in path.parents}
+    def _mirror(self, directory: Path, point: Path, show: Callable[[Path, Path], None]) -> None:
+        """Fill a new directory in memory with the entries of one of the machine's, by calling ``show`` for each."""
+        _create_directory(directory, point)
         # The user may be allowed to pass through a directory such as /home, but not to list it.
-        known = {path for path in on_the_way | self._known if path.parent == directory and path != directory}
-        for entry in (set(directory.glob("*")) | known) - self._layers.keys():
-            point = self._point(entry)
+        entries = {path for path in self._directories | self._kept if path.parent == directory and path != directory}
+        with contextlib.suppress(FileNotFoundError, NotADirectoryError, PermissionError):
+            entries.update(directory.iterdir())
+        for entry in entries - self._layers.keys():
             with contextlib.suppress(FileNotFoundError, PermissionError):  # It has gone, or the user cannot use it.
-                if entry.is_symlink():
-                    point.symlink_to(entry.readlink())
-                elif entry in on_the_way:
-                    point.mkdir()
-                    self._mirror(entry)
-                elif entry.exists():
-                    _bind(entry, point)
+                if entry not in self._directories and entry.is_symlink():
+                    (point / entry.name).symlink_to(entry.readlink())
+                else:
+                    show(entry, point / entry.name)
+
+    def _share(self, directory: Path, point: Path) -> None:
+        """Show a directory of the machine on a mount point of its own, through which it can be changed."""
+        _mount_memory(point)
+        self._show_shared(directory, point)
+
+    def _keep(self, path: Path, point: Path) -> None:
+        """Show a file or directory of the machine inside a volume, without adding its entries to the volume."""
+        if path.is_dir():
+            _mount_memory(point)
+        self._show_privately(path, point)
+
+    def _show_shared(self, path: Path, point: Path) -> None:
+        """Show a file or directory of the machine at a point in memory, through which it can be changed."""
+        if any(layer != path and layer.is_relative_to(path) for layer in self._layers):
+            self._mirror(path, point, self._show_shared)
+        elif path.exists():
+            _bind(path, point)
+
+    def _show_privately(self, path: Path, point: Path) -> None:
+        """Show a file or directory of the machine at a point in memory, through which it cannot be changed."""
+        is_directory = os.path.isdir(path)  # noqa: PTH112 (it may be out of reach)
+        if is_directory and path not in self._without_overlay:
+            with contextlib.suppress(OSError):  # Some kernels and file systems have no overlays.
+                self._overlay(path, point)
+                return
+        if path in self._directories or (path in self._without_overlay and len(path.parents) <= _MAX_MIRROR_DEPTH):
+            self._mirror(path, point, self._show_privately)
+        elif os.path.exists(path):  # noqa: PTH110 (it may be a mount that has lost its server)
+            _create_mount_point(path, point)
+            namespaces.bind_read_only(path, point)
 
     def _overlay(self, directory: Path, point: Path) -> None:
         """Show a directory of the machine at a mount point, and keep what is written to it in memory."""
-        point.mkdir(parents=True, exist_ok=True)
-        if any(directory in path.parents for path in (*self._machine_mounts, *self._in_the_way)):
-            # An overlay can neither show the mounts below its directory nor leave an entry out, so each gets its own.
-            namespaces.mount("tmpfs", point, _SIZE)
-            for entry in set(directory.iterdir()) - self._in_the_way:
-                with contextlib.suppress(FileNotFoundError, PermissionError):
-                    if entry.is_symlink():
-                        (point / entry.name).symlink_to(entry.readlink())
-                    else:
-                        self._show_privately(entry, point / entry.name)
-            return
-        layer = self._overlays / str(len(list(self._overlays.iterdir())))
+        layer = self._overlays / str(next(self._overlay_numbers))
+        upper = layer / "upper"
         (layer / "work").mkdir(parents=True)
-        (layer / "upper").mkdir()
-        (layer / "upper").chmod(directory.stat().st_mode | 0o700)
-        paths = {"lowerdir": directory, "upperdir": layer / "upper", "workdir": layer / "work"}
+        _create_directory(directory, upper)
+        # Without root, these could not be created later, since the directories above them belong to another user.
+        if directory in self._directories:
+            for path in sorted(path for path in self._directories if path.is_relative_to(directory)):
+                _create_directory(path, upper / path.relative_to(directory))
+            for path in self._files:
+                if path.is_relative_to(directory):
+                    (upper / path.relative_to(directory)).touch()
+        paths = {"lowerdir": directory, "upperdir": upper, "workdir": layer / "work"}
         options = [name + "=" + re.sub(r"[\\,:]", r"\\\g<0>", str(path)) for name, path in paths.items()]
+        point.mkdir(exist_ok=True)
         namespaces.mount("overlay", point, ",".join([*options, "userxattr"]))
-
-    def _show_privately(self, path: Path, point: Path) -> None:
-        """Show a file or directory of the machine at a mount point, through which it cannot be changed."""
-        if path.is_dir():
-            with contextlib.suppress(OSError):  # Some file systems cannot be part of an overlay.
-                self._overlay(path, point)
-                return
-        _bind(path, point)
-        namespaces.set_read_only(point, recursive=True)
 
     def _mount_devices(self, point: Path) -> None:
         _mount_memory(point)
@@ -249,12 +296,11 @@ def _create_mount_point(source: Path, point: Path) -> None:
             point.touch()
 
 
-def _is_reached_only_as_root(path: Path) -> bool:
-    """Return whether this process needs root's capabilities to reach a path, as in the home of a user of sudo."""
-    if os.getuid() != 0:
-        return False
-    statuses = [parent.stat() for parent in path.parents]
-    return any(status.st_uid != 0 and not status.st_mode & stat.S_IXOTH for status in statuses)
+def _create_directory(original: Path, point: Path) -> None:
+    """Create a directory that every user can pass. It is open to all writers if the machine's ``original`` is."""
+    point.mkdir(exist_ok=True)
+    with contextlib.suppress(OSError):  # The machine need not have it.
+        point.chmod(original.stat().st_mode | 0o755)
 
 
 def _mount_table() -> list[_MountEntry]:

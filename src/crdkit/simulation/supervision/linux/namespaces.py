@@ -76,6 +76,15 @@ def enter(descriptor: int) -> None:
     _check(_LIBC.setns(descriptor, 0))
 
 
+def enter_those_of(pid: int, namespaces: Namespace) -> None:
+    """Move this process into some namespaces of another, all at once."""
+    process = os.pidfd_open(pid)
+    try:
+        _check(_LIBC.setns(process, int(namespaces)))
+    finally:
+        os.close(process)
+
+
 def join(pid: int) -> None:
     """Move this process into the user, network and host name namespaces of another."""
     for name in ("user", "net", "uts"):
@@ -126,14 +135,14 @@ def bind(source: Path, point: Path) -> None:
     change_mount(point, MountFlag.BIND | MountFlag.RECURSIVE, source)
 
 
+def bind_read_only(source: Path, point: Path) -> None:
+    """Do what `bind` does, but read-only. If this fails, nothing is mounted."""
+    _attach(_clone(source, _AT_RECURSIVE, _MOUNT_ATTR_RDONLY), point)
+
+
 def bind_with_owners(source: Path, point: Path, user_namespace: int) -> None:
     """Make a file or directory appear at an existing path too, as a mount from `clone_with_owners`."""
-    clone = clone_with_owners(source, user_namespace)
-    try:
-        result = _LIBC.syscall(_SYS_MOVE_MOUNT, clone, b"", _AT_FDCWD, os.fsencode(point), _MOVE_MOUNT_F_EMPTY_PATH)
-        _check(result, point)
-    finally:
-        os.close(clone)
+    _attach(clone_with_owners(source, user_namespace), point)
 
 
 def clone_with_owners(source: Path, user_namespace: int) -> int:
@@ -141,16 +150,7 @@ def clone_with_owners(source: Path, user_namespace: int) -> int:
 
     See "ID-mapped mounts" in mount_setattr(2).
     """
-    clone: int = _LIBC.syscall(_SYS_OPEN_TREE, _AT_FDCWD, os.fsencode(source), _OPEN_TREE_CLONE | os.O_CLOEXEC)
-    _check(clone, source)
-    attributes = (ctypes.c_uint64 * 4)(_MOUNT_ATTR_IDMAP, 0, 0, user_namespace)
-    size = ctypes.c_size_t(ctypes.sizeof(attributes))
-    try:
-        _check(_LIBC.syscall(_SYS_MOUNT_SETATTR, clone, b"", _AT_EMPTY_PATH, attributes, size), source)
-    except OSError:
-        os.close(clone)
-        raise
-    return clone
+    return _clone(source, 0, _MOUNT_ATTR_IDMAP, user_namespace)
 
 
 def change_root(point: Path) -> None:
@@ -172,6 +172,29 @@ def set_read_only(point: Path, *, is_read_only: bool = True, recursive: bool = F
     flags = _AT_RECURSIVE if recursive else 0
     size = ctypes.c_size_t(ctypes.sizeof(attributes))
     _check(_LIBC.syscall(_SYS_MOUNT_SETATTR, _AT_FDCWD, os.fsencode(point), flags, attributes, size), point)
+
+
+def _clone(source: Path, flags: int, attribute: int, user_namespace: int = 0) -> int:
+    """Return the descriptor of a new, detached mount of a path, with an attribute of mount_setattr(2)."""
+    clone: int = _LIBC.syscall(_SYS_OPEN_TREE, _AT_FDCWD, os.fsencode(source), _OPEN_TREE_CLONE | os.O_CLOEXEC | flags)
+    _check(clone, source)
+    attributes = (ctypes.c_uint64 * 4)(attribute, 0, 0, user_namespace)
+    size = ctypes.c_size_t(ctypes.sizeof(attributes))
+    try:
+        _check(_LIBC.syscall(_SYS_MOUNT_SETATTR, clone, b"", _AT_EMPTY_PATH | flags, attributes, size), source)
+    except OSError:
+        os.close(clone)
+        raise
+    return clone
+
+
+def _attach(clone: int, point: Path) -> None:
+    """Put a mount from `_clone` at a path, and close its descriptor."""
+    try:
+        result = _LIBC.syscall(_SYS_MOVE_MOUNT, clone, b"", _AT_FDCWD, os.fsencode(point), _MOVE_MOUNT_F_EMPTY_PATH)
+        _check(result, point)
+    finally:
+        os.close(clone)
 
 
 def _prctl(option: int, value: int) -> None:

@@ -34,6 +34,7 @@ _POD_NAMESPACES: Final = ("net", "mnt", "user")
 def main(descriptor: str, temporary: str) -> int:
     """Serve requests until crdkit dies. Then wait for the containers to end, and delete the directory ``temporary``."""
     with socket.socket(fileno=int(descriptor)) as channel:
+        channel.set_inheritable(False)  # No program may send requests.
         try:
             node = _Node()
         except OSError as error:
@@ -140,7 +141,7 @@ def _give_pods_own_tcp_tables() -> None:
 
 
 def _start_container(control: socket.socket, spec_file: int, output: int, *pod_namespaces: int) -> None:
-    """Start the first process of a container. It takes two forks, since a PID namespace applies only to children."""
+    """Start the supervisor of a container. It takes two forks, since a PID namespace applies only to children."""
     if os.fork():
         return
     try:
