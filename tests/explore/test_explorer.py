@@ -12,7 +12,8 @@ import psutil
 import pytest
 
 from tests.support.cli.commands import crdkit
-from tests.support.explore.kites import CRDKIT, run_explore
+from tests.support.explore.kites import CRDKIT, PROGRAM, run_explore, write_files
+from tests.support.programs import require_user_namespaces
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), pytest.mark.timeout(300)]
@@ -204,6 +205,19 @@ def test_the_service_account_limits_the_operator(scenario: Path) -> None:
     assert result.returncode == 2
     assert result.stderr.startswith("crdkit: the operator exited with status 1")
     assert "HTTP Error 403" in result.stderr
+
+
+@pytest.mark.slow
+def test_a_step_does_not_wait_for_a_grace_period(scenario: Path) -> None:
+    require_user_namespaces()
+    write_files(Path())
+    spec = "{terminationGracePeriodSeconds: 3600, containers: [{name: a, image: sleeper}]}"
+    pod = f"{{apiVersion: v1, kind: Pod, metadata: {{name: a}}, spec: {spec}}}"
+    scenario.write_text(f"{{setup: [install.yaml], steps: [apply: kite.yaml, apply: {pod}, delete: pod/a]}}")
+    programs = [f"--exec=operator:*={PROGRAM} none", "--exec=sleeper=sleep 600"]
+    result = run_explore("scenario.yaml", *programs, "--only=reference")
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert "still terminating" not in result.stdout + result.stderr
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])

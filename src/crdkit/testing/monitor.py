@@ -98,6 +98,7 @@ class _PodPrograms(Restartable):
         self._call = backend.call
         self._queue = kubelet.queue
         self._restarts = kubelet.restarts
+        self._sandboxes = kubelet.sandboxes
         self._processes_seen = kubelet.restarts.supervised = []
         self._logs: list[Iterator[list[LogEntry]]] = []
 
@@ -116,6 +117,16 @@ class _PodPrograms(Restartable):
             return b"".join(entry.text for log in self._logs for entry in next(log))
 
         return self._call(read)
+
+    @override
+    def skip_grace_periods(self) -> bool:
+        def kill() -> bool:
+            stopping = [process for process in self._sandboxes.running() if process.is_stopping]
+            for process in stopping:
+                process.stop(0)
+            return bool(stopping)
+
+        return self._call(kill)
 
     @override
     def process_ids(self) -> list[int]:

@@ -119,6 +119,10 @@ class Run:
                 last_change = now
             if self.operator.is_starting:
                 began = now
+            if now - last_change >= quiet and self.operator.programs.skip_grace_periods():
+                # A program without a handler for SIGTERM would keep its pod terminating long after the step.
+                last_activity = now
+                last_change = now
             self.is_idle = now - last_activity >= quiet
             self.is_settled = self.is_idle or now - last_change >= timing.busy
             if self.is_settled or now - began > max(_STEP_SECONDS, timing.recovery) + timing.busy:

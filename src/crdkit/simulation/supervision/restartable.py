@@ -46,6 +46,10 @@ class Restartable(ABC):
     def process_ids(self) -> list[int]:
         """Return the root of the process tree of each running program. Any thread may call this."""
 
+    def skip_grace_periods(self) -> bool:
+        """Kill the programs that have been asked to stop, and return whether there were any."""
+        return False
+
     def stop(self) -> None:
         """Kill the programs, which will not be restarted."""
         self.kill()

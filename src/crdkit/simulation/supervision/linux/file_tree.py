@@ -29,6 +29,8 @@ _SIZE: Final = "size=1g"
 """The limit of each file system in memory, such as the one that takes a container's writes to the overlays."""
 _MAX_MIRROR_DEPTH: Final = 2
 """A directory with mounts below it is read-only if it is deeper than this. /var/lib/docker would take seconds."""
+_USUAL_DIRECTORIES: Final = ("/usr/local/bin", "/usr/share", "/usr/src", "/var/cache", "/var/lib", "/var/log")
+"""Programs often write to these directories of their image. They can here too, even if crdkit does not run as root."""
 _DEVICES: Final = ("full", "null", "random", "tty", "urandom", "zero")
 _DEVICE_LINKS: Final = {
     "fd": "/proc/self/fd",
@@ -77,7 +79,7 @@ class FileTree:
         self._add_layer(Path("/proc"), self._mount_processes)
         if Path("/sys").is_dir():
             self._add_layer(Path("/sys"), partial(self._share, Path("/sys")))
-        for name in TEMPORARY_DIRECTORIES:
+        for name in (*TEMPORARY_DIRECTORIES, *_USUAL_DIRECTORIES):
             self._add_directory(Path(name).resolve())
 
     def add_empty_directory(self, path: str) -> None:
@@ -101,7 +103,7 @@ class FileTree:
     def add_shared_directory(self, path: str) -> None:
         """Let a container change a directory of the machine, unless something that was added before hides it."""
         directory = Path(path).resolve()
-        if not any(directory.is_relative_to(layer) for layer in self._layers):
+        if not any(_is_within(directory, layer) for layer in self._layers):
             self._add_layer(directory, partial(self._share, directory))
 
     def enter(self, working_directory: Path, *, is_read_only: bool = False) -> None:
@@ -167,9 +169,10 @@ class FileTree:
         processes = self._point(Path("/proc"))
         devices = self._point(Path("/sys"))
         for point, file_system in _mount_table():
-            has_settings = file_system in ("proc", "sysfs") or point.is_relative_to(devices)
-            is_in_tree = self._root in point.parents and os.path.exists(point)  # noqa: PTH110 (it may be out of reach)
-            if has_settings and is_in_tree and point != processes:
+            has_settings = file_system in ("proc", "sysfs") or _is_within(point, devices)
+            if not has_settings or point == processes or not _is_within(point, self._root):
+                continue
+            if os.path.exists(point):  # noqa: PTH110 (it may be out of reach)
                 namespaces.set_read_only(point, recursive=True)
         for point in processes.iterdir():
             if not point.name.isdigit() and not point.is_symlink():
@@ -221,7 +224,7 @@ class FileTree:
 
     def _show_shared(self, path: Path, point: Path) -> None:
         """Show a file or directory of the machine at a point in memory, through which it can be changed."""
-        if any(layer != path and layer.is_relative_to(path) for layer in self._layers):
+        if any(layer != path and _is_within(layer, path) for layer in self._layers):
             self._mirror(path, point, self._show_shared)
         elif path.exists():
             _bind(path, point)
@@ -247,10 +250,10 @@ class FileTree:
         _create_directory(directory, upper)
         # Without root, these could not be created later, since the directories above them belong to another user.
         if directory in self._directories:
-            for path in sorted(path for path in self._directories if path.is_relative_to(directory)):
+            for path in sorted(path for path in self._directories if _is_within(path, directory)):
                 _create_directory(path, upper / path.relative_to(directory))
             for path in self._files:
-                if path.is_relative_to(directory):
+                if _is_within(path, directory):
                     (upper / path.relative_to(directory)).touch()
         paths = {"lowerdir": directory, "upperdir": upper, "workdir": layer / "work"}
         options = [name + "=" + re.sub(r"[\\,:]", r"\\\g<0>", str(path)) for name, path in paths.items()]
@@ -275,6 +278,11 @@ class FileTree:
         except PermissionError:  # Docker hides parts of /proc, and Linux then allows no new one.
             namespaces.bind(Path("/proc"), point)
         self._writable.append(point)
+
+
+def _is_within(path: Path, directory: Path) -> bool:
+    """Return whether a path is a directory or below it. `Path.is_relative_to` would delay the start of a container."""
+    return path.parts[: len(directory.parts)] == directory.parts
 
 
 def _mount_memory(point: Path) -> None:
