@@ -33,7 +33,7 @@ from crdkit.simulation.objects import (
     uid_of,
     with_metadata,
 )
-from crdkit.simulation.recorder import NOT_SIMULATED, Recorder
+from crdkit.simulation.recorder import NOT_SIMULATED, Recorder, Source
 
 MAX_BYTES_PER_KIND: Final = 32 * 1024 * 1024
 """The simulation creates no more objects of a kind once they take this much storage."""
@@ -149,11 +149,11 @@ class Reconciler(Controller):
 
     def notify(self, obj: JsonObject, reason: str, message: str) -> None:
         """Report a Normal Event about an object."""
-        self._recorder.record(obj, "Normal", reason, message, (self.component, self.user(obj)))
+        self._recorder.record(obj, "Normal", reason, message, Source(self.component, self.user(obj)))
 
     def warn(self, obj: JsonObject, reason: str, message: str) -> None:
         """Report a Warning Event about an object."""
-        self._recorder.record(obj, "Warning", reason, message, (self.component, self.user(obj)))
+        self._recorder.record(obj, "Warning", reason, message, Source(self.component, self.user(obj)))
 
     # Requests
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from typing import Final
+from typing import Final, NamedTuple
 
 from typing_extensions import override
 
@@ -16,7 +16,7 @@ from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.controllers.events import new_event
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Event
-from crdkit.simulation.objects import digest, name_of, uid_of
+from crdkit.simulation.objects import digest, name_of, namespace_of, uid_of
 
 logger = logging.getLogger(__name__)
 
@@ -30,6 +30,14 @@ MAX_EVENTS: Final = 20_000
 _MAX_GAPS: Final = 100
 _MAX_NAMES: Final = 3
 _MAX_MESSAGE_LENGTH: Final = 1024
+
+
+class Source(NamedTuple):
+    """The ``component`` that reports an Event, as a ``user``. A kubelet also names its ``host``."""
+
+    component: str
+    user: User
+    host: str = ""
 
 
 class Recorder(Controller):
@@ -55,21 +63,29 @@ class Recorder(Controller):
             lines.append(f"{', '.join(names[:_MAX_NAMES])}{others}: {message}")
         return lines
 
-    def record(self, obj: JsonObject, kind: str, reason: str, message: str, source: tuple[str, User]) -> None:
-        """Report an Event of the type ``kind``, Normal or Warning. ``source`` is a component's name and its user."""
-        name = f"{name_of(obj)[:200].rstrip('.-')}.{digest([uid_of(obj), reason, message])}"
-        event = new_event(obj, kind, name=name, component=source[0], reason=reason, message=message)
-        event["message"] = message[:_MAX_MESSAGE_LENGTH]
-        key = f"{self.prefix}{event['metadata']['namespace']}/{name}"
+    def record(
+        self, obj: JsonObject, kind: str, reason: str, message: str, source: Source, field_path: str = ""
+    ) -> None:
+        """Report an Event of the type ``kind``, Normal or Warning, about an object or its part at ``field_path``."""
+        name = f"{name_of(obj)[:200].rstrip('.-')}.{digest([uid_of(obj), reason, field_path + message])}"
+        key = f"{self.prefix}{namespace_of(obj) or 'default'}/{name}"
         subject = f"{uid_of(obj)}/{obj['metadata'].get('generation')}/{'' if kind == 'Normal' else reason}"
         count = self._counts.get(subject) or 0
         is_full = self._stored + len(self._pending) >= MAX_EVENTS * (1 if kind == "Normal" else 2)
-        if count < MAX_EVENTS_PER_OBJECT and not is_full and self.cache.missing([key]):
-            self._counts.put(subject, count + 1, 1)
-            self._pending[key] = event, source[1]
-            if reason in (NOT_SIMULATED, INVALID_ANNOTATION) and len(self._gaps) < _MAX_GAPS:
-                self._gaps.setdefault(event["message"], {})[f"{obj['kind']} {name_of(obj)}"] = None
-            self.queue.add(key)
+        if count >= MAX_EVENTS_PER_OBJECT or is_full or key in self._pending or not self.cache.missing([key]):
+            return
+        message = message[:_MAX_MESSAGE_LENGTH]
+        event = new_event(obj, kind, name=name, component=source.component, reason=reason, message=message)
+        if field_path:
+            event["involvedObject"]["fieldPath"] = field_path
+        if source.host:
+            event["source"]["host"] = source.host
+            event |= {"reportingComponent": source.component, "reportingInstance": source.host}
+        self._counts.put(subject, count + 1, 1)
+        self._pending[key] = event, source.user
+        if reason in (NOT_SIMULATED, INVALID_ANNOTATION) and len(self._gaps) < _MAX_GAPS:
+            self._gaps.setdefault(message, {})[f"{obj['kind']} {name_of(obj)}"] = None
+        self.queue.add(key)
 
     @override
     def on_event(self, event: Event) -> None:

@@ -123,7 +123,7 @@ class _PodPrograms(Restartable):
         def kill() -> bool:
             stopping = [process for process in self._sandboxes.running() if process.is_stopping]
             for process in stopping:
-                process.stop(0)
+                process.kill()
             return bool(stopping)
 
         return self._call(kill)

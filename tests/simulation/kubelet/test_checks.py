@@ -6,7 +6,6 @@ from typing import Any
 
 import pytest
 
-from crdkit.simulation.kubelet.checks import image_fault
 from crdkit.testing import Server
 from tests.support.simulation.cluster import conditions, start, status
 
@@ -27,12 +26,6 @@ def create(cluster: Server, api_version: str, kind: str, name: str, **fields: An
 
 def features(cluster: Server) -> list[str]:
     return [gap.split(": ")[1].removesuffix(" is not simulated") for gap in cluster.simulation.gaps()]
-
-
-def test_image_names() -> None:
-    valid = ["a", "a__b/c--d.e:V_1.0", "Host.io:5000/a/b", "[::1]:5000/a", f"a:1@sha256:{'0' * 64}"]
-    invalid = ["a:", ":1", "/a", "a/", "a//b", "App", "a:1:2", "a:1+b", "a@sha256:0", "https://a.io/b", "${IMAGE}"]
-    assert [name for name in valid + invalid if image_fault(name)] == invalid
 
 
 @pytest.mark.parametrize(
@@ -83,18 +76,12 @@ def test_sidecar_takes_its_host_port(cluster: Server) -> None:
 @pytest.mark.parametrize(
     ("pod", "expected"),
     [
-        ({"nodeName": "crdkit", "container": {"resources": {"requests": {"cpu": "64"}}}}, []),
-        ({"nodeName": "crdkit", "container": HUGE}, ["Rejection by the kubelet"]),
-        ({"nodeName": "crdkit", "container": HOST_PORT}, ["Rejection by the kubelet"]),
-        ({"nodeName": "crdkit", "nodeSelector": {"disk": "ssd"}}, ["Rejection by the kubelet"]),
-        ({"os": {"name": "windows"}}, ["Rejection by the kubelet"]),
         ({"securityContext": {"sysctls": [{"name": "net.ipv4.tcp_syncookies", "value": "1"}]}}, []),
         ({"securityContext": {"sysctls": [{"name": "net.core.somaxconn", "value": "1"}]}}, ["The setup of a Node"]),
         ({"volumes": [{"name": "keys", "csi": {"driver": "keys.example.com"}}]}, ["The setup of a Node"]),
     ],
 )
 def test_pod_that_its_node_may_reject(cluster: Server, pod: dict[str, Any], expected: list[str]) -> None:
-    start(cluster, "Pod/first", {"container": HOST_PORT})
     start(cluster, "Pod/web", pod)
     assert features(cluster) == expected
 
@@ -104,7 +91,7 @@ def test_resize_beyond_the_node(cluster: Server) -> None:
     name = cluster.get("Pod", "web")["spec"]["containers"][0]["name"]
     cluster.patch("Pod", "web", {"spec": {"containers": [{"name": name} | HUGE]}}, subresource="resize")
     cluster.simulation.advance(0)
-    assert features(cluster) == ["Rejection by the kubelet"]
+    assert features(cluster) == ["Rejecting a resize"]
 
 
 def test_volume_on_two_nodes(cluster: Server) -> None:

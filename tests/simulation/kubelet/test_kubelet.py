@@ -147,7 +147,7 @@ def test_new_image_restarts_the_container(cluster: Server) -> None:
     cluster.patch("Pod", "web", [{"op": "replace", "path": "/spec/containers/0/image", "value": "app:2"}])
     cluster.simulation.advance(1)
     found = container(cluster, "web")
-    assert (found["image"], found["restartCount"], found["ready"]) == ("app:2", 1, True)
+    assert (found["image"], found["restartCount"], found["ready"]) == ("docker.io/library/app:2", 1, True)
     assert "terminated" in found["lastState"]
 
 

@@ -1,53 +1,62 @@
-"""The kubelet of every Node, which reports the status of pods without running anything."""
+"""The kubelet of every Node, which takes pods through their lives without running anything.
+
+Each pass over a pod admits it to its Node, sets up its sandbox, moves its containers to their next states
+(`lifecycle`), and reports its status (`pod_status`) and its Events (`events`).
+"""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import cache
+from collections.abc import Iterator, Sequence
+from dataclasses import field
 from ipaddress import IPv4Network
 from itertools import count
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.conditions import is_true
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, SECRET
 from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
-from crdkit.simulation.kubelet import checks, pod_status
+from crdkit.simulation.kubelet import admission, checks, dependencies, images, lifecycle, pod_status, simulated
 from crdkit.simulation.kubelet.behavior import Behavior
-from crdkit.simulation.kubelet.containers import Container, State, WaitingReason, containers_of
+from crdkit.simulation.kubelet.containers import FIELDS, Container, State, WaitingReason, containers_of
+from crdkit.simulation.kubelet.events import PodEvent, container_events
 from crdkit.simulation.kubelet.machine import DEFAULT_BEHAVIOR, Machine
 from crdkit.simulation.kubelet.nodes import NODE_NAME, node_user
-from crdkit.simulation.kubelet.pod_status import Reference, deadline
 from crdkit.simulation.kubelet.script import ExecHandler, LogEntry
-from crdkit.simulation.objects import (
-    CLAIM,
-    NODE,
-    POD,
-    claims_of,
-    is_deleted,
-    name_of,
-    namespace_of,
-    seconds_of,
-    uid_of,
-)
-from crdkit.simulation.recorder import NOT_SIMULATED
+from crdkit.simulation.objects import CLAIM, NODE, POD, controller_of, is_deleted, name_of, seconds_of, uid_of
+from crdkit.simulation.recorder import NOT_SIMULATED, Source
 
 # Operators dial these addresses, so they are in a reserved range (RFC 1112) where no real machine is.
 _POD_NETWORK: Final = IPv4Network("240.128.0.0/9")
-_Decode: TypeAlias = Callable[[bytes], JsonObject]
+_REJECTION_SECONDS: Final = 1.0
+"""How long a workload's pod waits for its rejection. Its controller replaces it, and would otherwise never rest."""
 
 
-def _held_back(behaviors: Sequence[Behavior]) -> WaitingReason | None:
-    """Return why a pod waits if its regular containers are all pending, which also holds back the others."""
-    is_held = all(behavior.outcome == "pending" for behavior in behaviors)
-    return (behaviors[0].reason or "ContainerCreating", "") if is_held else None
+class Obstacle(NamedTuple):
+    """Keeps the sandbox of a pod from being set up. It has ``messages`` unless the pod only has to wait."""
+
+    messages: Sequence[str] = ()
+
+
+@record(frozen=False)
+class _PodRecord:
+    """What the kubelet knows about an unfinished pod beyond its status."""
+
+    uid: str
+    first_seen: float
+    is_admitted: bool = False
+    start_time: float | None = None
+    """When the containers may start."""
+    container_start_times: dict[str, float] = field(default_factory=dict)
+    """More precise times than the status has, by container name."""
+    obstacle: Obstacle | None = None
 
 
 class PodKubelet(Machine):
@@ -60,10 +69,7 @@ class PodKubelet(Machine):
 
     @override
     def setup(self) -> None:
-        self._started: dict[str, dict[str, float]] = {}
-        """For each running pod's key: more precise start times than its status has, by container name."""
-        self._starting: dict[str, tuple[str, float]] = {}
-        """For each pod's key: its UID, and the time at which its containers may start."""
+        self._records: dict[str, _PodRecord] = {}
         self._waiting: dict[str, set[str]] = {}
         """For each waiting pod's key: the storage keys of the objects that it needs."""
         self._addresses = (str(_POD_NETWORK[number % (_POD_NETWORK.num_addresses - 2) + 1]) for number in count())
@@ -87,8 +93,7 @@ class PodKubelet(Machine):
 
     @override
     async def sync_absent(self, key: str) -> None:
-        self._started.pop(key, None)
-        self._starting.pop(key, None)
+        self._records.pop(key, None)
         self._waiting.pop(key, None)
 
     @override
@@ -97,57 +102,122 @@ class PodKubelet(Machine):
             if obj["metadata"].get("deletionGracePeriodSeconds"):
                 await self.delete(POD, obj, gracePeriodSeconds=0, propagationPolicy=None)
             return
-        now, containers = self.clock.now(), list(containers_of(obj))
-        behaviors = {container.name: self._behavior_of(obj, container) for container in containers}
-        if any(behavior.outcome == "manual" for behavior in behaviors.values()) and not is_deleted(obj):
+        before = list(containers_of(obj))
+        if not is_deleted(obj) and any(self._behavior_of(obj, container).outcome == "manual" for container in before):
+            return
+        if not await self._admit(obj):
             return
         for gap in checks.node_gaps(obj, self.informers):
             gap.report(self, obj)
         self._waiting.pop(self.key_of(obj), None)
-        decode = cache(json.decode)  # A pod can refer to one large object many times.
-        waiting_reason = None
-        if not any(container.state.has_run for container in containers):
-            regular = [behaviors[container["name"]] for container in obj["spec"]["containers"]]
-            waiting_reason = self._volume_waiting_reason(obj, decode) or _held_back(regular) or self._start_up(obj, now)
+        has_sandbox = await self._set_up_sandbox(obj, before)
+        now = self.clock.now()
+        containers = lifecycle.next_containers(obj, before, self, now)
+        self._wake_for_next_change(obj, containers, now)
+        # A kubelet reports no status while it starts a container, which includes the postStart hook.
+        if lifecycle.is_ending(obj, containers, now) or not self.is_starting_container(obj):
+            addressed = obj | {"status": obj["status"] | self.addresses_of(obj, has_sandbox=has_sandbox)}
+            status = pod_status.status_of(addressed, containers, now, has_sandbox=has_sandbox)
+            await self.update_status(POD, obj, status)
+        self._report_changes(obj, before, containers, now)
 
-        def run(container: Container) -> State:
-            if not container.state.has_run and (cause := self._container_waiting_reason(obj, container.spec, decode)):
-                return container.state.waiting(*cause)
-            return self.run_container(obj, container, behaviors[container.name])
+    def _record_of(self, pod: JsonObject) -> _PodRecord:
+        key = self.key_of(pod)
+        if key not in self._records or self._records[key].uid != uid_of(pod):
+            self._records[key] = _PodRecord(uid_of(pod), self.clock.now())
+        return self._records[key]
 
-        phase, states = pod_status.next_states(
-            obj,
-            waiting_reason or await self.prepare(obj),
-            now,
-            run=run,
-            stop=lambda container: self.stop_container(obj, container, behaviors[container.name]),
-        )
-        end = float("inf") if is_deleted(obj) or deadline(obj, now) <= now else deadline(obj, now)
-        self.wake_at(obj, min(end, *(state.until for state in states.values())))
-        is_up = any(state.name == "running" or state.last for state in states.values())
-        addressed = obj | {"status": obj["status"] | self.addresses_of(obj, is_up=is_up)}
-        await self.update_status(POD, obj, pod_status.status_of(addressed, phase, states, now))
-        for container in containers:
-            self._report(obj, container, states[container.name])
+    def _wake_for_next_change(self, pod: JsonObject, containers: Sequence[Container], now: float) -> None:
+        self.wake_at(pod, min(container.state.until for container in containers))
+        if (deadline := lifecycle.deadline(pod, now)) > now:
+            self.wake_at(pod, deadline)
 
-    def _start_up(self, pod: JsonObject, now: float) -> WaitingReason | None:
-        """Return a reason to wait until `startup_seconds` have passed since a pod could first be started."""
-        if not self.startup_seconds or self.has_program(pod):
-            return None
-        uid, due = self._starting.get(self.key_of(pod), ("", now))
-        if uid != uid_of(pod):
-            due = now + self.startup_seconds
-            self._starting[self.key_of(pod)] = (uid_of(pod), due)
-        if due <= now:
-            return None
-        self.wake_at(pod, due)
-        return "ContainerCreating", ""
+    # Admission
+
+    async def _admit(self, pod: JsonObject) -> bool:
+        """Return whether a pod has been admitted to its Node. Fail one that does not fit."""
+        node = self.informers[NODE].get("", pod["spec"]["nodeName"])
+        if node is None or is_deleted(pod) or self._is_admitted(pod):
+            return True
+        neighbors = None
+        if not (is_true(pod, "PodScheduled") and pod["spec"]["schedulerName"] == "default-scheduler"):
+            neighbors = list(filter(self._is_admitted, checks.neighbors_of(pod, self.informers)))
+        rejection = next(admission.rejections(pod, node, neighbors), None)
+        pod_record = self._record_of(pod)
+        if rejection is None:
+            pod_record.is_admitted = True
+            return True
+        now = self.clock.now()
+        if controller_of(pod) and now < (due := pod_record.first_seen + _REJECTION_SECONDS):
+            pod_record.obstacle = Obstacle([rejection.message])
+            self.wake_at(pod, due)
+            return False
+        await self.update_status(POD, pod, pod_status.rejected_status(pod, *rejection, now))
+        self.report(pod, PodEvent("Warning", *rejection))
+        return False
+
+    def _is_admitted(self, pod: JsonObject) -> bool:
+        # The record covers the time until the first status is stored, in which another pod may ask for the same room.
+        return "startTime" in pod["status"] or self._record_of(pod).is_admitted
+
+    # The sandbox
+
+    async def _set_up_sandbox(self, pod: JsonObject, containers: Sequence[Container]) -> bool:
+        """Set up the volumes and the network of a pod, and return whether it has them."""
+        had_sandbox = is_true(pod, "PodReadyToStartContainers")
+        obstacle = None
+        if not had_sandbox and not any(container.state.has_run for container in containers):
+            obstacle = self._start_obstacle(pod, containers)
+        if obstacle is None:
+            obstacle = await self.prepare(pod)
+        self._record_of(pod).obstacle = obstacle
+        for message in obstacle.messages if obstacle else ():
+            self.report(pod, PodEvent("Warning", "FailedMount", message))
+        return had_sandbox or obstacle is None
+
+    def _start_obstacle(self, pod: JsonObject, containers: Sequence[Container]) -> Obstacle | None:
+        """Return what keeps a new pod from getting a sandbox, and note which object it waits for."""
+        now = self.clock.now()
+        if lifecycle.is_ending(pod, containers, now):
+            return Obstacle()
+        if missing := list(dependencies.missing_for_volumes(pod, self.cache, self.informers)):
+            self._waiting[self.key_of(pod)] = {dependency.key for dependency in missing}
+            return Obstacle([dependency.message for dependency in missing])
+        pending = self._pending_behavior(pod, containers)
+        if pending and pending.reason in ("", "ContainerCreating"):
+            return Obstacle()
+        if self.has_program(pod):
+            # A program takes time to start, and clients see its pod as ContainerCreating first.
+            return None if "containerStatuses" in pod["status"] else Obstacle()
+        pod_record = self._record_of(pod)
+        if pod_record.start_time is None:
+            pod_record.start_time = now + self.startup_seconds
+        if pod_record.start_time > now:
+            self.wake_at(pod, pod_record.start_time)
+            return Obstacle()
+        return None
+
+    def waiting_message(self, pod: JsonObject, container: Container) -> str:
+        """Return why a container cannot start, or an empty string. For a volume, only an Event says so."""
+        if message := container.state.details.get("message"):
+            return str(message)
+        obstacle = self._record_of(pod).obstacle
+        return "; ".join(obstacle.messages) if obstacle else ""
+
+    # Behaviors
 
     def is_held(self, pod: JsonObject) -> bool:
         """Return whether a rule or an annotation keeps a pod from starting, or leaves its status to the test."""
         regular = [container for container in containers_of(pod) if container.role == "regular"]
-        behaviors = [self._behavior_of(pod, container) for container in regular]
-        return any(behavior.outcome == "manual" for behavior in behaviors) or _held_back(behaviors) is not None
+        is_manual = any(self._behavior_of(pod, container).outcome == "manual" for container in regular)
+        return is_manual or self._pending_behavior(pod, regular) is not None
+
+    def _pending_behavior(self, pod: JsonObject, containers: Sequence[Container]) -> Behavior | None:
+        """Return the behavior of a pod whose regular containers are all pending. It holds back programs too."""
+        behaviors = [self._behavior_of(pod, container) for container in containers if container.role == "regular"]
+        if all(behavior.outcome == "pending" for behavior in behaviors):
+            return behaviors[0]
+        return None
 
     def is_scripted_to_fail(self, pod: JsonObject) -> bool:
         """Return whether a rule or an annotation makes a container of a pod fail or wait, or leaves it to the test."""
@@ -161,30 +231,63 @@ class PodKubelet(Machine):
         rules = (rule for rule in reversed(self.script.behaviors.items) if rule.matcher.matches(pod, container.spec))
         return next((rule.value for rule in rules if not rule.matcher.matches(pod)), DEFAULT_BEHAVIOR)
 
-    # Containers. A subclass overrides these methods to run programs.
+    # Containers
+
+    def run_container(self, pod: JsonObject, container: Container) -> State:
+        """Return the next state of a container that should be running."""
+        if not container.state.has_run and (reason := self._waiting_reason(pod, container)):
+            return container.state.waiting(*reason)
+        return self.start_container(pod, container)
+
+    def _waiting_reason(self, pod: JsonObject, container: Container) -> WaitingReason | None:
+        """Return why a container cannot be created now. An earlier container may still create what it needs."""
+        if self._record_of(pod).obstacle:
+            return "", ""
+        image = container.spec["image"]
+        # The tool ko replaces such a name with that of the image which it builds, and a program stands in for that.
+        is_built = image.startswith("ko://") and self.script.programs.newest_first(pod, container.spec)
+        if not is_built and (message := images.name_fault(image)):
+            return "InvalidImageName", message
+        behavior = self._behavior_of(pod, container)
+        if behavior.outcome == "pending" and container.role == "regular" and self.is_held(pod):
+            return behavior.reason, ""
+        if missing := next(dependencies.missing_for_variables(pod, container.spec, self.cache), None):
+            self._waiting.setdefault(self.key_of(pod), set()).add(missing.key)
+            return "CreateContainerConfigError", missing.message
+        if message := checks.user_fault(pod, container.spec):
+            return "CreateContainerConfigError", message
+        return None
+
+    # A subclass overrides the following methods to run programs.
 
     def has_program(self, obj: JsonObject) -> bool:
         """Return whether a built-in object is a pod with a program, or a workload whose pods have one."""
         return False
 
-    async def prepare(self, pod: JsonObject) -> WaitingReason | None:
-        """Set up what the containers of a pod need. Return a reason if they have to wait."""
+    async def prepare(self, pod: JsonObject) -> Obstacle | None:
+        """Set up what the containers of a pod need. Return an obstacle if they have to wait."""
         return None
 
-    def run_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
-        """Return the next state of a container that should be running."""
-        now, times = self.clock.now(), self._started.setdefault(self.key_of(pod), {})
+    def start_container(self, pod: JsonObject, container: Container) -> State:
+        """Return the next state of a container that should be running, and has all that it needs."""
+        now = self.clock.now()
+        start_times = self._record_of(pod).container_start_times
         if not container.state.has_run:
-            times[container.name] = now
-        started = times.get(container.name) or seconds_of(pod["status"].get("startTime"))
-        state = pod_status.next_state(container, behavior, started, now)
+            start_times[container.name] = now
+        started = start_times.get(container.name) or seconds_of(pod["status"].get("startTime"))
+        behavior = self._behavior_of(pod, container)
         if behavior is DEFAULT_BEHAVIOR and container.role == "regular" and container.policy != "Always":
             gaps.COMPLETION.report(self, pod)
-        return state
+        return simulated.next_state(container, behavior, started, now)
 
-    def stop_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
-        """Return the next state of a container that should stop."""
-        return pod_status.stopping_state(pod, container, behavior, self.clock.now())
+    def is_starting_container(self, pod: JsonObject) -> bool:
+        """Return whether a container of a pod is being launched, or has yet to pass its postStart hook."""
+        return False
+
+    def stop_container(self, pod: JsonObject, container: Container, *, has_turn: bool) -> State:
+        """Return the next state of a container of a pod that ends. A sidecar gets no signal until it ``has_turn``."""
+        behavior = self._behavior_of(pod, container)
+        return simulated.stopping_state(pod, container, behavior, self.clock.now(), has_turn=has_turn)
 
     def follow_log(self, pod: JsonObject, container: Container, *, previous: bool) -> Iterator[list[LogEntry]]:
         """Yield the log of a container or of its previous run, and from then on whatever has been added."""
@@ -226,80 +329,42 @@ class PodKubelet(Machine):
         self.warn(pod, NOT_SIMULATED, message := f"no local port is registered for the port {port}")
         raise LookupError(message)
 
+    # Addresses
+
     def address_for(self, pod: JsonObject) -> str:
         """Return the IP address that a pod has, or else one to give it."""
         free = (address for address in self._addresses if not self.objects.indexed("address", address))
         hosts = self._host_addresses(pod) if pod["spec"].get("hostNetwork") else []
         return pod["status"].get("podIP") or next(iter(hosts), "") or next(free)
 
-    def _volume_waiting_reason(self, pod: JsonObject, decode: _Decode) -> WaitingReason | None:
-        """Return why the volumes of a pod cannot be mounted, and note which object the pod needs."""
-        namespace = namespace_of(pod)
-        for name, volume in claims_of(pod).items():
-            claim = self.informers[CLAIM].get(namespace, name)
-            message = f"PVC {namespace}/{name} is not bound"
-            if claim and claim["status"].get("phase") == "Bound":
-                message = checks.mount_fault(pod["spec"], volume["name"], claim)
-            if message:
-                self._waiting[self.key_of(pod)] = {f"{CLAIM.prefix}{namespace}/{name}"}
-                return "ContainerCreating", message
-        return self._missing_reference(pod, pod_status.volume_references(pod["spec"]), decode)
-
-    def _container_waiting_reason(
-        self, pod: JsonObject, container: JsonObject, decode: _Decode
-    ) -> WaitingReason | None:
-        """Return why a container cannot be created now. An earlier container may still create what it needs."""
-        image = container["image"]
-        # The tool ko replaces such a name with that of the image which it builds, and a program stands in for that.
-        is_built = image.startswith("ko://") and self.script.programs.newest_first(pod, container)
-        if not is_built and (fault := checks.image_fault(image)):
-            return fault
-        missing = self._missing_reference(pod, pod_status.variable_references(container), decode)
-        return missing or checks.user_fault(pod["spec"], container)
-
-    def _missing_reference(
-        self, pod: JsonObject, references: Iterable[Reference], decode: _Decode
-    ) -> WaitingReason | None:
-        """Return a reason to wait if a ConfigMap, Secret or key is missing, and note that the pod needs it."""
-        namespace = namespace_of(pod)
-        for kind, name, keys, reason in references:
-            if name == "kube-root-ca.crt" and keys == ["ca.crt"]:  # Every pod mounts it, even if it is not published.
-                continue
-            needed = f"{(SECRET if kind == SECRET.kind else CONFIG_MAP).prefix}{namespace}/{name}"
-            message = f"{kind.lower()} {fmt.quote(name)} not found"
-            if entry := self.cache.get(needed):
-                source = decode(entry.value) if keys else {}
-                binary = source.get("binaryData", ()) if reason == "ContainerCreating" else ()  # only in volumes
-                missing = set(keys).difference(source.get("data", ()), binary)
-                message = f"couldn't find key {min(missing)} in {kind} {namespace}/{name}" if missing else ""
-            if message:
-                self._waiting.setdefault(self.key_of(pod), set()).add(needed)
-                return reason, message
-        return None
-
     def _host_addresses(self, pod: JsonObject) -> list[str]:
         node = self.informers[NODE].get("", pod["spec"]["nodeName"]) or {"status": {}}
         return [entry["address"] for entry in node["status"].get("addresses", ()) if entry["type"] == "InternalIP"]
 
-    def addresses_of(self, pod: JsonObject, *, is_up: bool) -> JsonObject:
-        """Return the addresses to add to the status of a pod: those of its Node, and its own once it ``is_up``."""
-        addresses = {"host": self._host_addresses(pod)}
-        if is_up and "podIP" not in pod["status"]:
-            addresses["pod"] = [self.address_for(pod)]
-        fields = ({f"{name}IP": ips[0], f"{name}IPs": [{"ip": ips[0]}]} for name, ips in addresses.items() if ips)
-        return {name: value for mapping in fields for name, value in mapping.items()}
+    def addresses_of(self, pod: JsonObject, *, has_sandbox: bool) -> JsonObject:
+        """Return the addresses to add to the status of a pod: that of its Node, and that of its sandbox."""
+        fields: JsonObject = {}
+        if hosts := self._host_addresses(pod):
+            fields |= {"hostIP": hosts[0], "hostIPs": [{"ip": hosts[0]}]}
+        shares_address = pod["spec"].get("hostNetwork") and not self.has_program(pod)
+        if "podIP" not in pod["status"] and (has_sandbox or shares_address):
+            address = self.address_for(pod)
+            fields |= {"podIP": address, "podIPs": [{"ip": address}]}
+        return fields
 
-    def _report(self, pod: JsonObject, container: Container, state: State) -> None:
-        name, reason, message = container.name, state.details.get("reason"), state.details.get("message")
-        if is_deleted(pod):
-            if container.state.name == "running":
-                self.notify(pod, "Killing", f"Stopping container {name}")
-            return
-        if (state.name == "running" or state.last) and not container.state.has_run:
-            self.notify(pod, "Started", f"Started container {name}")
-        if reason == "CrashLoopBackOff" and state.last:
-            self.warn(pod, "BackOff", f"Back-off restarting failed container {name} in pod {name_of(pod)}")
-        elif reason == "ContainerCreating" and message:
-            self.warn(pod, "FailedMount", message)
-        elif state.name == "waiting" and reason not in ("ContainerCreating", "PodInitializing"):
-            self.warn(pod, "Failed", f"Error: {message or reason}")
+    # Events
+
+    def _report_changes(
+        self, pod: JsonObject, before: Sequence[Container], after: Sequence[Container], now: float
+    ) -> None:
+        if lifecycle.deadline(pod, now) <= now:
+            self.report(pod, PodEvent("Normal", **pod_status.DEADLINE_EXCEEDED))
+        for old, container in zip(before, after, strict=True):
+            for event in container_events(pod, container, old.state):
+                self.report(pod, event, container)
+
+    def report(self, pod: JsonObject, event: PodEvent, container: Container | None = None) -> None:
+        """Report an Event about a pod, or about one of its containers."""
+        source = Source(self.component, self.user(pod), pod["spec"]["nodeName"])
+        field_path = f"spec.{FIELDS[container.role]}s{{{container.name}}}" if container else ""
+        self._recorder.record(pod, *event, source, field_path)

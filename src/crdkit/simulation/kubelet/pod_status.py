@@ -1,216 +1,250 @@
-"""Decides the state of containers that follow a `Behavior`, and the status that a kubelet reports for their pod.
+"""Builds the status that a kubelet reports for a pod, from the states of its containers.
 
-See https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/.
+The steps are the phase, the conditions, what a kubelet fills in when the pod has ended, and the statuses of the
+containers. See https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/. In Kubernetes, this is the work of
+``pkg/kubelet/kubelet_pods.go`` and ``pkg/kubelet/status``.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import hashlib
+from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.conditions import is_true
+from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.simulation.kubelet.behavior import Behavior
-from crdkit.simulation.kubelet.checks import probes_missing_port
+from crdkit.simulation.kubelet import images, lifecycle
 from crdkit.simulation.kubelet.containers import (
+    FIELDS,
+    KILLED,
+    STATUS_UNKNOWN,
     Container,
     State,
-    Transition,
-    WaitingReason,
     back_off,
     containers_of,
-    grace_period,
+    describe_pod,
 )
-from crdkit.simulation.objects import condition_of, is_deleted, seconds_of, timestamp_of, uid_of, with_condition
+from crdkit.simulation.objects import condition_of, timestamp_of, uid_of, with_condition, without_condition
 
-RUN_SECONDS: Final = 0.2
-"""How long containers run by default before they exit, so that a watcher sees the phase Running."""
-KILLED: Final = 137
-_FIELDS: Final = ("initContainer", "container", "ephemeralContainer")
-
-
-class Reference(NamedTuple):
-    """A ConfigMap or Secret that a pod requires, and why its containers wait while it or one of ``keys`` is missing."""
-
-    kind: str
-    name: str
-    keys: list[str]
-    reason: str
+DEADLINE_EXCEEDED: Final = {
+    "reason": "DeadlineExceeded",
+    "message": "Pod was active on the node longer than the specified deadline",
+}
+_FINISHED_REASONS: Final = {"Succeeded": "PodCompleted", "Failed": "PodFailed"}
+_NEVER_STARTED: Final = {
+    "exitCode": KILLED,
+    "reason": STATUS_UNKNOWN,
+    "message": "The container could not be located when the pod was terminated",
+}
 
 
-def volume_references(spec: JsonObject) -> Iterator[Reference]:
-    """Yield the ConfigMaps and Secrets that the volumes in a pod's spec require."""
-    for volume in spec.get("volumes", ()):
-        for source in (volume, *(volume.get("projected", {}).get("sources") or ())):
-            yield from _references(source, "ContainerCreating")
+class _Condition(NamedTuple):
+    is_true: bool
+    reason: str = ""
+    message: str = ""
 
 
-def variable_references(container: JsonObject) -> Iterator[Reference]:
-    """Yield the ConfigMaps and Secrets that the environment variables of a container require."""
-    sources = [variable.get("valueFrom", {}) for variable in container.get("env", ())]
-    for source in (*container.get("envFrom", ()), *sources):
-        yield from _references(source, "CreateContainerConfigError")
+def status_of(pod: JsonObject, containers: Sequence[Container], now: float, *, has_sandbox: bool) -> JsonObject:
+    """Return the status of a pod whose ``containers`` are in their next states.
 
-
-def _references(source: JsonObject, reason: str) -> Iterator[Reference]:
-    for field, link in source.items():
-        if field.startswith(("configMap", "secret")) and not link.get("optional"):
-            keys = [item["key"] for item in (link, *link.get("items", ())) if "key" in item]
-            kind = "Secret" if field.startswith("secret") else "ConfigMap"
-            yield Reference(kind, link.get("name") or link.get("secretName", ""), keys, reason)
-
-
-def deadline(pod: JsonObject, now: float) -> float:
-    """Return when a pod exceeds its activeDeadlineSeconds, or infinity."""
-    return (seconds_of(pod["status"].get("startTime")) or now) + float(pod["spec"].get("activeDeadlineSeconds", "inf"))
-
-
-def next_state(container: Container, behavior: Behavior, started: float, now: float) -> State:
-    """Return the state of a simulated container that has been running since ``started``, or starts now."""
-    state, outcome = container.state, behavior.outcome
-    if outcome == "pending" and not state.has_run:
-        return state.waiting(behavior.reason or "ContainerCreating")
-    if state.name == "running" and container.image != container.spec["image"]:
-        state = State("waiting", {}, state.restarts + 1, state.terminated(KILLED, now).details)
-    running = state.running(now, is_ready=outcome != "unready" and not probes_missing_port(container.spec))
-    restarts = container.restarts_after(behavior.exit_code)
-    if outcome != "fail" and (outcome != "succeed" or restarts):
-        return running
-    # Watchers see a pod that finishes in the phase Running first.
-    is_seen = not restarts and container.role == "regular"
-    end = started + (behavior.after if behavior.after is not None else RUN_SECONDS if is_seen else 0)
-    if end > now or (is_seen and not state.has_run):
-        return running._replace(until=end)
-    exited = state.terminated(behavior.exit_code, now, behavior.reason)
-    return _crash_loop(container, exited, behavior, now) if restarts else exited
-
-
-def _crash_loop(container: Container, exited: State, behavior: Behavior, now: float) -> State:
-    """Return the state of a simulated container that keeps failing.
-
-    Its restart count grows unless the policy is Always, where nothing depends on it and the timers would never end.
+    ``has_sandbox`` says whether the pod's volumes and network have been set up.
     """
-    old, state = container.state, exited.backing_off()._replace(restarts=max(exited.restarts + 1, behavior.restarts))
-
-    def due(state: State) -> float:
-        delay = float("inf") if container.policy == "Always" else back_off(state.restarts) + (behavior.after or 0)
-        return seconds_of((state.last or {}).get("finishedAt")) + delay
-
-    if old.name == "waiting" and old.last and due(old) > now:
-        last = old.last | {name: exited.details[name] for name in ("exitCode", "reason")}
-        state = state._replace(last=last, restarts=max(old.restarts, behavior.restarts))
-    return state._replace(until=due(state))
-
-
-def stopping_state(pod: JsonObject, container: Container, behavior: Behavior, now: float) -> State:
-    """Return the state of a simulated container that is asked to stop."""
-    state, grace = container.state, grace_period(pod)
-    if behavior.shutdown is None or state.name != "running" or not is_deleted(pod):
-        return state.terminated(0 if container.role in ("sidecar", "ephemeral") else KILLED, now)
-    end = seconds_of(pod["metadata"]["deletionTimestamp"]) - max(grace - behavior.shutdown, 0)
-    if end > now:
-        return state.running(now, is_ready=behavior.outcome != "unready")._replace(until=end)
-    return state.terminated(KILLED if behavior.shutdown > grace else 0, now)
+    is_running = any(container.state.name == "running" for container in containers)
+    has_ended = not is_running and lifecycle.is_ending(pod, containers, now)
+    phase = lifecycle.phase_of(pod, containers, now)
+    status = _with_conditions(pod, containers, phase, now, has_sandbox=has_sandbox and not has_ended)
+    if has_ended:
+        status |= _final_phase(pod, phase, now)
+        containers = _with_unknown_states(pod, containers)
+    elif phase not in _FINISHED_REASONS:  # The API never shows a finished pod with a running container.
+        status["phase"] = phase
+    return status | _container_statuses(pod, containers)
 
 
-def next_states(
-    pod: JsonObject, waiting_reason: WaitingReason | None, now: float, *, run: Transition, stop: Transition
-) -> tuple[str, dict[str, State]]:
-    """Return the phase of an unfinished pod, and the states of its containers by name.
+def rejected_status(pod: JsonObject, reason: str, message: str, now: float) -> JsonObject:
+    """Return the status of a pod that does not fit its Node. It has no addresses, containers or conditions."""
+    status = without_condition(_acknowledged(pod, now), "PodScheduled")
+    return status | {"phase": "Failed", "reason": reason, "message": f"Pod was rejected: {message}"}
 
-    ``run`` returns the next state of a container that should be running, and ``stop`` that of one which should not.
+
+def _acknowledged(pod: JsonObject, now: float) -> JsonObject:
+    """Return the status of a pod with the fields that show that the kubelet has seen it."""
+    status: JsonObject = {"startTime": timestamp_of(now)} | pod["status"]
+    return status | {"observedGeneration": pod["metadata"].get("generation")}
+
+
+# Conditions. See https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-conditions.
+
+
+def _with_conditions(
+    pod: JsonObject, containers: Sequence[Container], phase: str, now: float, *, has_sandbox: bool
+) -> JsonObject:
+    containers_ready = _containers_ready(containers, phase)
+    conditions = {
+        "PodReadyToStartContainers": _Condition(is_true=has_sandbox),
+        "Initialized": _initialized(containers, phase),
+        "Ready": _readiness_gates(pod) if containers_ready.is_true else containers_ready,
+        "ContainersReady": containers_ready,
+        "PodScheduled": _Condition(is_true=True),
+    }
+    status = _acknowledged(pod, now)
+    generation = status["observedGeneration"]
+    for name, (is_true, reason, message) in conditions.items():
+        details = {"reason": reason, "message": message} if reason else {}
+        status = with_condition(status, name, is_true, now, observedGeneration=generation, **details)
+    # A kubelet lists its own conditions last, and in this order.
+    others = [condition for condition in status["conditions"] if condition["type"] not in conditions]
+    return status | {"conditions": [*others, *(condition_of(status, name) for name in conditions)]}
+
+
+def _initialized(containers: Sequence[Container], phase: str) -> _Condition:
+    if phase == "Succeeded":
+        return _Condition(is_true=True, reason=_FINISHED_REASONS[phase])
+    incomplete = _incomplete_containers(containers)
+    if not incomplete:
+        return _Condition(is_true=True)
+    message = f"containers with incomplete status: [{' '.join(incomplete)}]"
+    return _Condition(is_true=False, reason="ContainersNotInitialized", message=message)
+
+
+def _incomplete_containers(containers: Sequence[Container]) -> list[str]:
+    """Return the names of the init containers and sidecars that keep the regular containers from their first start."""
+    if any(container.state.has_run for container in containers if container.role == "regular"):
+        return []
+    return [container.name for container in containers if container.holds_back_others]
+
+
+def _containers_ready(containers: Sequence[Container], phase: str) -> _Condition:
+    if phase in _FINISHED_REASONS:
+        return _Condition(is_true=False, reason=_FINISHED_REASONS[phase])
+    serving = [container for container in containers if container.role in ("sidecar", "regular")]
+    unready = [container.name for container in serving if not container.state.is_ready]
+    if not unready:
+        return _Condition(is_true=True)
+    message = f"containers with unready status: [{' '.join(unready)}]"
+    return _Condition(is_true=False, reason="ContainersNotReady", message=message)
+
+
+def _readiness_gates(pod: JsonObject) -> _Condition:
+    messages = []
+    for gate in pod["spec"].get("readinessGates", ()):
+        name = fmt.quote(gate["conditionType"])
+        condition = condition_of(pod["status"], gate["conditionType"])
+        if not condition:
+            messages.append(f"corresponding condition of pod readiness gate {name} does not exist.")
+        elif condition["status"] != "True":
+            messages.append(f'the status of pod readiness gate {name} is not "True", but {condition["status"]}')
+    if not messages:
+        return _Condition(is_true=True)
+    return _Condition(is_true=False, reason="ReadinessGatesNotReady", message=", ".join(messages))
+
+
+# The end of a pod. A kubelet does not update the conditions after these steps.
+
+
+def _final_phase(pod: JsonObject, phase: str, now: float) -> JsonObject:
+    if lifecycle.deadline(pod, now) <= now:
+        return {"phase": "Failed", **DEADLINE_EXCEEDED}
+    if phase == "Succeeded":
+        return {"phase": phase}
+    return {"phase": "Failed"}
+
+
+def _with_unknown_states(pod: JsonObject, containers: Sequence[Container]) -> list[Container]:
+    """Mark as terminated the containers that never started, although nothing before them held them back.
+
+    These are the first init container, and the regular containers of a pod that was initialized before it ended.
+    The others stay waiting.
     """
-    containers, states = list(containers_of(pod)), {}
-    is_ending, is_initializing = is_deleted(pod) or deadline(pod, now) <= now, False
-    helpers = [
-        container for container in containers if container.role in ("sidecar", "ephemeral") and container.state.has_run
-    ]
+    is_initialized = not _incomplete_containers(list(containers_of(pod)))
+    updated = []
     for container in containers:
-        state = container.state
-        is_done = state.name == "terminated" and (is_ending or not container.restarts_after(state.details["exitCode"]))
-        if is_done or container in helpers:
-            pass
-        elif is_ending:
-            state = stop(container)
-        elif (waiting_reason or is_initializing) and not state.has_run:
-            state = state.waiting(
-                *waiting_reason if waiting_reason and container.role == "regular" else ["PodInitializing"]
-            )
+        is_due = container is containers[0] or (is_initialized and container.role == "regular")
+        if is_due and container.state.name == "waiting":
+            updated.append(container._replace(state=State("terminated", _NEVER_STARTED)))
         else:
-            state = run(container)
-        states[container.name] = state
-        is_initializing |= not _lets_others_start(container, state)
-    main = [
-        (container.role, states[container.name]) for container in containers if container.role in ("init", "regular")
-    ]
-    is_over = all(state.name == "terminated" for _, state in main)
-    is_over |= not is_ending and any(state.details.get("exitCode") for role, state in main if role == "init")
-    for helper in helpers:  # These outlast the others.
-        if not is_over or helper.state.name != "terminated":
-            states[helper.name] = stop(helper) if is_over else run(helper)
-    if is_over and all(state.name != "running" for state in states.values()):
-        has_failed = deadline(pod, now) <= now or any(state.details.get("exitCode") for _, state in main)
-        return "Failed" if has_failed else "Succeeded", states
-    return "Running" if all(state.has_run for _, state in main) else "Pending", states
+            updated.append(container)
+    return updated
 
 
-def _lets_others_start(container: Container, state: State) -> bool:
-    return {"init": state.details.get("exitCode") == 0, "sidecar": state.is_started}.get(container.role, True)
+# The statuses of containers
 
 
-def status_of(pod: JsonObject, phase: str, states: dict[str, State], now: float) -> JsonObject:
-    """Return the status of a pod whose containers are in some states."""
-    status: JsonObject = {"startTime": timestamp_of(now)} | pod["status"] | {"phase": phase}
-    status["observedGeneration"] = pod["metadata"].get("generation")
-    if phase == "Failed" and not is_deleted(pod) and deadline(pod, now) <= now:
-        status |= {
-            "reason": "DeadlineExceeded",
-            "message": "Pod was active on the node longer than the specified deadline",
-        }
-    containers = {container.name: container for container in containers_of(pod)}
-    for field in _FIELDS:
-        previous = {entry["name"]: entry for entry in pod["status"].get(f"{field}Statuses", ())}
-        status[f"{field}Statuses"] = [
-            {"imageID": ""} | previous.get(name, {}) | _container_status(pod, containers[name], states[name])
-            for name in (container["name"] for container in pod["spec"].get(f"{field}s", ()))
-        ]
-    is_initialized = all(_lets_others_start(container, states[name]) for name, container in containers.items())
-    is_initialized |= any(states[container["name"]].has_run for container in pod["spec"]["containers"])
-    return _with_conditions(pod, status, now, is_initialized=is_initialized)
+def _container_statuses(pod: JsonObject, containers: Sequence[Container]) -> JsonObject:
+    """Return the lists of container statuses by field. All but that of the init containers are sorted by name."""
+    statuses: JsonObject = {}
+    for container in containers:
+        statuses.setdefault(f"{FIELDS[container.role]}Statuses", []).append(_container_status(pod, container))
+    for field in statuses.keys() - {"initContainerStatuses"}:
+        statuses[field].sort(key=lambda status: status["name"])
+    return statuses
 
 
-def _container_status(pod: JsonObject, container: Container, state: State) -> JsonObject:
-    is_ready = {"init": state.details.get("exitCode") == 0, "ephemeral": False}.get(container.role, state.is_ready)
-    status = {
+def _container_status(pod: JsonObject, container: Container) -> JsonObject:
+    state = container.state
+    status: JsonObject = {
         "name": container.name,
         "image": container.spec["image"],
-        "state": {state.name: state.details},
-        "lastState": {"terminated": state.last} if state.last else {},
+        "imageID": "",
+        "state": {state.name: _state_details(pod, container)},
+        "lastState": {},
         "restartCount": state.restarts,
+        "ready": state.is_ready,
         "started": state.is_started,
-        "ready": is_ready,
     }
+    if container.role == "init":
+        status["ready"] = state.exit_code == 0
+    if container.role == "ephemeral":
+        status["ready"] = False
+        del status["started"]
+    if mounts := container.spec.get("volumeMounts"):
+        status["volumeMounts"] = [_mount_status(mount) for mount in mounts]
     if state.has_run:
-        status["containerID"] = f"crdkit://{uid_of(pod)}-{container.name}"
-    if state.has_run and (resources := container.spec.get("resources")):
-        status |= {"resources": resources, "allocatedResources": resources.get("requests")}
+        status |= _runtime_fields(pod, container)
     return status
 
 
-def _with_conditions(pod: JsonObject, status: JsonObject, now: float, *, is_initialized: bool) -> JsonObject:
-    phase, spec = status["phase"], pod["spec"]
-    stopped = {"Succeeded": "PodCompleted", "Failed": "PodFailed"}.get(phase, "ContainersNotReady")
-    containers_ready = all(entry["ready"] for entry in (*status["initContainerStatuses"], *status["containerStatuses"]))
-    gates_open = all(is_true({"status": status}, gate["conditionType"]) for gate in spec.get("readinessGates", ()))
-    reasons = {
-        "PodReadyToStartContainers": None if "podIP" in status and phase in ("Pending", "Running") else "",
-        "Initialized": None if is_initialized else "ContainersNotInitialized",
-        "Ready": (None if gates_open else "ReadinessGatesNotReady") if containers_ready else stopped,
-        "ContainersReady": None if containers_ready else stopped,
-        "PodScheduled": None,
+def _state_details(pod: JsonObject, container: Container) -> JsonObject:
+    state = container.state
+    reason = state.details.get("reason")
+    if state.name == "terminated" and state.has_run:
+        return state.details | {"containerID": _container_id(pod, container, state.restarts)}
+    if state.name == "waiting" and not reason:
+        return {"reason": "PodInitializing" if pod["spec"].get("initContainers") else "ContainerCreating"}
+    if reason == "CrashLoopBackOff":
+        minutes, seconds = divmod(int(back_off(max(state.restarts, 1))), 60)
+        delay = f"{minutes}m{seconds}s" if minutes else f"{seconds}s"
+        message = f"back-off {delay} restarting failed container={container.name} pod={describe_pod(pod)}"
+        return state.details | {"message": message}
+    return state.details
+
+
+def _mount_status(mount: JsonObject) -> JsonObject:
+    status = {"name": mount["name"], "mountPath": mount["mountPath"]}
+    if mount.get("readOnly"):
+        is_recursive = mount.get("recursiveReadOnly") in ("Enabled", "IfPossible")
+        status |= {"readOnly": True, "recursiveReadOnly": "Enabled" if is_recursive else "Disabled"}
+    return status
+
+
+def _runtime_fields(pod: JsonObject, container: Container) -> JsonObject:
+    """Return the fields that a container's status has once the container runtime has created it."""
+    state = container.state
+    resources = container.spec.get("resources", {})
+    fields = {
+        "containerID": _container_id(pod, container, state.restarts),
+        "image": images.full_name(container.spec["image"]),
+        "imageID": images.image_id(container.spec["image"]),
+        "resources": resources,
+        "allocatedResources": resources.get("requests"),
     }
-    for name, reason in reasons.items():
-        status = with_condition(status, name, reason is None, now, reason=reason)
-    if phase == "Succeeded":
-        condition_of(status, "Initialized")["reason"] = stopped
-    return status
+    has_initialized = container.role == "init" and state.exit_code == 0  # A kubelet then removes its earlier runs.
+    if state.last and not has_initialized:
+        last_run = state.restarts if state.name == "waiting" else state.restarts - 1
+        fields["lastState"] = {"terminated": state.last | {"containerID": _container_id(pod, container, last_run)}}
+    return fields
+
+
+def _container_id(pod: JsonObject, container: Container, restarts: int) -> str:
+    """Return the ID of one run of a container. As with a real runtime, it has 64 hexadecimal digits."""
+    return "crdkit://" + hashlib.sha256(f"{uid_of(pod)}/{container.name}/{restarts}".encode()).hexdigest()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Sequence
 from functools import partial
+from itertools import takewhile
 from typing import Final
 
 from typing_extensions import override
@@ -15,9 +16,9 @@ from crdkit.apimachinery.scheme.kinds import SERVICE_ACCOUNT, find_kind
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
-from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.containers import Container, State, WaitingReason, containers_of, grace_period
-from crdkit.simulation.kubelet.kubelet import PodKubelet
+from crdkit.simulation.kubelet.events import PodEvent
+from crdkit.simulation.kubelet.kubelet import Obstacle, PodKubelet
 from crdkit.simulation.kubelet.script import ExecHandler, ExecSession, LogEntry, Script, Stream
 from crdkit.simulation.objects import (
     CLAIM,
@@ -147,13 +148,14 @@ class ProgramKubelet(PodKubelet):
         self.queue.add(*await self.sandboxes.release(key, keep_output=keep_output))
 
     @override
-    async def prepare(self, pod: JsonObject) -> WaitingReason | None:
+    async def prepare(self, pod: JsonObject) -> Obstacle | None:
         key = self.key_of(pod)
         if key not in self.sandboxes.open:
             if is_deleted(pod) or not self.program_containers(pod):
                 return None
             if len(self.sandboxes.open) >= MAX_PROGRAMS:
-                return self._wait_for_room(pod)
+                self._wait_for_room(pod)
+                return Obstacle()
             self.queue.add(*self.sandboxes.create(key, pod, self.address_for(pod)))
             if any(container.role == "init" and container.state.has_run for container in containers_of(pod)):
                 gaps.LOST_INIT.report(self, pod)  # The API does not let their status go back.
@@ -168,15 +170,14 @@ class ProgramKubelet(PodKubelet):
         except (OSError, ValueError, StatusError) as error:
             sandbox.fault = getattr(error, "strerror", None) or str(error)  # A temporary name would change the status.
             self.queue.add_after(key, _RETRY_SECONDS)
-            return "ContainerCreating", sandbox.fault
+            return Obstacle([sandbox.fault])
         sandbox.fault = ""
         self.queue.add_after(key, _RESYNC_SECONDS)
         return None
 
-    def _wait_for_room(self, pod: JsonObject) -> WaitingReason:
+    def _wait_for_room(self, pod: JsonObject) -> None:
         self.sandboxes.waiting[self.key_of(pod)] = None
         gaps.MANY_PROGRAMS.report(self, pod)
-        return "ContainerCreating", ""
 
     async def _update_volumes(self, pod: JsonObject, sandbox: Sandbox) -> None:
         containers = self.program_containers(pod)
@@ -189,7 +190,7 @@ class ProgramKubelet(PodKubelet):
         sources = self._sources(pod, sandbox)
         request_token = partial(self._request_token, pod)
         for message in await sandbox.volumes.update(volumes, claim_directories, sources, request_token):
-            self.warn(pod, "FailedMount", message)
+            self.report(pod, PodEvent("Warning", "FailedMount", message))
 
     async def _request_token(self, pod: JsonObject, audiences: list[str], seconds: int) -> str:
         bound_object = {"apiVersion": "v1", "kind": "Pod", "name": name_of(pod), "uid": uid_of(pod)}
@@ -202,7 +203,8 @@ class ProgramKubelet(PodKubelet):
 
     def _sources(self, pod: JsonObject, sandbox: Sandbox) -> Sources:
         address = sandbox.own_address()
-        status = pod["status"] | self.addresses_of(pod, is_up=False) | {"podIP": address, "podIPs": [{"ip": address}]}
+        status = pod["status"] | self.addresses_of(pod, has_sandbox=False)
+        status |= {"podIP": address, "podIPs": [{"ip": address}]}
         node = self.informers[NODE].get("", pod["spec"]["nodeName"]) or {"status": {}}
         services = list(filter(None, [self.informers[SERVICE].get("default", "kubernetes")]))
         if pod["spec"].get("enableServiceLinks", True):
@@ -226,49 +228,53 @@ class ProgramKubelet(PodKubelet):
         return runs if runs and runs.current else None
 
     @override
-    def run_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
+    def start_container(self, pod: JsonObject, container: Container) -> State:
         key = self.key_of(pod)
         program = self.program_for(pod, container.spec)
         sandbox = self.sandboxes.open.get(key)
         if program and sandbox is None:
-            return container.state.waiting("ContainerCreating")
+            return container.state.waiting()
         if program and sandbox and sandbox.is_superseded():
             gaps.SECOND_COPY.report(self, pod)
             program = None
         if sandbox is None or program is None:
-            return self._simulate(pod, container, behavior)
+            return self._simulate(pod, container)
         if container.name not in sandbox.containers:
             restart_time = partial(self.restarts.restart_time, key)
             sandbox.containers[container.name] = ProgramContainer(restart_time, container.state.restarts)
-        if container.role == "ephemeral":
-            container = container._replace(policy="Never")
         launch = partial(self._launch, pod, container, program, sandbox)
         return sandbox.containers[container.name].run(container, grace_period(pod), self.clock.now(), launch)
 
-    def _simulate(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
+    def _simulate(self, pod: JsonObject, container: Container) -> State:
         """Return the state of a container without a program, after stopping one that it has had."""
         runs = self.runs_of(pod, container.name)
         if runs and runs.running:
-            return runs.stop(grace_period(pod), self.clock.now())
+            return runs.stop(container, grace_period(pod))
         if sandbox := self.sandboxes.get(self.key_of(pod)):
             sandbox.containers.pop(container.name, None)
-        return super().run_container(pod, container, behavior)
+        return super().start_container(pod, container)
 
     @override
-    def stop_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
+    def is_starting_container(self, pod: JsonObject) -> bool:
+        sandbox = self.sandboxes.open.get(self.key_of(pod))
+        return sandbox is not None and any(not process.has_passed_post_start for process in sandbox.running())
+
+    @override
+    def stop_container(self, pod: JsonObject, container: Container, *, has_turn: bool) -> State:
         if runs := self.runs_of(pod, container.name):
-            return runs.stop(grace_period(pod), self.clock.now())
-        return super().stop_container(pod, container, behavior)
+            return runs.stop(container, grace_period(pod), has_turn=has_turn)
+        return super().stop_container(pod, container, has_turn=has_turn)
 
     def _launch(
         self, pod: JsonObject, container: Container, program: Sequence[str], sandbox: Sandbox
     ) -> Process | WaitingReason:
         # A kubelet starts one container after another, and waits for the hook of each.
-        is_hook_running = any(not process.has_passed_post_start for process in sandbox.running())
-        if sandbox.fault or sandbox.must_wait() or is_hook_running:
-            return "ContainerCreating", sandbox.fault
+        is_hook_running = any(process.awaits_post_start for process in sandbox.running())
+        if sandbox.fault or sandbox.must_wait() or is_hook_running or _is_status_behind(pod, container):
+            return "", ""
         if len(self.sandboxes.running()) >= MAX_PROGRAMS:
-            return self._wait_for_room(pod)
+            self._wait_for_room(pod)
+            return "", ""
         self.sandboxes.waiting.pop(self.key_of(pod), None)
         try:
             launch = sandbox.launch(program, container.spec, self._sources(pod, sandbox))
@@ -278,7 +284,9 @@ class ProgramKubelet(PodKubelet):
             return "CreateContainerConfigError", str(error)
         target = Target(spec, sandbox.address, sandbox.connect, partial(self._run_action, pod, container))
         on_change = partial(self._on_change, pod)
-        context = Context(target, grace_period(pod), self.clock, self.skip_delays, on_change, partial(self.warn, pod))
+        report = partial(self.report, pod, container=container)
+        will_restart = container.restarts_after(1)
+        context = Context(target, grace_period(pod), will_restart, self.clock, self.skip_delays, on_change, report)
         process = Process(launch, context)
         if self.restarts.supervised is not None and container.restarts_after(0):
             self.restarts.supervised.append(process)
@@ -345,3 +353,14 @@ class ProgramKubelet(PodKubelet):
         if from_inside:
             return await sandbox.connect_inside(port)
         return await sandbox.connect(sandbox.address, port)
+
+
+def _is_status_behind(pod: JsonObject, container: Container) -> bool:
+    """Return whether the status of a pod has yet to show that a container may start for the first time.
+
+    A kubelet reports that an init container has finished before it starts the next container.
+    """
+    if container.state.has_run or container.role == "ephemeral":
+        return False
+    earlier = takewhile(lambda other: other.name != container.name, containers_of(pod))
+    return any(other.holds_back_others for other in earlier)

@@ -19,6 +19,10 @@ from crdkit.simulation.objects import name_of, seconds_of, timestamp_of
 _POLL_SECONDS: Final = 0.2
 """How often a client that follows a log checks whether the container has stopped."""
 _CHUNK_BYTES: Final = 16 * 1024
+_PULL_FAILURES: Final = {
+    "ErrImagePull": "image can't be pulled",
+    "ImagePullBackOff": "trying and failing to pull image",
+}
 
 
 class Log:
@@ -34,8 +38,11 @@ class Log:
         state, subject = container.state, f"container {fmt.quote(container.name)} in pod {fmt.quote(name_of(pod))}"
         if self._previous and not state.last:
             raise bad_request(f"previous terminated {subject} not found")
+        if not state.has_run and state.name == "terminated":
+            raise bad_request(f"{subject} is terminated")
         if not state.has_run:
-            raise bad_request(f"{subject} is waiting to start: {state.details.get('reason', 'ContainerCreating')}")
+            reason = state.details.get("reason", "ContainerCreating")
+            raise bad_request(f"{subject} is waiting to start: {_PULL_FAILURES.get(reason, reason)}")
         self._additions = kubelet.follow_log(pod, container, previous=self._previous)
         self._logged, self._is_at_line_start = kubelet.script.logged, True
 

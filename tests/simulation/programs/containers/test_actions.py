@@ -77,10 +77,10 @@ async def test_http(target: Target, path: str, message: str | None) -> None:
     ("handler", "failure"),
     [
         ({"tcpSocket": {"port": 80}}, None),
-        ({"grpc": {"port": 81}}, Failure("240.128.0.1:81: connection refused")),
-        ({"tcpSocket": {"port": "web"}}, Failure("the container has no port named web", is_permanent=True)),
+        ({"grpc": {"port": 81}}, Failure("dial tcp 240.128.0.1:81: connect: connection refused")),
+        ({"exec": {"command": ["1", "", "0"]}}, Failure("", explanation="the command exited with 1")),
         ({"exec": {"command": ["0", "fine", "0"]}}, None),
-        ({"exec": {"command": ["1", "broken\n", "0"]}}, Failure("broken")),
+        ({"exec": {"command": ["1", "broken\n", "0"]}}, Failure("broken\n")),
         ({"exec": {"command": ["127", "missing", "0"]}}, Failure("missing", is_permanent=True)),
         ({"sleep": {"seconds": 0}}, None),
     ],
@@ -89,5 +89,12 @@ async def test_other_actions(target: Target, handler: dict[str, Any], failure: F
     assert await perform(handler, target) == failure
 
 
+async def test_unknown_port_is_an_error(target: Target) -> None:
+    failure = await perform({"tcpSocket": {"port": "web"}}, target)
+    assert failure is not None
+    assert (failure.is_error, failure.describe()) == (True, "the container has no port named web")
+
+
 async def test_timeout(target: Target) -> None:
-    assert await perform({"exec": {"command": ["0", "", "600"]}}, target, 0.01) == Failure("timed out after 0.01s")
+    failure = await perform({"exec": {"command": ["0", "", "600"]}}, target, 0.01)
+    assert failure == Failure('command timed out: "0  600" timed out after 0.01s')

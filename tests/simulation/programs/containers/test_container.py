@@ -22,14 +22,21 @@ class ScriptedProcess:
         self.container = container
         self.is_started = False
         self.is_ready = False
-        self.is_stopping = False
+        self.must_restart = False
+        self.stop_message = ""
         self.has_run = True
+        self.start_time = 0.0
         self.exit_code: int | None = None
         self.exit_time = 0.0
         self.message = ""
 
-    def stop(self, _grace_seconds: float) -> None:
-        self.is_stopping = True
+    def stop(self, _grace_seconds: float, message: str, **_: bool) -> None:
+        self.stop_message = message
+
+    def restart(self, grace_seconds: float, message: str) -> None:
+        if self.exit_code is None:
+            self.must_restart = True
+            self.stop(grace_seconds, message)
 
 
 class Pod:
@@ -44,21 +51,24 @@ class Pod:
         self.waiting_reason: WaitingReason | None = None
         self.processes: list[ScriptedProcess] = []
 
-    def sync(self) -> State:
+    @property
+    def container(self) -> Container:
         spec = {"name": "main", "image": self.image}
+        return Container(spec, "regular", self.policy, State("waiting", {}), self.image)
 
+    def sync(self) -> State:
         def launch() -> Process | WaitingReason:
             if self.waiting_reason:
                 return self.waiting_reason
-            self.processes.append(ScriptedProcess(spec))
+            self.processes.append(ScriptedProcess(self.container.spec))
             return cast("Process", self.processes[-1])
 
-        container = Container(spec, "regular", self.policy, State("waiting", {}), self.image)
-        return self.runs.run(container, GRACE, self.now, launch)
+        return self.runs.run(self.container, GRACE, self.now, launch)
 
     def exit(self, code: int) -> State:
         self.processes[-1].exit_code = code
         self.processes[-1].exit_time = self.now
+        self.sync()  # This may only report the exit.
         return self.sync()
 
 
@@ -85,10 +95,26 @@ def test_restart_policy(policy: str, code: int, name: str) -> None:
     assert pod.sync() == state
 
 
-def test_program_that_is_stopped_has_failed_whatever_its_exit_code() -> None:
+def test_exit_is_reported_before_the_restart() -> None:
+    pod = Pod()
+    pod.sync()
+    pod.processes[0].exit_code = 3
+    state = pod.sync()
+    assert (state.name, state.exit_code, state.until, len(pod.processes)) == ("terminated", 3, pod.now, 1)
+    assert pod.sync().restarts == 1
+
+
+def test_container_waits_while_its_program_is_launched() -> None:
+    pod = Pod()
+    pod.sync()
+    pod.processes[0].has_run = False
+    assert not pod.sync().has_run
+
+
+def test_program_that_a_probe_has_stopped_is_restarted_whatever_its_exit_code() -> None:
     pod = Pod("OnFailure")
     pod.sync()
-    pod.processes[0].stop(GRACE)
+    pod.processes[0].restart(GRACE, "")
     assert pod.exit(0).restarts == 1
 
 
@@ -127,7 +153,8 @@ def test_new_image_replaces_the_program_once_it_has_exited() -> None:
     pod = Pod("Never")
     pod.sync()
     pod.image = "app:2"
-    assert (pod.sync().name, pod.processes[0].is_stopping, len(pod.processes)) == ("running", True, 1)
+    assert (pod.sync().name, len(pod.processes)) == ("running", 1)
+    assert pod.sync().stop_message == "Container main definition changed, will be restarted"
     assert (pod.exit(0).restarts, pod.processes[1].container["image"]) == (1, "app:2")
 
 
@@ -147,10 +174,12 @@ def test_start_error() -> None:
     assert pod.exit(128).details.items() >= {"reason": "StartError", "message": "no such file"}.items()
 
 
-def test_stop_waits_for_the_program_and_ends_a_back_off() -> None:
+def test_stop_waits_for_the_program_and_starts_no_other() -> None:
     pod = Pod()
     pod.sync()
     pod.exit(1)
-    assert (pod.runs.stop(GRACE, pod.now).name, pod.processes[1].is_stopping) == ("running", True)
+    state = pod.runs.stop(pod.container, GRACE)
+    assert (state.name, state.stop_message) == ("running", "Stopping container main")
     assert pod.exit(7).name == "waiting"
-    assert pod.runs.stop(GRACE, pod.now).details["exitCode"] == 7
+    pod.now += 60
+    assert (pod.runs.stop(pod.container, GRACE).name, len(pod.processes)) == ("waiting", 2)

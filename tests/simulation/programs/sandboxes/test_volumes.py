@@ -10,7 +10,9 @@ import pytest
 from crdkit.simulation.programs.sandboxes import volumes
 from crdkit.simulation.programs.sandboxes.mounts import mounts_of
 from crdkit.testing import Server
+from tests.support.simulation.cluster import messages
 from tests.support.simulation.programs import SCRATCH, container_status, output, pod, resource, shell, wait_for_log
+from tests.support.waiting import wait_until
 
 
 @pytest.mark.parametrize("name", ["../escaped", "a/../../../escaped", "{tmp}/escaped"])
@@ -80,8 +82,9 @@ def test_volume_that_cannot_be_written(cluster: Server, paths: Iterable[object],
     cluster.apply(resource("ConfigMap", "a", data={"k": "x" * 100_000}))
     volume = {"name": "a", "configMap": {"name": "a", "items": [{"key": "k", "path": str(path)} for path in paths]}}
     cluster.apply(pod(shell("true", volumeMounts=[{"name": "a", "mountPath": "/a"}]), volumes=[volume]))
-    cluster.simulation.advance(0)
-    container_status(cluster, lambda status: message in status["state"]["waiting"]["message"])
+    (reported,) = wait_until(lambda: messages(cluster, "FailedMount"))
+    assert message in reported
+    assert container_status(cluster, bool)["state"] == {"waiting": {"reason": "ContainerCreating"}}
 
 
 def test_secret_is_updated_in_a_running_pod(cluster: Server) -> None:

@@ -349,7 +349,7 @@ def test_init_containers_run_again_after_a_reset(own_server: Server) -> None:
         (
             python(SERVE_HOSTNAME.replace('""', '"127.0.0.1"'), **LISTENS),
             {},
-            ["Readiness probe failed", ":8080: connection refused", "The pod listens on 127.0.0.1:8080."],
+            ["Readiness probe failed", ":8080: connect: connection refused", "The pod listens on 127.0.0.1:8080."],
         ),
     ],
 )

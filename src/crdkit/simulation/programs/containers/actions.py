@@ -12,6 +12,7 @@ from contextlib import closing
 from typing import Final, NamedTuple
 from urllib.parse import quote, urljoin, urlsplit
 
+from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver import http_client
 from crdkit.apiserver.http_client import Exchange
@@ -36,12 +37,20 @@ class Target(NamedTuple):
 
 
 class Failure(NamedTuple):
-    """The reason why an action has failed. One that ``is_permanent`` will not pass by itself."""
+    """The kubelet's ``message`` about an action that has failed. One that ``is_permanent`` will not pass by itself."""
 
     message: str
     is_permanent: bool = False
     has_response: bool = False
     """Whether an HTTP request has worked, and only its status is that of an error."""
+    is_error: bool = False
+    """Whether the action could not be attempted. A kubelet does not count that as a result of a probe."""
+    explanation: str = ""
+    """The cause in plain words, where the kubelet's message is empty or obscure."""
+
+    def describe(self) -> str:
+        """Return the cause for a report."""
+        return self.explanation or self.message.strip()
 
 
 async def perform(handler: JsonObject, target: Target, timeout_seconds: float | None = None) -> Failure | None:
@@ -57,7 +66,18 @@ async def perform(handler: JsonObject, target: Target, timeout_seconds: float | 
                 return None
             return await _connect(handler, target)
     except TimeoutError:
-        return Failure(f"timed out after {timeout_seconds}s")
+        return _timed_out(handler, target, timeout_seconds)
+
+
+def _timed_out(handler: JsonObject, target: Target, seconds: float | None) -> Failure:
+    if "exec" in handler:
+        command = fmt.quote(" ".join(handler["exec"]["command"]))
+        return Failure(f"command timed out: {command} timed out after {seconds}s")
+    address = _address(handler, target)
+    if "httpGet" in handler:
+        cause = "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
+        return Failure(f"Get {fmt.quote(_url(handler['httpGet'], address))}: {cause}")
+    return Failure(f"dial tcp {address}: i/o timeout")
 
 
 def port_of(handler: JsonObject, container: JsonObject) -> int | str:
@@ -70,6 +90,14 @@ def port_of(handler: JsonObject, container: JsonObject) -> int | str:
 def _network_action(handler: JsonObject) -> JsonObject:
     action: JsonObject = handler.get("httpGet") or handler.get("tcpSocket") or handler["grpc"]
     return action
+
+
+def _address(handler: JsonObject, target: Target) -> str:
+    return f"{_network_action(handler).get('host') or target.address}:{port_of(handler, target.container)}"
+
+
+def _url(action: JsonObject, address: str) -> str:
+    return f"{action['scheme'].lower()}://{address}/{action['path'].removeprefix('/')}"
 
 
 class _Capture:
@@ -89,22 +117,30 @@ async def _execute(command: Sequence[str], target: Target) -> Failure | None:
     status = await target.execute(command, output)
     if status == 0:
         return None
-    message = output.text.decode(errors="replace").strip() or f"the command exited with {status}"
-    return Failure(message, is_permanent=status == _NOT_FOUND)
+    message = output.text.decode(errors="replace")
+    explanation = "" if message.strip() else f"the command exited with {status}"
+    return Failure(message, is_permanent=status == _NOT_FOUND, explanation=explanation)
 
 
 async def _connect(handler: JsonObject, target: Target) -> Failure | None:
     action = _network_action(handler)
     port = port_of(handler, target.container)
     if not isinstance(port, int):
-        return Failure(f"the container has no port named {port}", is_permanent=True)
+        message = f"strconv.Atoi: parsing {fmt.quote(port)}: invalid syntax"
+        return Failure(message, is_permanent=True, is_error=True, explanation=f"the container has no port named {port}")
     host = action.get("host") or target.address
     try:
         if "httpGet" in handler:
             return await _get(action, host, port, target)
         _, writer = await target.connect(host, port)
     except (OSError, ValueError) as error:
-        return Failure(f"{host}:{port}: {describe_error(error)}")
+        message = describe_error(error)
+        if isinstance(error, ConnectionRefusedError):
+            message = f"connect: {message}"
+        message = f"dial tcp {host}:{port}: {message}"
+        if "httpGet" in handler:
+            message = f"Get {fmt.quote(_url(action, f'{host}:{port}'))}: {message}"
+        return Failure(message)
     writer.close()
     return None
 
@@ -113,7 +149,7 @@ async def _get(action: JsonObject, host: str, port: int, target: Target) -> Fail
     """Send a GET request, and follow redirects to the same host. Raises `OSError` or `ValueError`."""
     headers = {"Host": f"{host}:{port}", "User-Agent": "kube-probe", "Accept": "*/*"}
     headers |= {header["name"].title(): header["value"] for header in action.get("httpHeaders", ())}
-    url = urlsplit(f"{action['scheme'].lower()}://{host}:{port}/{action['path'].removeprefix('/')}")
+    url = urlsplit(_url(action, f"{host}:{port}"))
     for _ in range(_MAX_REDIRECTS):
         reader, writer = await target.connect(host, url.port or {"https": 443}.get(url.scheme, 80))
         with closing(writer):

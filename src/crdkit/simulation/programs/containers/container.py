@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from crdkit.simulation.kubelet.containers import Container, State, WaitingReason
+from crdkit.simulation.kubelet.containers import Container, State, WaitingReason, new_image_message, stopping_message
 from crdkit.simulation.programs.containers.process import Process
 
 
@@ -31,55 +31,60 @@ class ProgramContainer:
     ) -> State:
         """Return the next state of a container that should be running. ``launch`` starts its program if it can."""
         process = self.current
-        is_outdated = process is not None and process.container["image"] != container.spec["image"]
-        if process and is_outdated:
-            process.stop(grace_seconds)
-        state = self._observe(now)
-        if process and state.name == "terminated":
-            has_failed = bool(process.exit_code) or process.is_stopping
-            if is_outdated or container.restarts_after(int(has_failed)):
-                state = state.backing_off()
-        self._state = state
-        if state.name != "waiting":
-            return state
-        if process and not is_outdated and (due := self._restart_time(process, state.restarts)) > now:
-            return state._replace(until=due)
-        self._state = self._start(launch(), now)
-        return self._state
-
-    def stop(self, grace_seconds: float, now: float) -> State:
-        """Return the next state of a container that should stop."""
-        if self.current is None:
-            return self._state.terminated(0, now)
-        self.current.stop(grace_seconds)
-        state = self._observe(now)
-        if state.name == "waiting":  # It is not restarted after all.
-            return _terminated(state, self.current)
-        return state
-
-    def _observe(self, now: float) -> State:
-        """Return the state of the current process, or the last state if none has been started since."""
-        process = self.current
-        if process is None or self._state.name != "running":
-            return self._state
+        if process is None:
+            return self._start(launch())
+        is_outdated = process.container["image"] != container.spec["image"]
+        if is_outdated:
+            process.restart(grace_seconds, new_image_message(container.name))
+        was_running = self._state.name == "running"
+        state = self._observe(process)
         if process.exit_code is None:
-            return self._state.running(now, is_started=process.is_started, is_ready=process.is_ready)
-        return _terminated(self._state, process)
+            return state
+        if not process.must_restart:
+            if not container.restarts_after(process.exit_code):
+                return state
+            if was_running:  # A kubelet reports the exit before it restarts the container.
+                return state._replace(until=now)
+        if self._state.name == "terminated":
+            self._state = self._state.backing_off()
+        if not is_outdated and (due := self._restart_time(process, state.restarts)) > now:
+            return self._state._replace(until=due, stop_message=state.stop_message)
+        return self._start(launch())._replace(stop_message=state.stop_message)
 
-    def _start(self, result: Process | WaitingReason, now: float) -> State:
+    def stop(self, container: Container, grace_seconds: float, *, has_turn: bool = True) -> State:
+        """Return the next state of a container that should stop. It gets no signal until it ``has_turn``."""
+        if self.current is None:
+            return self._state
+        self.current.stop(grace_seconds, stopping_message(container.name), has_turn=has_turn)
+        return self._observe(self.current)
+
+    def _observe(self, process: Process) -> State:
+        """Return the state of the current process, or the last state if none has been started since its exit."""
+        if self._state.name != "running":
+            return self._state
+        if process.exit_code is not None:
+            self._state = _terminated(self._state, process.exit_code, process)
+            state = self._state
+        elif process.has_run:
+            state = self._state.running(process.start_time, is_started=process.is_started, is_ready=process.is_ready)
+        else:
+            state = self._state.waiting()
+        return state._replace(stop_message=process.stop_message)
+
+    def _start(self, result: Process | WaitingReason) -> State:
         if isinstance(result, tuple):
             return self._state.waiting(*result)
         self.previous = self.current
         self.current = result
-        state = self._state
-        if state.last is not None:
-            state = state._replace(restarts=state.restarts + 1)
-        return state.running(now, is_started=False, is_ready=False)
+        if self._state.last is not None:
+            self._state = self._state._replace(restarts=self._state.restarts + 1)
+        self._state = self._state.running(result.start_time, is_started=False, is_ready=False)
+        return self._observe(result)
 
 
-def _terminated(state: State, process: Process) -> State:
+def _terminated(state: State, exit_code: int, process: Process) -> State:
     reason = "" if process.has_run else "StartError"
-    terminated = state.terminated(process.exit_code or 0, process.exit_time, reason)
+    terminated = state.terminated(exit_code, process.exit_time, reason)
     if process.message:
         terminated.details["message"] = process.message
     return terminated

@@ -71,6 +71,8 @@ class Prober:
             self._successes += 1
             return bool(self._successes >= self._probe["successThreshold"])
         self._report(failure)
+        if failure.is_error:
+            return False
         self._successes = 0
         self._failures += 1
         return bool(self._failures >= self._probe["failureThreshold"])

@@ -12,6 +12,8 @@ from typing import Any, Final, NamedTuple, Protocol
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.clock import Clock
+from crdkit.simulation.kubelet.containers import stopping_message
+from crdkit.simulation.kubelet.events import PodEvent
 from crdkit.simulation.kubelet.script import ExecSession
 from crdkit.simulation.programs.containers import actions
 from crdkit.simulation.programs.containers.commands import run_command
@@ -26,6 +28,8 @@ MAX_COMMANDS: Final = 32
 """The most commands that run beside one program at a time."""
 _START_ERROR: Final = 128
 """The exit code of a container whose program could not be started."""
+_LEAST_GRACE_SECONDS: Final = 2
+"""The time that a program has after its stop signal, even if its grace period is over."""
 _READ_PAUSE: Final = 0.005
 """Seconds between reads of the output, so that a program cannot keep the server busy."""
 
@@ -58,12 +62,12 @@ class Context(NamedTuple):
     target: actions.Target
     grace_seconds: float
     """The time that the program has to exit after a failed probe or hook."""
+    restarts_after_failure: bool
     clock: Clock
     skip_delays: asyncio.Event
     """Set while readiness and startup probes need not wait for their initial delay."""
     on_change: Callable[[Process], None]
-    warn: Callable[[str, str], None]
-    """Reports a Warning Event, given its reason and message."""
+    report: Callable[[PodEvent], None]
 
 
 class Process:
@@ -73,10 +77,15 @@ class Process:
         self._context = context
         self.container: JsonObject = context.target.container
         self.output = Output()
-        self.has_passed_post_start = "postStart" not in self.container.get("lifecycle", {})
+        self.has_passed_post_start = False
+        """Whether the program has been launched, and has passed its postStart hook if it has one."""
         self.is_started = False
         self.is_ready = False
         self.is_stopping = False
+        self.must_restart = False
+        """Whether the program was stopped in order to restart it, whatever its exit code is."""
+        self.stop_message = ""
+        """Why the program was asked to stop, in the kubelet's words."""
         self.exit_code: int | None = None
         self.start_time = context.clock.now()
         self.exit_time = 0.0
@@ -89,10 +98,11 @@ class Process:
         self._program: RunningProgram | None = None
         self._has_launched = asyncio.Event()
         self._should_terminate = asyncio.Event()
+        self._has_turn = asyncio.Event()
+        self._is_grace_over = asyncio.Event()
         self._should_die = asyncio.Event()
-        self._kill_timer: asyncio.TimerHandle | None = None
-        self._kill_time = float("inf")
-        self._helpers: list[asyncio.Task[None]] = []
+        self._grace_timer: asyncio.TimerHandle | None = None
+        self._helpers: list[asyncio.Task[object]] = []
         self._commands = 0
         self.finished = asyncio.create_task(self._run(launch))
 
@@ -106,20 +116,37 @@ class Process:
         """Whether the program has started. This is false during its launch, and after a failed one."""
         return self._program is not None
 
-    def stop(self, grace_seconds: float) -> None:
-        """Run the preStop hook and send SIGTERM, and send SIGKILL after ``grace_seconds`` at the latest."""
+    @property
+    def awaits_post_start(self) -> bool:
+        """Whether the container has a postStart hook that has not succeeded yet."""
+        return not self.has_passed_post_start and "postStart" in self.container.get("lifecycle", {})
+
+    def stop(self, grace_seconds: float, message: str, *, has_turn: bool = True) -> None:
+        """Run the preStop hook, send the stop signal once the program ``has_turn``, and kill it after its grace period.
+
+        As with a kubelet, the first call decides the ``message`` and the grace period.
+        """
         if self.exit_code is not None:
             return
         self.is_stopping = True
-        if grace_seconds <= 0:
-            self._should_die.set()
-            return
+        self.stop_message = self.stop_message or message
         self._should_terminate.set()
-        loop = asyncio.get_running_loop()
-        if loop.time() + grace_seconds < self._kill_time:
-            self._kill_time = loop.time() + grace_seconds
-            self._cancel_kill_timer()
-            self._kill_timer = loop.call_later(grace_seconds, self._should_die.set)
+        if has_turn:
+            self._has_turn.set()
+        if self._grace_timer is None:
+            self._grace_timer = asyncio.get_running_loop().call_later(grace_seconds, self._is_grace_over.set)
+
+    def restart(self, grace_seconds: float, message: str) -> None:
+        """Stop the program as `stop` does, and mark it to be restarted even if it exits with 0."""
+        if self.exit_code is None:
+            self.must_restart = True
+            self.stop(grace_seconds, message)
+
+    def kill(self) -> None:
+        """Send SIGKILL at once, without a hook or a grace period."""
+        if self.exit_code is None:
+            self.is_stopping = True
+            self._should_die.set()
 
     async def execute(self, session: ExecSession) -> int:
         """Run a command beside a program that has a container of its own, and return its exit status."""
@@ -143,7 +170,8 @@ class Process:
         except OSError as error:
             exit_code = KILLED if self.has_run else _START_ERROR
             self.message = str(error)
-        self._cancel_kill_timer()
+        if self._grace_timer is not None:
+            self._grace_timer.cancel()
         self.exit_code = exit_code
         self.exit_time = self._context.clock.now()
         self.is_ready = False
@@ -173,50 +201,59 @@ class Process:
     def _termination_message(self, launch: Launch, exit_code: int) -> str:
         message = launch.read_termination_message()
         if not message and exit_code and self.container.get("terminationMessagePolicy") == "FallbackToLogsOnError":
-            message = self.output.tail(2048)
+            message = b"".join(self.output.tail(2048).splitlines(keepends=True)[-80:])
         return message.decode(errors="replace")
 
-    def _start_helper(self, work: Coroutine[Any, Any, None]) -> None:
+    def _start_helper(self, work: Coroutine[Any, Any, object]) -> asyncio.Task[object]:
         task = asyncio.create_task(work)
         task.add_done_callback(self._log_failure)
         self._helpers.append(task)
+        return task
 
-    def _log_failure(self, task: asyncio.Task[None]) -> None:
+    def _log_failure(self, task: asyncio.Task[object]) -> None:
         if not task.cancelled() and (error := task.exception()):
             logger.error("a probe or hook of the container %s has stopped", self.container["name"], exc_info=error)
-
-    def _cancel_kill_timer(self) -> None:
-        if self._kill_timer is not None:
-            self._kill_timer.cancel()
 
     # Stopping
 
     async def _terminate(self, program: RunningProgram) -> None:
         await self._should_terminate.wait()
-        await self._run_hook("preStop", "FailedPreStopHook")
+        grace_period = self._start_helper(self._is_grace_over.wait())
+        preparation = self._start_helper(self._prepare_to_stop())
+        await asyncio.wait([grace_period, preparation], return_when=asyncio.FIRST_COMPLETED)
         name = self.container.get("lifecycle", {}).get("stopSignal", "")
         program.send_signal(signal.Signals.__members__.get(name, signal.SIGTERM))
+        await asyncio.sleep(_LEAST_GRACE_SECONDS)
+        await grace_period
+        self._should_die.set()
+
+    async def _prepare_to_stop(self) -> None:
+        if await self._run_hook("preStop"):
+            self._context.report(PodEvent("Warning", "FailedPreStopHook", "PreStopHook failed"))
+        await self._has_turn.wait()
 
     async def _kill(self, program: RunningProgram) -> None:
         await self._should_die.wait()
         program.send_signal(signal.SIGKILL)
 
-    async def _run_hook(self, name: str, reason: str) -> str:
-        """Run a lifecycle hook, if the container has it. Return a message if it fails, and report that."""
+    async def _run_hook(self, name: str) -> actions.Failure | None:
+        """Run a lifecycle hook, if the container has it. Return its failure, or None."""
         hook = self.container.get("lifecycle", {}).get(name)
         failure = await actions.perform(hook, self._context.target) if hook else None
         if failure is None or failure.has_response:  # A kubelet ignores the status of the response to a hook.
-            return ""
-        message = f"The {name} hook failed: {failure.message}"
-        self._context.warn(reason, message)
-        return message
+            return None
+        return failure
 
     # Probes
 
     async def _check_health(self) -> None:
-        if message := await self._run_hook("postStart", "FailedPostStartHook"):
-            self.stop_reason = message
-            self.stop(self._context.grace_seconds)
+        if self.awaits_post_start:
+            self._context.on_change(self)  # The program has started, although the status does not show it yet.
+        if failure := await self._run_hook("postStart"):
+            self._context.report(PodEvent("Warning", "FailedPostStartHook", "PostStartHook failed"))
+            self.stop_reason = f"The postStart hook failed: {failure.describe()}"
+            self.stop(self._context.grace_seconds, "FailedPostStartHook")
+            self._context.on_change(self)
             return
         self.has_passed_post_start = True
         self._context.on_change(self)
@@ -261,21 +298,37 @@ class Process:
         attempt = partial(actions.perform, probe, self._context.target, probe["timeoutSeconds"])
 
         def report(failure: actions.Failure) -> None:
-            self._context.warn("Unhealthy", describe_failure(field, failure))
+            outcome = "errored and resulted in unknown state" if failure.is_error else "failed"
+            message = f"{_probe_name(field)} probe {outcome}: {failure.message}"
+            self._context.report(PodEvent("Warning", "Unhealthy", message))
 
         self.probers[field] = Prober(probe, attempt, report)
         return self.probers[field]
 
     def _stop_after(self, field: str) -> None:
         """Stop the program because a probe has failed, unless it is already stopping."""
-        if not self.is_stopping and (failure := self.probers[field].last_failure):
-            self.stop_reason = describe_failure(field, failure)
-            self.stop(self.container[field].get("terminationGracePeriodSeconds", self._context.grace_seconds))
+        failure = self.probers[field].last_failure
+        if self.is_stopping or failure is None:
+            return
+        self.stop_reason = describe_failure(field, failure)
+        grace_seconds = self.container[field].get("terminationGracePeriodSeconds", self._context.grace_seconds)
+        name = self.container["name"]
+        if self._context.restarts_after_failure:
+            self.restart(
+                grace_seconds, f"Container {name} failed {_probe_name(field).lower()} probe, will be restarted"
+            )
+        else:
+            self.stop(grace_seconds, stopping_message(name))
+        self._context.on_change(self)
+
+
+def _probe_name(field: str) -> str:
+    return field.removesuffix("Probe").title()
 
 
 def describe_failure(field: str, failure: actions.Failure) -> str:
-    """Return the kubelet's message for the failure of a probe, given the name of its field."""
-    return f"{field.removesuffix('Probe').title()} probe failed: {failure.message}"
+    """Return a sentence for a report about the failure of a probe, given the name of its field."""
+    return f"{_probe_name(field)} probe failed: {failure.describe()}"
 
 
 async def _reject(session: ExecSession, message: str) -> int:

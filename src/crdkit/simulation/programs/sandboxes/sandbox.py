@@ -134,7 +134,7 @@ class Sandbox(ABC):
     async def close(self) -> None:
         """Kill the processes, and remove the network and the files. The containers keep their output."""
         for process in self.running():
-            process.stop(0)
+            process.kill()
         for process in self.running():
             await asyncio.shield(process.finished)
         await self._machine.close()

@@ -77,7 +77,7 @@ def start_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
     for pod in _pods_with_programs(kubelet):
         yield from _scheduling_problems(kubelet, pod)
         for container in containers_of(pod):
-            if not container.state.has_run and container.state.details.get("message"):
+            if not container.state.has_run and kubelet.waiting_message(pod, container):
                 yield from _waiting_problems(kubelet, pod, container)
 
 
@@ -104,12 +104,14 @@ def _problems_of(kubelet: ProgramKubelet, pod: JsonObject) -> Iterator[Problem]:
                 for problem in _exit_problems(kubelet, pod, container, runs.previous):
                     yield problem._replace(wait_seconds=LONG_WAIT)
             yield from _running_problems(kubelet, pod, container, runs.running)
-        elif container.state.name == "terminated":
+        elif container.has_finished:
             continue
         elif runs and runs.current:
             yield from _exit_problems(kubelet, pod, container, runs.current)
-        elif container.state.name == "waiting" and container.state.details.get("reason") != "PodInitializing":
+        elif container.state.name == "waiting":
             yield from _waiting_problems(kubelet, pod, container)
+        if container.holds_back_others:
+            return  # The others only wait for it.
 
 
 def _may_exit_again(previous: Process, current: Process, now: float) -> bool:
@@ -120,12 +122,11 @@ def _may_exit_again(previous: Process, current: Process, now: float) -> bool:
 
 def _waiting_problems(kubelet: ProgramKubelet, pod: JsonObject, container: Container) -> Iterator[Problem]:
     title = f"{subject_of(pod, container.name)} has not started"
-    details = container.state.details
     if container.state.has_run and not kubelet.program_for(pod, container.spec):
         return  # A rule makes this simulated container fail.
-    if details.get("message"):
-        remedy = _NAME_REMEDY if details["reason"] == "InvalidImageName" else _MANIFEST_REMEDY
-        yield Problem(paragraph(f"{title}: {details['message']}", [remedy]), _wait_for_others(kubelet))
+    if message := kubelet.waiting_message(pod, container):
+        remedy = _NAME_REMEDY if container.state.details.get("reason") == "InvalidImageName" else _MANIFEST_REMEDY
+        yield Problem(paragraph(f"{title}: {message}", [remedy]), _wait_for_others(kubelet))
     elif kubelet.key_of(pod) not in kubelet.sandboxes.waiting:
         if kubelet.program_for(pod, container.spec):
             yield Problem(paragraph(title, ["Check that its Node is ready."]), MEDIUM_WAIT)
