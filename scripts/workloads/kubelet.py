@@ -18,6 +18,7 @@ HOST_IP = "10.1.0.1"
 CAPACITY = {"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti", "pods": "1000"}
 PROVISIONED_BY = "pv.kubernetes.io/provisioned-by"
 FINISHED = {"Succeeded", "Failed"}
+NEVER_STARTED = {"terminated": {"exitCode": 137, "reason": "ContainerStatusUnknown"}}
 RUN_SECONDS = 0.2  # how long a container runs before it exits
 RETRY_SECONDS = 0.5
 LEASE_SECONDS = 40
@@ -68,7 +69,7 @@ def init_container_status(container: Object, phase: str, before: Object) -> Obje
     return container_status(container, state, before) | {"ready": True}
 
 
-def pod_conditions(pod: Object, phase: str, running: bool) -> list[Object]:
+def pod_conditions(pod: Object, phase: str, running: bool, has_sandbox: bool) -> list[Object]:
     """Return a pod's conditions. Those that a kubelet does not own are kept."""
     conditions = {condition["type"]: condition for condition in dig(pod, "status.conditions", [])}
     gates = [conditions.get(gate["conditionType"], {}) for gate in dig(pod, "spec.readinessGates", [])]
@@ -76,7 +77,7 @@ def pod_conditions(pod: Object, phase: str, running: bool) -> list[Object]:
     initialized = phase != "Pending" or not dig(pod, "spec.initContainers")
     verdicts = {
         "PodScheduled": (True, None),
-        "PodReadyToStartContainers": (phase == "Running", None),
+        "PodReadyToStartContainers": (has_sandbox, None),
         "Initialized": (initialized, "ContainersNotInitialized"),
         "ContainersReady": (running, stopped),
         "Ready": (
@@ -208,10 +209,12 @@ class Kubelet:
         policy = pod["spec"]["restartPolicy"]
         before = dig(pod, "status.containerStatuses.0", {})
         running = {"running": {"startedAt": dig(before, "state.running.startedAt", now())}}
-        if "deletionTimestamp" in pod["metadata"]:
-            return "Failed", exited(137, before)
         starting = pod["status"]["phase"] == "Pending"
+        if "deletionTimestamp" in pod["metadata"]:
+            return "Failed", NEVER_STARTED if starting else exited(137, before)
         if starting and (reason := self.obstacle(pod, fate)):
+            if reason == "ContainerCreating" and "initContainers" in pod["spec"]:
+                reason = "PodInitializing"
             return "Pending", {"waiting": {"reason": reason}}
         if fate == "fail" and policy != "Never":
             return "Running", {"waiting": {"reason": "CrashLoopBackOff"}}
@@ -242,16 +245,17 @@ class Kubelet:
         spec, old = pod["spec"], pod["status"]
         before = {c["name"]: c for c in old.get("initContainerStatuses", []) + old.get("containerStatuses", [])}
         status = {"startTime": now(), "hostIP": HOST_IP, "hostIPs": [{"ip": HOST_IP}]} | old
+        has_sandbox = phase == "Running" or dig(state, "waiting.reason") == "CreateContainerConfigError"
         status |= {
             "phase": phase,
             "observedGeneration": pod["metadata"]["generation"],
-            "conditions": pod_conditions(pod, phase, "running" in state),
+            "conditions": pod_conditions(pod, phase, "running" in state, has_sandbox),
             "containerStatuses": [container_status(c, state, before.get(c["name"], {})) for c in spec["containers"]],
         }
         if containers := spec.get("initContainers"):
             statuses = [init_container_status(c, phase, before.get(c["name"], {})) for c in containers]
             status["initContainerStatuses"] = statuses
-        if phase == "Running" and "podIP" not in status:
+        if has_sandbox and "podIP" not in status:
             address = str(next(self.addresses))
             status |= {"podIP": address, "podIPs": [{"ip": address}]}
         return status

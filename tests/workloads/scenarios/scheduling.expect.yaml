@@ -104,7 +104,7 @@ effective-requests:
   - Pod init image=app:1 phase=Pending PodScheduled=False/Unschedulable conditions={"PodScheduled":"False/Unschedulable"}
   - Pod limit image=app:1 phase=Pending PodScheduled=False/Unschedulable conditions={"PodScheduled":"False/Unschedulable"}
   - Pod small image=app:1 node=crdkit phase=Running ready conditions={"ContainersReady":"True","Initialized":"True","PodReadyToStartContainers":"True","PodScheduled":"True","Ready":"True"}
-  - Pod waiting image=app:1 node=crdkit phase=Pending waiting=ContainerCreating conditions={"ContainersReady":"False/ContainersNotReady","Initialized":"False/ContainersNotInitialized","PodReadyToStartContainers":"False","PodScheduled":"True","Ready":"False/ContainersNotReady"}
+  - Pod waiting image=app:1 node=crdkit phase=Pending waiting=PodInitializing conditions={"ContainersReady":"False/ContainersNotReady","Initialized":"False/ContainersNotInitialized","PodReadyToStartContainers":"False","PodScheduled":"True","Ready":"False/ContainersNotReady"}
 
 toleration-seconds:
   both pods run:
