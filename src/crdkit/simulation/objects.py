@@ -84,7 +84,11 @@ def creation_order(obj: JsonObject) -> tuple[str, str]:
 
 def controller_of(obj: JsonObject) -> JsonObject:
     """Return the owner reference of an object's controller, or an empty dict."""
-    return next((owner for owner in obj["metadata"].get("ownerReferences", ()) if owner.get("controller")), {})
+    owner: JsonObject
+    for owner in obj["metadata"].get("ownerReferences", ()):
+        if owner.get("controller"):
+            return owner
+    return {}
 
 
 def controller_reference(owner: JsonObject) -> JsonObject:

@@ -125,7 +125,9 @@ class Reconciler(Controller):
         """Reconcile the objects that ``affected`` returns for an object of ``kind``, before and after it changes."""
 
         def on_change(*versions: JsonObject | None) -> None:
-            self.queue.add(*(self.key_of(obj) for version in versions if version for obj in affected(version) if obj))
+            keys = [self.key_of(obj) for version in versions if version for obj in affected(version) if obj]
+            if keys:
+                self.queue.add(*keys)
 
         self.informers[kind].handlers.append(on_change)
 
@@ -173,7 +175,7 @@ class Reconciler(Controller):
 
     async def update_status(self, kind: BuiltinKind, obj: JsonObject, status: JsonObject) -> JsonObject:
         """Replace the status of an object unless it is equivalent, and return the object."""
-        if compact(status) == compact(obj["status"]):
+        if is_equivalent(status, obj["status"]):
             return obj
         return await self.client.write("update", kind, obj | {"status": status}, self.user(obj), "status")
 
@@ -239,11 +241,21 @@ class RequestFailed(StatusError):
         self.reason = reason
 
 
-def compact(value: Json) -> Json:
-    """Return a JSON value without the fields that are null, zero, false or empty, which the API may omit."""
+def is_equivalent(first: Json, second: Json) -> bool:
+    """Return whether two JSON values differ only in fields that are null, zero, false or empty, which the API omits."""
+    if first == second:
+        return True
+    if isinstance(first, list) and isinstance(second, list):
+        return len(first) == len(second) and all(map(is_equivalent, first, second))
+    if isinstance(first, dict) and isinstance(second, dict):
+        return all(is_equivalent(first.get(name), second.get(name)) for name in first.keys() | second.keys())
+    return _is_empty(first) and _is_empty(second)
+
+
+def _is_empty(value: Json) -> bool:
     if isinstance(value, dict):
-        return {name: kept for name, field in value.items() if (kept := compact(field))}
-    return [compact(item) for item in value] if isinstance(value, list) else value
+        return all(map(_is_empty, value.values()))
+    return not value
 
 
 def _other_owners(child: JsonObject, owner: JsonObject) -> list[JsonObject]:

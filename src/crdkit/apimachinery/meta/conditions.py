@@ -7,8 +7,11 @@ from crdkit.apimachinery.meta.types import JsonObject
 
 def find_condition(obj: JsonObject, condition_type: str) -> JsonObject:
     """Return an object's condition of a type, or an empty dict if there is none."""
-    conditions = (obj.get("status") or {}).get("conditions") or ()
-    return next((condition for condition in conditions if condition["type"] == condition_type), {})
+    conditions: list[JsonObject] = (obj.get("status") or {}).get("conditions") or []
+    for condition in conditions:
+        if condition["type"] == condition_type:
+            return condition
+    return {}
 
 
 def is_true(obj: JsonObject, condition_type: str) -> bool:

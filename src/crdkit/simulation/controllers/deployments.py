@@ -32,7 +32,7 @@ from crdkit.simulation.objects import (
     with_labels,
     with_spec,
 )
-from crdkit.simulation.reconciler import Reconciler, compact
+from crdkit.simulation.reconciler import Reconciler, is_equivalent
 
 _HISTORY: Final = "deployment.kubernetes.io/revision-history"
 _MAX_HISTORY: Final = 100
@@ -111,7 +111,7 @@ class DeploymentController(Reconciler):
     async def _step(self, rollout: Rollout) -> None:
         """Make the next change to a Deployment's ReplicaSets. Each change causes another pass."""
         new = rollout.new
-        if new and compact(latest := as_latest(rollout, new)) != compact(new):
+        if new and not is_equivalent(latest := as_latest(rollout, new), new):
             await self.update(REPLICA_SET, latest)
         elif rollout.deployment["spec"].get("paused") or rollout.was_scaled():
             await self._resize(rollout, rollout.scale())

@@ -33,7 +33,7 @@ from crdkit.simulation.objects import (
     uid_of,
     with_metadata,
 )
-from crdkit.simulation.reconciler import Reconciler, compact
+from crdkit.simulation.reconciler import Reconciler, is_equivalent
 from crdkit.simulation.services import SERVICE_NAME_LABEL
 
 _MANAGED_BY: Final = "endpointslice.kubernetes.io/managed-by"
@@ -155,7 +155,7 @@ class _SliceController(Reconciler):
             if (stored := existing.pop(name, None)) is None:
                 metadata = child_metadata(owner, {}, name=name, generateName=prefix, labels=labels)
                 await self.create(ENDPOINT_SLICE, {"metadata": metadata, **content})
-            elif compact(updated := with_metadata(stored, labels=labels) | content) != compact(stored):
+            elif not is_equivalent(updated := with_metadata(stored, labels=labels) | content, stored):
                 await self.update(ENDPOINT_SLICE, updated)
         for unused in existing.values():
             await self.delete(ENDPOINT_SLICE, unused)
@@ -264,6 +264,6 @@ class EndpointsController(Reconciler):
         if (stored := self.informers[ENDPOINTS].get(namespace_of(obj), name_of(obj))) is None:
             metadata = {"name": name_of(obj), "namespace": namespace_of(obj), "labels": labels}
             await self.create(ENDPOINTS, {"metadata": metadata, "subsets": subsets})
-        elif compact(updated := with_metadata(stored, labels=labels) | {"subsets": subsets}) != compact(stored):
+        elif not is_equivalent(updated := with_metadata(stored, labels=labels) | {"subsets": subsets}, stored):
             await self.update(ENDPOINTS, updated)
         await self.pace(3 * len(endpoints))  # The whole object is written each time.

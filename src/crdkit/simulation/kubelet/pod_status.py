@@ -24,7 +24,7 @@ from crdkit.simulation.kubelet.containers import (
     containers_of,
     describe_pod,
 )
-from crdkit.simulation.objects import condition_of, timestamp_of, uid_of, with_condition, without_condition
+from crdkit.simulation.objects import condition_of, timestamp_of, uid_of, without_condition
 
 DEADLINE_EXCEEDED: Final = {
     "reason": "DeadlineExceeded",
@@ -88,13 +88,21 @@ def _with_conditions(
         "PodScheduled": _Condition(is_true=True),
     }
     status = _acknowledged(pod, now)
-    generation = status["observedGeneration"]
-    for name, (is_true, reason, message) in conditions.items():
-        details = {"reason": reason, "message": message} if reason else {}
-        status = with_condition(status, name, is_true, now, observedGeneration=generation, **details)
     # A kubelet lists its own conditions last, and in this order.
-    others = [condition for condition in status["conditions"] if condition["type"] not in conditions]
-    return status | {"conditions": [*others, *(condition_of(status, name) for name in conditions)]}
+    entries = [entry for entry in status.get("conditions", ()) if entry["type"] not in conditions]
+    for name, condition in conditions.items():
+        entries.append(_condition_entry(pod, name, condition, now))
+    return status | {"conditions": entries}
+
+
+def _condition_entry(pod: JsonObject, name: str, condition: _Condition, now: float) -> JsonObject:
+    entry = {"type": name, "status": str(condition.is_true), "observedGeneration": pod["metadata"].get("generation")}
+    before = condition_of(pod["status"], name)
+    is_unchanged = before.get("status") == entry["status"]
+    entry["lastTransitionTime"] = before.get("lastTransitionTime") if is_unchanged else timestamp_of(now)
+    if condition.reason:
+        entry |= {"reason": condition.reason, "message": condition.message}
+    return entry
 
 
 def _initialized(containers: Sequence[Container], phase: str) -> _Condition:
