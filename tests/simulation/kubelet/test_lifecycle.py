@@ -30,8 +30,10 @@ def test_events_name_their_container_and_node(cluster: Server) -> None:
     delete(cluster)
     assert events(cluster) == {
         'Normal Pulling spec.containers{main} Pulling image "app"',
-        'Normal Pulled spec.containers{main} Successfully pulled image "app" in 0s (0s including waiting). '
-        "Image size: 0 bytes.",
+        (
+            'Normal Pulled spec.containers{main} Successfully pulled image "app" in 0s (0s including waiting). '
+            "Image size: 0 bytes."
+        ),
         "Normal Created spec.containers{main} Created container: main",
         "Normal Started spec.containers{main} Started container main",
         "Normal Killing spec.containers{main} Stopping container main",
