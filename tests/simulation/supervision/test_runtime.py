@@ -121,6 +121,23 @@ async def test_mount_in_a_shared_directory_leaves_no_mount_point(
     assert list(volume.iterdir()) == [volume / "file"]
 
 
+async def test_shared_directory_stays_shared_above_a_mount_point_that_it_has(
+    shell: Shell, tmp_path: Path, outside_tmp: Path
+) -> None:
+    (outside_tmp / "config").mkdir()
+    (volume := tmp_path / "volume").mkdir()
+    fields = {"mounts": [Mount(str(volume), f"{outside_tmp}/config")], "shared_directories": [str(outside_tmp)]}
+    assert await shell(f"cd {outside_tmp}; touch result config/file", **fields) == ""
+    assert sorted(outside_tmp.rglob("*")) == [outside_tmp / "config", outside_tmp / "result"]
+
+
+async def test_devices_can_be_written_but_not_changed(shell: Shell) -> None:
+    mode = f"{Path('/dev/zero').stat().st_mode & 0o777:o}"  # Should the protection fail, nothing changes.
+    assert await shell(f"echo > /dev/zero && echo written; chmod {mode} /dev/zero 2> /dev/null || echo rejected") == (
+        "written\nrejected\n"
+    )
+
+
 async def test_privileged_program_cannot_uncover_the_machine(shell: Shell, outside_tmp: Path) -> None:
     top = Path(*outside_tmp.parts[:2])
     script = f"umount -l {top} 2> /dev/null || echo locked; touch {outside_tmp}/file /proc/1/root{outside_tmp}/other"

@@ -245,6 +245,13 @@ def test_containers_agree_on_the_owners_in_a_volume(cluster: Server) -> None:
 
 
 @needs_root
+def test_new_working_directory_in_a_volume_belongs_to_root(cluster: Server) -> None:
+    container = shell("stat -c %u .; touch file 2> /dev/null || echo rejected", volumeMounts=IN_SCRATCH)
+    container |= {"workingDir": "/data/new/directory", "securityContext": {"runAsUser": 7}}
+    assert output(cluster, pod(container, volumes=[SCRATCH])) == "0\nrejected\n"
+
+
+@needs_root
 @pytest.mark.parametrize(("policy", "mode"), [("Always", "660"), ("OnRootMismatch", "600")])
 def test_fs_group_changes_the_files_of_a_claim(cluster: Server, policy: str, mode: str) -> None:
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}

@@ -123,7 +123,7 @@ class FileTree:
         for path, set_up in sorted(self._layers.items()):
             set_up(self._point_without_links(path))
         if not self._point(working_directory).exists():
-            self._point_without_links(working_directory).mkdir(parents=True)
+            self._create_working_directory(working_directory)
         if is_read_only:
             namespaces.set_read_only(self._root, recursive=True)
             for point in self._writable:
@@ -136,6 +136,14 @@ class FileTree:
         # After a chroot, the machine's /proc would remain, and Linux would let the program mount a writable copy.
         namespaces.change_root(self._root)
         os.chdir(working_directory)
+
+    def _create_working_directory(self, path: Path) -> None:
+        """Create a directory. One in a volume is created at the volume's source, so that it belongs to root."""
+        point = self._point_without_links(path)
+        layer = next((parent for parent in path.parents if parent in self._layers), None)
+        if layer in self._volumes:
+            point = Path(self._volumes[layer].source, path.relative_to(layer))
+        point.mkdir(parents=True)
 
     def _resolve(self, path: Path) -> Path:
         """Follow the machine's symbolic links in a path, such as /var/run. They do not exist inside a volume."""
@@ -224,10 +232,15 @@ class FileTree:
 
     def _show_shared(self, path: Path, point: Path) -> None:
         """Show a file or directory of the machine at a point in memory, through which it can be changed."""
-        if any(layer != path and _is_within(layer, path) for layer in self._layers):
+        below = [layer for layer in self._layers if layer != path and _is_within(layer, path)]
+        if below and not (self._is_container and all(map(self._has_mount_point, below))):
             self._mirror(path, point, self._show_shared)
         elif path.exists():
             _bind(path, point)
+
+    def _has_mount_point(self, layer: Path) -> bool:
+        """Return whether the machine has a file or directory on which a layer can be mounted."""
+        return os.path.isfile(layer) if layer in self._files else os.path.isdir(layer)  # noqa: PTH112, PTH113 (it may be out of reach)
 
     def _show_privately(self, path: Path, point: Path) -> None:
         """Show a file or directory of the machine at a point in memory, through which it cannot be changed."""
@@ -264,7 +277,9 @@ class FileTree:
         _mount_memory(point)
         for device in (Path("/dev", name) for name in _DEVICES):
             if device.exists():
-                _bind(device, point / device.name)
+                # A device can be written through a read-only mount, but its mode on the machine cannot be changed.
+                _create_mount_point(device, point / device.name)
+                namespaces.bind_read_only(device, point / device.name)
         for name, target in _DEVICE_LINKS.items():
             (point / name).symlink_to(target)
         (point / "pts").mkdir()
