@@ -84,8 +84,8 @@ def creation_order(obj: JsonObject) -> tuple[str, str]:
 
 def controller_of(obj: JsonObject) -> JsonObject:
     """Return the owner reference of an object's controller, or an empty dict."""
-    owner: JsonObject
-    for owner in obj["metadata"].get("ownerReferences", ()):
+    owners: list[JsonObject] = obj["metadata"].get("ownerReferences", [])
+    for owner in owners:
         if owner.get("controller"):
             return owner
     return {}

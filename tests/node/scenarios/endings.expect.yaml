@@ -1,4 +1,51 @@
 # Written by run.py --record.
+crashing-init-container-is-deleted:
+- events:
+  - 'Normal Created spec.initContainers{i0} Created container: i0'
+  - Normal Pulled spec.initContainers{i0} Container image "busybox:1" already present on machine
+  - Normal Scheduled Successfully assigned NS/p to NODE
+  - Normal Started spec.initContainers{i0} Started container i0
+  - Warning BackOff spec.initContainers{i0} Back-off restarting failed container i0 in pod p_NS(UID)
+  pods:
+  - kubectl: 0/1 Init:Error
+    status:
+      conditions:
+        ContainersReady: 'False ContainersNotReady containers with unready status: [c0]'
+        Initialized: 'False ContainersNotInitialized containers with incomplete status: [i0]'
+        PodReadyToStartContainers: 'False'
+        PodScheduled: 'True'
+        Ready: 'False ContainersNotReady containers with unready status: [c0]'
+      containerStatuses:
+      - name: c0
+        ready: false
+        started: false
+        state:
+          waiting:
+            reason: PodInitializing
+        volumeMounts:
+        - mountPath=/var/run/secrets/kubernetes.io/serviceaccount name=kube-api-access readOnly=True recursiveReadOnly=Disabled
+      hostIP: set
+      initContainerStatuses:
+      - containerID: set
+        imageID: set
+        name: i0
+        ready: false
+        restartCount: some
+        started: false
+        state:
+          terminated:
+            containerID: set
+            exitCode: 1
+            finishedAt: set
+            reason: Error
+            startedAt: set
+        volumeMounts:
+        - mountPath=/var/run/secrets/kubernetes.io/serviceaccount name=kube-api-access readOnly=True recursiveReadOnly=Disabled
+      observedGeneration: set
+      phase: Failed
+      podIP: set
+      qosClass: BestEffort
+      startTime: set
 deadline-and-a-clean-exit:
 - events:
   - 'Normal Created spec.containers{c0} Created container: c0'
@@ -938,6 +985,53 @@ no-grace-period:
       podIP: set
       qosClass: BestEffort
       startTime: set
+one-of-two-exits-in-the-grace-period:
+- events:
+  - 'Normal Created spec.containers{c0} Created container: c0'
+  - 'Normal Created spec.containers{c1} Created container: c1'
+  - Normal Killing spec.containers{c0} Stopping container c0
+  - Normal Killing spec.containers{c1} Stopping container c1
+  - Normal Pulled spec.containers{c0} Container image "busybox:1" already present on machine
+  - Normal Pulled spec.containers{c1} Container image "busybox:1" already present on machine
+  - Normal Scheduled Successfully assigned NS/p to NODE
+  - Normal Started spec.containers{c0} Started container c0
+  - Normal Started spec.containers{c1} Started container c1
+  pods:
+  - kubectl: 2/2 Terminating
+    status:
+      conditions:
+        ContainersReady: 'True'
+        Initialized: 'True'
+        PodReadyToStartContainers: 'True'
+        PodScheduled: 'True'
+        Ready: 'True'
+      containerStatuses:
+      - containerID: set
+        imageID: set
+        name: c0
+        ready: true
+        started: true
+        state:
+          running:
+            startedAt: set
+        volumeMounts:
+        - mountPath=/var/run/secrets/kubernetes.io/serviceaccount name=kube-api-access readOnly=True recursiveReadOnly=Disabled
+      - containerID: set
+        imageID: set
+        name: c1
+        ready: true
+        started: true
+        state:
+          running:
+            startedAt: set
+        volumeMounts:
+        - mountPath=/var/run/secrets/kubernetes.io/serviceaccount name=kube-api-access readOnly=True recursiveReadOnly=Disabled
+      hostIP: set
+      observedGeneration: set
+      phase: Running
+      podIP: set
+      qosClass: BestEffort
+      startTime: set
 pre-stop-fails:
 - events:
   - 'Normal Created spec.containers{c0} Created container: c0'
@@ -1329,6 +1423,43 @@ sidecars-stop-last-and-in-reverse:
         volumeMounts:
         - mountPath=/data name=v
         - mountPath=/var/run/secrets/kubernetes.io/serviceaccount name=kube-api-access readOnly=True recursiveReadOnly=Disabled
+      observedGeneration: set
+      phase: Succeeded
+      podIP: set
+      qosClass: BestEffort
+      startTime: set
+stopped-during-post-start:
+- events:
+  - 'Normal Created spec.containers{c0} Created container: c0'
+  - Normal Killing spec.containers{c0} Stopping container c0
+  - Normal Pulled spec.containers{c0} Container image "busybox:1" already present on machine
+  - Normal Scheduled Successfully assigned NS/p to NODE
+  - Normal Started spec.containers{c0} Started container c0
+  pods:
+  - kubectl: 0/1 Completed
+    status:
+      conditions:
+        ContainersReady: False PodCompleted
+        Initialized: True PodCompleted
+        PodReadyToStartContainers: 'False'
+        PodScheduled: 'True'
+        Ready: False PodCompleted
+      containerStatuses:
+      - containerID: set
+        imageID: set
+        name: c0
+        ready: false
+        started: false
+        state:
+          terminated:
+            containerID: set
+            exitCode: 0
+            finishedAt: set
+            reason: Completed
+            startedAt: set
+        volumeMounts:
+        - mountPath=/var/run/secrets/kubernetes.io/serviceaccount name=kube-api-access readOnly=True recursiveReadOnly=Disabled
+      hostIP: set
       observedGeneration: set
       phase: Succeeded
       podIP: set

@@ -69,3 +69,12 @@
 - name: message-from-the-log
   pod: {restartPolicy: Never, containers: [{sh: seq 100; exit 1, terminationMessagePolicy: FallbackToLogsOnError}]}
   steps: [{after: 7}]
+- name: one-of-two-exits-in-the-grace-period
+  pod: {terminationGracePeriodSeconds: 60, containers: [{sh: sleep 999}, {sh: trap "exit 0" TERM; sleep 999 & wait}]}
+  steps: [{sleep: 6}, {delete: {}}, {after: 6}]
+- name: crashing-init-container-is-deleted
+  pod: {initContainers: [{sh: exit 1}], containers: [{sh: sleep 999}]}
+  steps: [{sleep: 8}, {delete: {}}, {after: 7}]
+- name: stopped-during-post-start
+  pod: {containers: [{sh: trap "exit 0" TERM; sleep 999 & wait, lifecycle: {postStart: {exec: {command: [sleep, '8']}}}}]}
+  steps: [{sleep: 5}, {delete: {}}, {after: 13}]

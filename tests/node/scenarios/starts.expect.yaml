@@ -417,6 +417,49 @@ made-for-another-system:
       qosClass: BestEffort
       reason: PodOSNotSupported
       startTime: set
+malformed-new-image:
+- events:
+  - 'Normal Created spec.containers{c0} Created container: c0'
+  - Normal Killing spec.containers{c0} Container c0 definition changed, will be restarted
+  - Normal Pulled spec.containers{c0} Container image "busybox:1" already present on machine
+  - Normal Scheduled Successfully assigned NS/p to NODE
+  - Normal Started spec.containers{c0} Started container c0
+  - 'Warning Failed spec.containers{c0} Error: InvalidImageName'
+  - 'Warning InspectFailed spec.containers{c0} Failed to apply default image tag "Bad:1": couldn''t parse image name "Bad:1": invalid reference format: repository name (library/Bad) must be lowercase'
+  pods:
+  - kubectl: 0/1 InvalidImageName
+    status:
+      conditions:
+        ContainersReady: 'False ContainersNotReady containers with unready status: [c0]'
+        Initialized: 'True'
+        PodReadyToStartContainers: 'True'
+        PodScheduled: 'True'
+        Ready: 'False ContainersNotReady containers with unready status: [c0]'
+      containerStatuses:
+      - containerID: set
+        imageID: set
+        lastState:
+          terminated:
+            containerID: set
+            exitCode: 0
+            finishedAt: set
+            reason: Completed
+            startedAt: set
+        name: c0
+        ready: false
+        started: false
+        state:
+          waiting:
+            message: 'Failed to apply default image tag "Bad:1": couldn''t parse image name "Bad:1": invalid reference format: repository name (library/Bad) must be lowercase'
+            reason: InvalidImageName
+        volumeMounts:
+        - mountPath=/var/run/secrets/kubernetes.io/serviceaccount name=kube-api-access readOnly=True recursiveReadOnly=Disabled
+      hostIP: set
+      observedGeneration: set
+      phase: Running
+      podIP: set
+      qosClass: BestEffort
+      startTime: set
 new-image-without-restarts:
 - events:
   - 'Normal Created spec.containers{c0} Created container: c0'

@@ -71,3 +71,6 @@
 - name: working-directory-is-created
   pod: {restartPolicy: Never, containers: [{sh: pwd; touch file; ls, workingDir: /opt/app}]}
   steps: [{after: 7, log: ''}]
+- name: malformed-new-image
+  pod: {containers: [{sh: trap "exit 0" TERM; sleep 999 & wait}]}
+  steps: [{sleep: 5}, {patch: {spec: {containers: [{name: c0, image: 'Bad:1'}]}}}, {after: 9}]

@@ -88,3 +88,16 @@ def test_statuses_are_sorted_and_messages_are_not(cluster: Server) -> None:
     found = status(cluster, "Pod/web")
     assert [container["name"] for container in found["containerStatuses"]] == ["a", "b"]
     assert found["conditions"][2]["message"] == "containers with unready status: [b a]"
+
+
+def test_malformed_image_stops_a_running_container_until_it_is_corrected(cluster: Server) -> None:
+    start(cluster, "Pod/web")
+    seen = []
+    for image in ("App:2", "app:2"):
+        cluster.patch("Pod", "web", [{"op": "replace", "path": "/spec/containers/0/image", "value": image}])
+        cluster.simulation.advance(0)
+        (container,) = status(cluster, "Pod/web")["containerStatuses"]
+        seen.append(
+            (container["state"].get("waiting", {}).get("reason"), container["ready"], container["restartCount"])
+        )
+    assert seen == [("InvalidImageName", False, 0), (None, True, 1)]

@@ -294,3 +294,18 @@ def test_other_pods_are_simulated_on_a_whole_cluster(cluster: Server) -> None:
     cluster.apply(pod(shell("exit 1", image="other:1"), restartPolicy="Always"))
     cluster.wait_for("Pod", "app", "Ready")
     assert cluster.get("StorageClass", "standard")["provisioner"] == "disk.crdkit.io"
+
+
+def test_advancing_the_clock_ends_a_grace_period(cluster: Server) -> None:
+    cluster.apply(pod(shell(FOREVER), terminationGracePeriodSeconds=3600))
+    container_status(cluster, lambda status: status["ready"])
+    cluster.delete("Pod", "app")
+    cluster.simulation.advance(3600)
+    cluster.wait_for_deletion("Pod", "app")
+
+
+def test_failed_hook_is_reported_before_the_program_has_exited(cluster: Server) -> None:
+    container = shell(FOREVER, lifecycle={"postStart": {"exec": {"command": ["false"]}}})
+    cluster.apply(pod(container, terminationGracePeriodSeconds=3600))
+    report = "pod default/app container main was stopped. The postStart hook failed: the command exited with 1"
+    wait_until(lambda: report in cluster.simulation.last_output(running=False))

@@ -25,7 +25,14 @@ from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet import admission, checks, dependencies, images, lifecycle, pod_status, simulated
 from crdkit.simulation.kubelet.behavior import Behavior
-from crdkit.simulation.kubelet.containers import FIELDS, Container, State, WaitingReason, containers_of
+from crdkit.simulation.kubelet.containers import (
+    FIELDS,
+    Container,
+    State,
+    WaitingReason,
+    containers_of,
+    new_image_message,
+)
 from crdkit.simulation.kubelet.events import PodEvent, container_events
 from crdkit.simulation.kubelet.machine import DEFAULT_BEHAVIOR, Machine
 from crdkit.simulation.kubelet.nodes import NODE_NAME, node_user
@@ -237,16 +244,33 @@ class PodKubelet(Machine):
         """Return the next state of a container that should be running."""
         if not container.state.has_run and (reason := self._waiting_reason(pod, container)):
             return container.state.waiting(*reason)
+        if message := self._image_fault(pod, container):  # A client has changed the image.
+            return self._stop_for_invalid_image(pod, container, message)
         return self.start_container(pod, container)
+
+    def _image_fault(self, pod: JsonObject, container: Container) -> str:
+        """Return the kubelet's message if the name of a container's image is malformed, or an empty string."""
+        image = container.spec["image"]
+        # The tool ko replaces such a name with that of the image which it builds, and a program stands in for that.
+        if image.startswith("ko://") and self.script.programs.newest_first(pod, container.spec):
+            return ""
+        return images.name_fault(image)
+
+    def _stop_for_invalid_image(self, pod: JsonObject, container: Container, message: str) -> State:
+        state = self.stop_container(pod, container, has_turn=True)
+        if state.name == "terminated":
+            state = state._replace(last=state.details)
+        if state.name != "running":
+            state = state.waiting("InvalidImageName", message)
+        if container.state.name == "running":
+            state = state._replace(stop_message=new_image_message(container.name))
+        return state
 
     def _waiting_reason(self, pod: JsonObject, container: Container) -> WaitingReason | None:
         """Return why a container cannot be created now. An earlier container may still create what it needs."""
         if self._record_of(pod).obstacle:
             return "", ""
-        image = container.spec["image"]
-        # The tool ko replaces such a name with that of the image which it builds, and a program stands in for that.
-        is_built = image.startswith("ko://") and self.script.programs.newest_first(pod, container.spec)
-        if not is_built and (message := images.name_fault(image)):
+        if message := self._image_fault(pod, container):
             return "InvalidImageName", message
         behavior = self._behavior_of(pod, container)
         if behavior.outcome == "pending" and container.role == "regular" and self.is_held(pod):

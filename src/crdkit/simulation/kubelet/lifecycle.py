@@ -87,7 +87,18 @@ def _stop_in_order(pod: JsonObject, containers: Sequence[Container], runtime: Ru
         states[container.name] = state
         if state.name == "running" and container.role != "ephemeral":
             is_any_running = True
-    return [container._replace(state=states[container.name]) for container in containers]
+    stopped = [container._replace(state=states[container.name]) for container in containers]
+    if any(state.name == "running" for state in states.values()):
+        return [_without_exit(container, before.state) for container, before in zip(stopped, containers, strict=True)]
+    return stopped
+
+
+def _without_exit(container: Container, before: State) -> Container:
+    """Return a container as a kubelet shows it while others are still stopping: it reports their exits together."""
+    if container.state.name != "terminated" or before.name != "running" or not container.state.stop_message:
+        return container
+    is_ready = before.is_ready and "readinessProbe" not in container.spec
+    return container._replace(state=before._replace(is_ready=is_ready, stop_message=container.state.stop_message))
 
 
 def _without_restart(state: State) -> State:
@@ -96,9 +107,7 @@ def _without_restart(state: State) -> State:
         return state
     if state.last is None:
         return state.waiting()
-    # The exit before the last one is no longer known, and in a crash loop it is the same.
-    earlier = state.last if state.restarts else None
-    return State("terminated", state.last, state.restarts, earlier)
+    return State("terminated", state.last, state.restarts)
 
 
 def phase_of(pod: JsonObject, containers: Sequence[Container], now: float) -> str:

@@ -32,6 +32,8 @@ def next_state(container: Container, behavior: Behavior, started: float, now: fl
         restarted = State("waiting", {}, state.restarts + 1, state.terminated(KILLED, now).details)
         running = _running(container._replace(state=restarted), behavior, now)
         return running._replace(stop_message=new_image_message(container.name))
+    if state.has_run and state.details.get("reason") == "InvalidImageName":  # A client has corrected the image.
+        container = container._replace(state=state._replace(restarts=state.restarts + 1))
     if not _exits(container, behavior):
         return _running(container, behavior, now)
     is_restarted = container.restarts_after(behavior.exit_code)

@@ -294,12 +294,12 @@ class ProgramKubelet(PodKubelet):
 
     def _on_change(self, pod: JsonObject, process: Process) -> None:
         self.queue.add(self.key_of(pod))
-        if process.exit_code is None:
-            return
-        self._finished_outputs.add(process.output)
-        self.queue.add(*self.sandboxes.affected_by_exit())
+        # A program that a probe or hook has stopped may take its whole grace period to exit.
         if process.stop_reason or (process.exit_code and not process.is_stopping):
             self.crashes.add(pod, process)
+        if process.exit_code is not None:
+            self._finished_outputs.add(process.output)
+            self.queue.add(*self.sandboxes.affected_by_exit())
 
     async def _run_action(self, pod: JsonObject, container: Container, command: Sequence[str], output: Stream) -> int:
         """Run the command of a probe or hook. Without namespaces, one that has no rule succeeds without running."""

@@ -345,6 +345,11 @@ def test_init_containers_run_again_after_a_reset(own_server: Server) -> None:
         (shell(FOREVER), {"serviceAccountName": "a"}, ["Deployment default/app cannot create pods", '"a" not found']),
         (shell(FOREVER), {"nodeSelector": {"a": "b"}}, ["is not scheduled: 0/1 nodes", "Add a Node"]),
         (shell(FOREVER), {"initContainers": [shell(FOREVER, "a")]}, ["a has not finished", "'shell:1#a=true'"]),
+        (
+            shell(FOREVER, lifecycle={"postStart": {"exec": {"command": ["/hook"]}}}),
+            {"terminationGracePeriodSeconds": 3600},
+            ["The postStart hook failed", "cannot run 'hook'"],
+        ),
         (shell(FOREVER, readinessProbe={"exec": {"command": ["/is-up"]}}), {}, ["cannot run 'is-up'", "on PATH"]),
         (
             python(SERVE_HOSTNAME.replace('""', '"127.0.0.1"'), **LISTENS),
@@ -356,6 +361,13 @@ def test_init_containers_run_again_after_a_reset(own_server: Server) -> None:
 def test_cause_and_remedy(impatient: Server, container: Object, spec: Object, parts: list[str]) -> None:
     message = failure(impatient, [workload("app", container, **spec)])
     assert [part for part in parts if part not in message] == [], message
+
+
+def test_rejected_pod_causes_a_warning(own_server: Server) -> None:
+    own_server.apply(pod(shell(FOREVER), nodeName="crdkit", nodeSelector={"a": "b"}))
+    own_server.checkpoint()
+    expected = "pod default/app has failed: Pod was rejected: Predicate NodeAffinity failed"
+    assert any(expected in warning for warning in own_server.simulation.setup_warnings())
 
 
 @pytest.mark.usefixtures("slow_launches")

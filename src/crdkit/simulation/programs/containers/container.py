@@ -61,8 +61,8 @@ class ProgramContainer:
     def _observe(self, process: Process) -> State:
         """Return the state of the current process, or the last state if none has been started since its exit."""
         if self._state.name != "running":
-            return self._state
-        if process.exit_code is not None:
+            state = self._state
+        elif process.exit_code is not None:
             self._state = _terminated(self._state, process.exit_code, process)
             state = self._state
         elif process.has_run:

@@ -101,7 +101,6 @@ class Process:
         self._has_turn = asyncio.Event()
         self._is_grace_over = asyncio.Event()
         self._should_die = asyncio.Event()
-        self._grace_timer: asyncio.TimerHandle | None = None
         self._helpers: list[asyncio.Task[object]] = []
         self._commands = 0
         self.finished = asyncio.create_task(self._run(launch))
@@ -128,13 +127,14 @@ class Process:
         """
         if self.exit_code is not None:
             return
-        self.is_stopping = True
-        self.stop_message = self.stop_message or message
-        self._should_terminate.set()
+        if not self._should_terminate.is_set():
+            self.is_stopping = True
+            self.stop_message = message
+            self._should_terminate.set()
+            clock = self._context.clock
+            clock.call_at(self, clock.now() + grace_seconds, self._is_grace_over.set)
         if has_turn:
             self._has_turn.set()
-        if self._grace_timer is None:
-            self._grace_timer = asyncio.get_running_loop().call_later(grace_seconds, self._is_grace_over.set)
 
     def restart(self, grace_seconds: float, message: str) -> None:
         """Stop the program as `stop` does, and mark it to be restarted even if it exits with 0."""
@@ -170,8 +170,7 @@ class Process:
         except OSError as error:
             exit_code = KILLED if self.has_run else _START_ERROR
             self.message = str(error)
-        if self._grace_timer is not None:
-            self._grace_timer.cancel()
+        self._context.clock.cancel(self)
         self.exit_code = exit_code
         self.exit_time = self._context.clock.now()
         self.is_ready = False
@@ -249,7 +248,10 @@ class Process:
     async def _check_health(self) -> None:
         if self.awaits_post_start:
             self._context.on_change(self)  # The program has started, although the status does not show it yet.
-        if failure := await self._run_hook("postStart"):
+        failure = await self._run_hook("postStart")
+        if self.is_stopping:
+            return
+        if failure:
             self._context.report(PodEvent("Warning", "FailedPostStartHook", "PostStartHook failed"))
             self.stop_reason = f"The postStart hook failed: {failure.describe()}"
             self.stop(self._context.grace_seconds, "FailedPostStartHook")

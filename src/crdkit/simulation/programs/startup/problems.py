@@ -67,6 +67,7 @@ def pod_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
             yield Problem(problem.description, wait_seconds, is_fatal=False, subject=controller_of(pod)["uid"])
         elif problem:
             yield problem
+    yield from _rejection_problems(kubelet)
     for kind in (REPLICA_SET, STATEFUL_SET, DAEMON_SET, JOB):
         for workload in kubelet.informers[kind].all():
             yield from _creation_problems(kubelet, workload)
@@ -87,6 +88,15 @@ def _pods_with_programs(kubelet: ProgramKubelet) -> Iterator[JsonObject]:
             yield pod
 
 
+def _rejection_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
+    """Yield a warning for each pod with a program that its Node has rejected, and that no workload replaces."""
+    for pod in kubelet.objects.all():
+        is_rejected = "message" in pod["status"] and "containerStatuses" not in pod["status"]
+        if is_rejected and not controller_of(pod) and kubelet.program_containers(pod):
+            description = paragraph(f"{subject_of(pod)} has failed: {pod['status']['message']}", [_MANIFEST_REMEDY])
+            yield Problem(description, 0, is_fatal=False, subject=uid_of(pod))
+
+
 def _scheduling_problems(kubelet: ProgramKubelet, pod: JsonObject) -> Iterator[Problem]:
     if "nodeName" not in pod["spec"]:
         cause = condition_of(pod["status"], "PodScheduled").get("message", "no scheduler has looked at it")
@@ -98,7 +108,7 @@ def _problems_of(kubelet: ProgramKubelet, pod: JsonObject) -> Iterator[Problem]:
     yield from _scheduling_problems(kubelet, pod)
     for container in containers_of(pod):
         runs = kubelet.runs_of(pod, container.name)
-        if runs and runs.running:
+        if runs and runs.running and not runs.running.stop_reason:
             # An exit comes first, since it explains why the new run is not ready.
             if runs.previous and _may_exit_again(runs.previous, runs.running, kubelet.clock.now()):
                 for problem in _exit_problems(kubelet, pod, container, runs.previous):
