@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import logging
 from typing import Final, NamedTuple
 
@@ -16,7 +17,7 @@ from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.controllers.events import new_event
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Event
-from crdkit.simulation.objects import digest, name_of, namespace_of, uid_of
+from crdkit.simulation.objects import name_of, namespace_of, uid_of
 
 logger = logging.getLogger(__name__)
 
@@ -67,7 +68,8 @@ class Recorder(Controller):
         self, obj: JsonObject, kind: str, reason: str, message: str, source: Source, field_path: str = ""
     ) -> None:
         """Report an Event of the type ``kind``, Normal or Warning, about an object or its part at ``field_path``."""
-        name = f"{name_of(obj)[:200].rstrip('.-')}.{digest([uid_of(obj), reason, field_path + message])}"
+        identity = f"{uid_of(obj)} {reason} {field_path} {message}".encode(errors="replace")
+        name = f"{name_of(obj)[:200].rstrip('.-')}.{hashlib.sha256(identity).hexdigest()[:16]}"
         key = f"{self.prefix}{namespace_of(obj) or 'default'}/{name}"
         subject = f"{uid_of(obj)}/{obj['metadata'].get('generation')}/{'' if kind == 'Normal' else reason}"
         count = self._counts.get(subject) or 0

@@ -96,7 +96,8 @@ def _with_conditions(
 
 
 def _condition_entry(pod: JsonObject, name: str, condition: _Condition, now: float) -> JsonObject:
-    entry = {"type": name, "status": str(condition.is_true), "observedGeneration": pod["metadata"].get("generation")}
+    entry = {"type": name, "status": str(condition.is_true), "lastProbeTime": None}
+    entry["observedGeneration"] = pod["metadata"].get("generation")
     before = condition_of(pod["status"], name)
     is_unchanged = before.get("status") == entry["status"]
     entry["lastTransitionTime"] = before.get("lastTransitionTime") if is_unchanged else timestamp_of(now)
@@ -244,8 +245,9 @@ def _runtime_fields(pod: JsonObject, container: Container) -> JsonObject:
         "image": images.full_name(container.spec["image"]),
         "imageID": images.image_id(container.spec["image"]),
         "resources": resources,
-        "allocatedResources": resources.get("requests"),
     }
+    if "requests" in resources:
+        fields["allocatedResources"] = resources["requests"]
     has_initialized = container.role == "init" and state.exit_code == 0  # A kubelet then removes its earlier runs.
     if state.last and not has_initialized:
         last_run = state.restarts if state.name == "waiting" else state.restarts - 1
