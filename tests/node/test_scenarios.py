@@ -24,7 +24,7 @@ DIFFERENCES = {
     "starts/probe-with-a-long-period": "a failure before a probe's first period is not reported",
     "starts/rejected-and-deleted": "the status of a rejected pod does not change when the pod is deleted",
 }
-pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("node")]
+pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("node"), pytest.mark.timeout(600)]
 
 
 def replay(client: Client, scenario: Scenario) -> str:
