@@ -247,7 +247,10 @@ async def test_mount_replaces_a_file_of_the_other_type_in_tmp(shell: Shell, tmp_
 async def test_program_is_process_1_and_has_nothing_of_crdkit(shell: Shell) -> None:
     script = "echo $$ > /proc/1/fd/1; exec >> /proc/1/fd/1; grep -c PYTEST /proc/1/environ; echo /proc/[0-9]*"
     assert await shell(script) == "1\n0\n/proc/1\n"
-    assert await shell("ls /proc/1/fd; grep SigIgn /proc/1/status") == f"0\n1\n2\nSigIgn:\t{0:016}\n"
+    *descriptors, _, mask = (await shell("ls /proc/1/fd; grep SigIgn /proc/1/status")).split()
+    assert descriptors == ["0", "1", "2"]
+    # The C library's own signals are not among the valid ones. Its posix_spawn, which make uses, ignores them.
+    assert [number for number in signal.valid_signals() if int(mask, 16) >> (number - 1) & 1] == []
 
 
 @pytest.mark.parametrize(
