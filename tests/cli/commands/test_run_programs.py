@@ -32,6 +32,7 @@ pytestmark = [pytest.mark.slow, needs_kubectl]
 CRDKIT = (sys.executable, "-m", "crdkit")
 FORBID = 'echo 0 > /proc/sys/user/max_user_namespaces; exec setpriv --bounding-set=-all --inh-caps=-all "$@"'
 WITHOUT_NAMESPACES = ("unshare", "-Ur", "sh", "-c", FORBID, "sh")
+MISSING_SECRET = 'MountVolume.SetUp failed for volume "certs" : secret "hook" not found'
 SHELL = "--exec=shell:*=sh -c"
 
 
@@ -99,13 +100,13 @@ def test_run_fails_if_no_container_has_matched_any_program() -> None:
 def test_command_does_not_run_if_a_program_cannot_start() -> None:
     result = run(f"--exec=webhook:*={WEBHOOK}", write("in.yaml", *operator()[2:]), script="echo ran")
     assert (result.returncode, result.stdout) == (2, "")
-    assert 'has not started: secret "hook" not found\n    Add what is missing' in result.stderr
+    assert f"has not started: {MISSING_SECRET}\n    Add what is missing" in result.stderr
 
 
 def test_summary_says_why_a_later_program_has_not_started() -> None:
     file = write("in.yaml", *operator()[2:4])
     result = run(f"--exec=webhook:*={WEBHOOK}", script=f"kubectl apply -f {file}; kubectl get pods")
-    assert 'has not started: secret "hook" not found' in result.stderr
+    assert f"has not started: {MISSING_SECRET}" in result.stderr
 
 
 def test_exec_and_cp() -> None:

@@ -170,7 +170,8 @@ def test_a_node_with_pods_keeps_its_name_also_after_a_restart(monkeypatch: pytes
 
 
 @needs_kubectl
-def test_pytest_kind_uses_the_stand_in_and_the_installed_kubectl() -> None:
+def test_pytest_kind_uses_the_stand_in_and_the_installed_kubectl(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)  # Those of this suite are unknown to the other.
     Path("pytest_kind").mkdir()
     Path("pytest_kind/cluster.py").write_text(
         "from pathlib import Path\n"
