@@ -194,7 +194,8 @@ def test_saved_files_are_reloaded(page, tmp_path) -> None:
         (tmp_path / "new.yaml").write_text("apiVersion: v1\nkind: [")
         expect(page.get_by_role("link", name="1 file problem")).to_be_visible()
         (tmp_path / "new.yaml").unlink()
-        (tmp_path / "crd.yaml").write_text(crd.replace("cannot shrink", "only grow"))
+        (tmp_path / "crd.tmp").write_text(crd.replace("cannot shrink", "only grow"))
+        (tmp_path / "crd.tmp").replace(tmp_path / "crd.yaml")  # The console must not read it while it is empty.
         expect(page.get_by_role("alert")).to_contain_text("The CRD has changed")
         expect(page.get_by_role("link", name="file problem")).to_be_hidden()
         assert ui.api.get("/api/v1/namespaces/default/configmaps/m9").json()["data"] == {"a": "b"}
