@@ -178,9 +178,11 @@ class PodKubelet(Machine):
         if obstacle is None:
             obstacle = await self.prepare(pod)
         self._record_of(pod).obstacle = obstacle
-        for message in obstacle.messages if obstacle else ():
+        if obstacle is None:
+            return True
+        for message in obstacle.messages:
             self.report(pod, PodEvent("Warning", "FailedMount", message))
-        return had_sandbox or obstacle is None
+        return had_sandbox
 
     def _start_obstacle(self, pod: JsonObject, containers: Sequence[Container]) -> Obstacle | None:
         """Return what keeps a new pod from getting a sandbox, and note which object it waits for."""

@@ -28,8 +28,9 @@ class Machine(Reconciler):
     def __init__(self, environment: Environment, script: Script) -> None:
         self.script = script
         super().__init__(environment)
-        for kind in (NAMESPACE, *WORKLOADS) if self.kind.namespaced else ():
-            self.informers[kind].handlers.append(self._on_parent_change)
+        if self.kind.namespaced:
+            for kind in (NAMESPACE, *WORKLOADS):
+                self.informers[kind].handlers.append(self._on_parent_change)
 
     def _on_parent_change(self, old: JsonObject | None, new: JsonObject | None) -> None:
         if (parent := new or old) and annotations_of(old or {}).get(ANNOTATION) != annotations_of(new or {}).get(
