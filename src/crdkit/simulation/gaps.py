@@ -108,7 +108,7 @@ def _is_for_cluster_signer(request: JsonObject) -> bool:
 COMPLETION: Final = Gap(
     "The command of a container", "the pod succeeds after 0.2 seconds, unless a rule or --exec says otherwise"
 )
-RESIZE_REJECTION: Final = Gap("Rejecting a resize", "the pod is resized although its Node has no room")
+RESIZE_REJECTION: Final = Gap("Rejecting a resize", "the pod is resized although its Node lacks the resources")
 ATTACHMENT: Final = Gap("Attaching a volume", "pods on several Nodes share a ReadWriteOnce volume")
 MANY_PROGRAMS: Final = Gap(f"Running more than {MAX_PROGRAMS} programs", "the pod waits for one to exit")
 PROGRAM_PROFILE: Final = Gap("A program's security profile or sysctl", "it is not applied")

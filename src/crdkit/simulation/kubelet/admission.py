@@ -28,7 +28,7 @@ class Rejection(NamedTuple):
 def rejections(pod: JsonObject, node: JsonObject, neighbors: Sequence[JsonObject] | None) -> Iterator[Rejection]:
     """Yield why a pod does not fit a Node, in the order in which a kubelet checks.
 
-    ``neighbors`` are the other pods that occupy the Node, or None if the scheduler has made sure that there is room.
+    ``neighbors`` are the other pods on the Node, or None if the scheduler has checked resources and ports.
     """
     spec = pod["spec"]
     system = node["status"].get("nodeInfo", {}).get("operatingSystem") or "linux"

@@ -54,7 +54,7 @@ class Obstacle(NamedTuple):
 
 @record(frozen=False)
 class _PodRecord:
-    """What the kubelet knows about an unfinished pod beyond its status."""
+    """The state of an unfinished pod that the kubelet keeps in memory, since the pod's status has no field for it."""
 
     uid: str
     first_seen: float
@@ -164,7 +164,7 @@ class PodKubelet(Machine):
         return False
 
     def _is_admitted(self, pod: JsonObject) -> bool:
-        # The record covers the time until the first status is stored, in which another pod may ask for the same room.
+        # Before the first status is stored, another pod may already request the same resources or host ports.
         return "startTime" in pod["status"] or self._record_of(pod).is_admitted
 
     # The sandbox
