@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import shutil
 import sys
@@ -187,6 +188,14 @@ def test_a_failure_is_kept_for_a_day(runs: list[str]) -> None:
     for entry in Cache().root.glob("results/*"):
         os.utime(entry, (0, time.time() - 25 * 60 * 60))
     assert (errors(load()), len(runs)) == (first, 2 * count)
+
+
+@pytest.mark.parametrize(("number", "is_kept"), [(errno.ENOSPC, False), (errno.EACCES, False), (None, True)])
+def test_a_failure_of_the_machine_is_not_kept(number: int | None, *, is_kept: bool) -> None:
+    reason = os.strerror(number).lower() if number else "unknown field"
+    failure = Rendered(f"Error: a.yaml: {reason}".encode(), has_failed=True)
+    assert Cache().rendering([b"key"], lambda: failure) == failure
+    assert Cache().rendering([b"key"], lambda: Rendered(b"a")) == (failure if is_kept else Rendered(b"a"))
 
 
 @needs_helm

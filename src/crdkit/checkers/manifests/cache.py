@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import hashlib
 import marshal
 import os
@@ -62,7 +63,7 @@ class Cache:
     def rendering(self, key: Iterable[bytes], render: Callable[[], Rendered]) -> Rendered:
         """Return the result for a key, calling ``render`` if it is not stored yet.
 
-        A failure is kept for only a day, in case it was the machine's fault.
+        A failure is kept for only a day, and not at all if it quotes an error of the system, such as a full disk.
         """
         path = self.path("results", *key)
         with contextlib.suppress(OSError):  # A missing or damaged entry is replaced below.
@@ -74,6 +75,8 @@ class Cache:
             if checksum == _checksum(content) and _age(path) < _DAY_SECONDS:
                 return stored
         result = render()
+        if result.has_failed and _quotes_system_error(result.output):
+            return result
         content = b"%d%b" % (result.has_failed, result.output)
         _write(path, _checksum(content) + b"\n" + content)
         _remove_unused(path.parent)
@@ -115,6 +118,11 @@ def of_working_directory() -> Cache:
 def installation() -> bytes:
     """Return a value that changes when crdkit is upgraded, without the time that reading its version takes."""
     return os.fsencode(f"{__file__} {Path(__file__).stat().st_mtime_ns}")
+
+
+def _quotes_system_error(message: bytes) -> bool:
+    lowered = message.decode(errors="replace").lower()  # Go has the C library's texts, in lower case.
+    return any(os.strerror(number).lower() in lowered for number in errno.errorcode)
 
 
 def _write(path: Path, content: bytes) -> None:
