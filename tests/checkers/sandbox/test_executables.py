@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -9,12 +10,12 @@ from pathlib import Path
 import pytest
 
 from crdkit.checkers.manifests.options import Sandbox
-from crdkit.checkers.sandbox import access, variables
+from crdkit.checkers.sandbox import access, executables, variables
 from tests.support.checkers.charts import Repository, chart, helm_release
 from tests.support.checkers.repository import config_map, errors, load, names, needs_links, write
-from tests.support.checkers.sandbox import install
+from tests.support.checkers.sandbox import install, needs_sandbox
 from tests.support.cli.commands import crdkit
-from tests.support.programs import HELM_3, needs_helm
+from tests.support.programs import HELM_3, needs_helm, needs_kustomize
 
 pytestmark = needs_links
 SHIM = """#!/bin/sh
@@ -43,14 +44,111 @@ def test_helm_behind_a_shim_renders(manager: Path, how: str, monkeypatch: pytest
     assert f"without any flags that {manager}/shims/helm adds" in output
 
 
-@pytest.mark.parametrize("pin", [{".tool-versions": "go 1.0\nhelm 3.9.0"}, {"mise.toml": '[tools]\nhelm = "3.9.0"'}])
+@pytest.mark.parametrize(
+    "pin",
+    [
+        {".tool-versions": "go 1.0\nhelm VERSION"},
+        {"mise.toml": "[tools]\nhelm = 'VERSION'"},
+        {"mise.toml": '[tools]\n"aqua:helm/helm" = "VERSION"'},
+        {"mise.toml": '[tools]\nhelm = "latest"'},
+    ],
+)
 def test_a_shim_gets_the_version_of_the_checkout(
-    manager: Path, pin: dict[str, object], monkeypatch: pytest.MonkeyPatch
+    manager: Path, each_helm: Path, pin: dict[str, str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    version = number_of(each_helm).partition("+")[0]
     install(manager / "shims", "helm", SHIM.format(how="exec"), monkeypatch)
-    (manager / "default").rename(manager / "3.9.0")
-    write(pin)
+    (manager / "default").rename(manager / ("latest" if "latest" in str(pin) else version))
+    write({name: text.replace("VERSION", version) for name, text in pin.items()})
+    output = crdkit("validate", ".").output
+    assert output.startswith("1 object checked, 0 errors")
+    assert "pins" not in output
+
+
+def number_of(helm: Path) -> str:
+    return subprocess.check_output([helm, "version", "--template={{.Version}}"], text=True).removeprefix("v")
+
+
+@pytest.mark.parametrize(("version", "has_shim"), [("3.1.0", True), ("latest", True), ("path:a", True), ("3.1", False)])
+def test_another_version_than_the_pinned_one_is_named(
+    manager: Path, each_helm: Path, version: str, monkeypatch: pytest.MonkeyPatch, *, has_shim: bool
+) -> None:
+    if has_shim:
+        install(manager / "shims", "helm", SHIM.format(how="exec"), monkeypatch)
+    write({".tool-versions": f"helm {version}"})
+    result = crdkit("validate", ".")
+    assert result.exit_code == 0
+    assert result.stderr.endswith(
+        f"helm ({number_of(each_helm)}), which may not be the version that .tool-versions pins; install that one,"
+        " and if you trust the checkout, put its directory first on the PATH, as 'mise exec -- crdkit' does\n"
+    )
+
+
+def test_a_shim_without_a_version_gives_its_own_reason(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    install(tmp_path / "shims", "helm", '#!/bin/sh\necho "${REASON:-lost}" >&2; exit 1', monkeypatch)
+    monkeypatch.setenv("REASON", "no version is set")
+    write(chart())
+    assert errors(load())["c/Chart.yaml"] == (
+        f"'helm template' failed: lost; '{tmp_path}/shims/helm version' failed: no version is set"
+        " (if it works in your shell and you trust the input, use --sandbox=off)"
+    )
+
+
+def test_mise_may_neither_install_nor_look_above_its_directory(manager: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    guard = '[ "$MISE_CEILING_PATHS $MISE_AUTO_INSTALL" = "$(dirname "$(pwd -P)") false" ] && exec'
+    install(manager / "shims", "helm", SHIM.format(how=guard), monkeypatch)
+    (manager / "default").rename(manager / "latest")
+    write({".tool-versions": "helm latest"})
     assert names() == ["release-name"]
+
+
+@needs_sandbox
+@needs_kustomize
+@pytest.mark.parametrize("version", ["echo v5.0.0; exit", "exit 1"])
+def test_a_wrapper_that_the_sandbox_stops_gets_advice_that_works(
+    version: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    install(tmp_path / "other", "real", "#!/bin/sh\ncat a.yaml", monkeypatch)
+    script = f'#!/bin/sh\nif [ "$1" = version ]; then {version}; fi\nexec {tmp_path}/other/real'
+    install(tmp_path / "bin", "kustomize", script, monkeypatch)
+    write({"kustomization.yaml": {"resources": ["a.yaml"], "namespace": "a"}, "a.yaml": config_map("a")})
+    message = errors(load())["kustomization.yaml"]
+    assert "Permission denied" in message
+    assert message.endswith("if it works in your shell and you trust the input, use --sandbox=off)")
+    assert names(sandbox=Sandbox.OFF) == ["a"]
+
+
+def test_a_program_in_a_relative_directory_is_named_and_not_run(monkeypatch: pytest.MonkeyPatch) -> None:
+    write(chart())
+    install(Path("bin"), "helm", f"#!/bin/sh\necho > {Path.cwd()}/ran", monkeypatch)
+    monkeypatch.setenv("PATH", "./bin")
+    result = crdkit("validate", ".")
+    assert result.stdout.endswith("to 'crdkit validate -', or use --exclude\n")
+    assert result.stderr.endswith(
+        "Did not run bin/helm, since PATH names its directory by a relative path;"
+        " if you trust the checkout, use the absolute one\n"
+    )
+    assert not Path("ran").exists()
+
+
+@needs_helm
+@needs_kustomize
+@pytest.mark.parametrize("sandbox", [Sandbox.AUTO, Sandbox.OFF])
+def test_a_temporary_directory_with_noexec_is_named(sandbox: Sandbox, monkeypatch: pytest.MonkeyPatch) -> None:
+    write({"kustomization.yaml": {"helmCharts": [{"name": "c", "releaseName": "web"}]}} | chart("charts/c"))
+    with monkeypatch.context() as noexec:
+        noexec.setattr(Path, "chmod", lambda *_: None)  # access(2) then responds as it does on such a mount.
+        message = errors(load(sandbox=sandbox))["kustomization.yaml"]
+    assert message.endswith("; set TMPDIR to a directory without noexec")
+    assert names(sandbox=sandbox) == ["release-name", "web"]
+
+
+def test_the_documentation_lists_the_readable_paths() -> None:
+    text = (Path(__file__).parents[3] / "docs/reference/sandbox.md").read_text()
+    with executables.Executable(Path(os.devnull), executables._SYSTEM_PROGRAMS).command([]) as command:
+        assert command.access
+        paths = [*command.access.readable, *command.access.executable]
+    assert [path for path in paths if f"`{path}`" not in text] == [Path(os.devnull)]
 
 
 def test_helm_can_be_a_link_to_a_file_of_any_name(each_helm: Path, tmp_path: Path) -> None:
@@ -132,6 +230,10 @@ class TestWithoutKernel:
     def test_plain_manifests_need_no_notice(self) -> None:
         write({"a.yaml": config_map("a")})
         assert crdkit("validate", ".").output == "1 object checked, 0 errors, 0 warnings\n"
+
+    def test_a_denial_is_not_attributed_to_the_sandbox(self) -> None:
+        write(chart(template='{{ fail "a: permission denied" }}') | {"c/ci/a-values.yaml": "a: b"})
+        assert "--sandbox" not in errors(load(follow_releases=True))["c/Chart.yaml"]
 
     def test_a_required_sandbox_fails(self) -> None:
         write(chart())

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os
 import re
-import stat
 import tempfile
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
@@ -16,8 +15,9 @@ from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from crdkit.checkers.sandbox import processes, variables
+from crdkit.checkers.sandbox import pins, processes, variables
 from crdkit.checkers.sandbox.access import Access
+from crdkit.checkers.sandbox.pins import Pin
 from crdkit.checkers.sandbox.processes import Command, ProcessError
 
 SHELL: Final = Path("/bin/sh")
@@ -26,8 +26,6 @@ _SYSTEM_FILES: Final = tuple(map(Path, ("/etc/ld.so.cache", "/dev/urandom", "/us
 _SYSTEM_PROGRAMS: Final = tuple(map(Path, ("/bin", "/usr/bin")))
 _LONG_OUTPUT: Final = ("completion", "bash")
 """The arguments with which each of the programs prints more than a pipe holds, and reads nothing."""
-_PIN_FILES: Final = (".tool-versions", "mise.toml", ".mise.toml", ".mise/config.toml", ".config/mise.toml")
-_PIN: Final = re.compile(r'^(\w++) *+(?>= *+")?+(v?[0-9][\w.+-]{0,40}+)', re.MULTILINE | re.ASCII)
 _MAX_VERSION_BYTES: Final = 1 << 16
 
 
@@ -39,6 +37,25 @@ class Executable(NamedTuple):
     version: str = ""
     bypassed: Path | None = None
     """The script on the ``PATH`` that starts the program, and that does not work in the sandbox."""
+    is_default: bool = False
+    """Whether a version manager has chosen the program without the checkout's pin."""
+    missed_pin: Path | None = None
+    """The file that pins a version which the program is not known to have."""
+    problem: str = ""
+    """Why the program has no version, in its own words."""
+
+    @property
+    def number(self) -> str:
+        """The version number, such as ``3.19.0``, or an empty string."""
+        match = re.search(r"v([0-9][\w.+-]*+)", self.version)
+        return match[1] if match else ""
+
+    @property
+    def is_script(self) -> bool:
+        """Whether the program is a script, which may need programs and files that the sandbox denies."""
+        with suppress(OSError), self.path.open("rb") as file:  # A binary can be executable without being readable.
+            return file.read(2) == b"#!"
+        return False
 
     @contextmanager
     def command(self, arguments: Sequence[str], workspace: Path | None = None) -> Iterator[Command]:
@@ -56,61 +73,63 @@ def find(name: str, *, is_sandboxed: bool = True) -> Executable | None:
     path = processes.which(name)
     if path is None:
         return None
-    pin = _pinned_version(path.stem, Path.cwd())
-    return _find(path, path.stat().st_mtime_ns, pin, is_sandboxed=is_sandboxed)
+    return _find(path, path.stat().st_mtime_ns, pins.find(name, Path.cwd()), is_sandboxed=is_sandboxed)
 
 
 @cache
-def _find(path: Path, _modified: int, pin: str, *, is_sandboxed: bool) -> Executable:
+def _find(path: Path, _modified: int, pin: Pin | None, *, is_sandboxed: bool) -> Executable:
     if not is_sandboxed:
-        return Executable(path, version=_version(Command([str(path), *_version_arguments(path)], os.environ)))
+        return _with_version(Executable(path), Command([str(path), *_version_arguments(path)], os.environ))
+    program = _first_working(path, pin.line if pin else "")
+    if pin and not pin.allows(program.number, is_default=program.is_default):
+        return program._replace(missed_pin=pin.file)
+    return program
+
+
+def _first_working(path: Path, pin: str) -> Executable:
+    """Return the first form of a program that prints its version in the sandbox, or else one with a ``problem``."""
     for candidate in _candidates(path, pin):
         with candidate.command(_version_arguments(path)) as command:
-            if version := _version(command):
-                return candidate._replace(version=version)
-    return Executable(path, _SYSTEM_PROGRAMS)
+            program = _with_version(candidate, command)
+        if program.version:
+            return program
+    # In the sandbox, a shim only misses its files. Outside, it gives its real reason.
+    outside = _with_version(Executable(path), _outside_checkout([str(path), *_version_arguments(path)]))
+    return Executable(path, _SYSTEM_PROGRAMS, problem=outside.problem or program.problem)
+
+
+def _outside_checkout(arguments: Sequence[str]) -> Command:
+    """Return a command that runs in the root directory, with the user's variables."""
+    environment = os.environ | {"PATH": os.pathsep.join(variables.search_path())}
+    return Command(arguments, environment, Path(Path(arguments[0]).anchor))
 
 
 def _candidates(path: Path, pin: str) -> Iterator[Executable]:
     """Yield the ways to run a program, beginning with those for which it needs the fewest rights to be inspected.
 
-    ``pin`` is the version that a version manager should choose, or "" for its default.
+    ``pin`` is the line of ``.tool-versions`` that a version manager should follow, or "" for its default.
     """
-    is_script = _is_script(path)
+    is_script = Executable(path).is_script
     if not is_script and path.resolve().stem == path.stem:
         yield Executable(path)
-    arguments = [str(path), *_LONG_OUTPUT]
-    environment = os.environ | {"PATH": os.pathsep.join(variables.search_path())}
-    root = Path(path.anchor)
+    unconfined = _outside_checkout([str(path), *_LONG_OUTPUT])
     with temporary_directory() as temporary:
-        (temporary / _PIN_FILES[0]).write_text(f"{path.stem} {pin}\n", encoding="ascii")
-        access = Access(executable=[root], writable=[temporary, Path(os.devnull)])
-        confined = Command(arguments, environment | {"TMPDIR": str(temporary)}, temporary if pin else root, access)
+        (temporary / pins.TOOL_VERSIONS).write_text(pin, encoding="ascii")
+        # The temporary directory may be below the checkout, and a stranger must not choose what mise installs.
+        settings = {"MISE_CEILING_PATHS": str(temporary.parent), "MISE_AUTO_INSTALL": "false"}
+        confined = unconfined._replace(
+            environment={**unconfined.environment, **settings, "TMPDIR": str(temporary)},
+            directory=temporary if pin else unconfined.directory,
+            access=Access(executable=[Path(path.anchor)], writable=[temporary, Path(os.devnull)]),
+        )
         # A snap needs privileges to start, and some version managers download the program on first use.
-        for command in (confined, Command(arguments, environment, root)):
+        for command in (confined, unconfined):
             started = _started_by(command, path.stem)
             if is_script:  # A wrapper may add flags, so it is kept if it works in the sandbox.
                 yield Executable(path, (*_SYSTEM_PROGRAMS, *(started.needs if started else ())))
             if started:
-                yield started._replace(bypassed=path if is_script else None)
+                yield started._replace(bypassed=path if is_script else None, is_default=command is unconfined)
     yield Executable(path)
-
-
-def _pinned_version(name: str, directory: Path) -> str:
-    """Return the version number of a program that a version manager's file in or above a directory has, if any.
-
-    The manager must not read those files itself, since they can also name a program or a command to run.
-    """
-    for parent in (directory, *directory.parents):
-        for file in (parent / file_name for file_name in _PIN_FILES):
-            with suppress(OSError):  # Most of the files do not exist.
-                if stat.S_ISREG(file.lstat().st_mode):
-                    with file.open("rb") as stream:
-                        text = stream.read(_MAX_VERSION_BYTES).decode(errors="replace")
-                    for program, version in _PIN.findall(text):
-                        if program == name:
-                            return str(version)
-    return ""
 
 
 def _started_by(command: Command, name: str) -> Executable | None:
@@ -128,26 +147,21 @@ def _started_by(command: Command, name: str) -> Executable | None:
     return None
 
 
-def _is_script(path: Path) -> bool:
-    with suppress(OSError), path.open("rb") as file:  # A binary can be executable without being readable.
-        return file.read(2) == b"#!"
-    return False
-
-
 def _version_arguments(path: Path) -> list[str]:
     return ["version", "--client"] if path.stem == "kubectl" else ["version"]
 
 
-def _version(command: Command) -> str:
-    """Return what a program prints as its version, or an empty string if it fails."""
+def _with_version(program: Executable, command: Command) -> Executable:
+    """Return a program with the version that a command prints, or with the reason why the command fails."""
+    name = " ".join(command.arguments)
     try:
         result = processes.run(command, _MAX_VERSION_BYTES)
-    except ProcessError:
-        return ""
+    except ProcessError as error:
+        return program._replace(problem=f"'{name}' {error}")
     if result.status:
-        return ""
-    size = Path(command.arguments[0]).stat().st_size  # Development builds share a version.
-    return f"{result.stdout.decode(errors='replace')} {size}"
+        return program._replace(problem=f"'{name}' failed: {result.reason}")
+    size = program.path.stat().st_size  # Development builds share a version.
+    return program._replace(version=f"{result.stdout.decode(errors='replace')} {size}")
 
 
 @contextmanager

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -50,6 +51,11 @@ class Result(NamedTuple):
     stdout: bytes
     stderr: bytes
 
+    @property
+    def reason(self) -> str:
+        """The error output on one line, or the exit status if there is none."""
+        return " ".join(self.stderr.decode(errors="replace").split()) or f"exit status {self.status}"
+
 
 def which(name: str) -> Path | None:
     """Return the path of a program. Unlike `shutil.which`, this never looks in the working directory."""
@@ -59,6 +65,12 @@ def which(name: str) -> Path | None:
             if os.access(path, os.X_OK) and path.is_file():
                 return path
     return None
+
+
+def skipped(name: str) -> Path | None:
+    """Return the program that a shell would run, if `which` skips it because its directory in ``PATH`` is relative."""
+    path = shutil.which(name)
+    return Path(path) if path and not Path(path).is_absolute() else None
 
 
 def run(command: Command, max_bytes: int, stdin: bytes = b"") -> Result:

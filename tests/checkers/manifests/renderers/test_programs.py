@@ -25,6 +25,7 @@ def run(code: str) -> bytes:
     ("code", "message"),
     [
         ("sys.exit('very\\n  bad')", r"failed: very bad"),
+        ("sys.exit(3)", "failed: exit status 3"),
         ("print('a' * 12)", "printed more than 12 bytes"),
     ],
 )

@@ -10,7 +10,9 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import field
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
+
+from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
@@ -33,6 +35,7 @@ _DENIED_ADVICE: Final = (
     "rendering can use only the files of the checkout that the manifest names, and no network;"
     " correct the reference, or if you trust the input, use --sandbox=off"
 )
+_SHELL_ADVICE: Final = "if it works in your shell and you trust the input, use --sandbox=off"
 _LOG_HEADER: Final = re.compile(
     r"""^(?:
         [IWEF][0-9]{4}\ [0-9:.]++\ ++[0-9]++\ [^\s\]]++\]  # klog: E1226 13:44:39.577384   25825 run.go:72]
@@ -62,9 +65,9 @@ class ProgramError(DocumentError):
         super().__init__(message, line)
         self.stderr = stderr
 
-
-class SandboxError(ProgramError):
-    """The sandbox has stopped a program, which no missing value or download can explain."""
+    @override
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (str(self), self.line, self.stderr)
 
 
 @record(kw_only=True)
@@ -92,6 +95,8 @@ class Workspace:
             files.new_path(directory, name).write_bytes(content)
         for name in self.scripts:
             (directory / name).chmod(0o700)
+            if not os.access(directory / name, os.X_OK):
+                raise OSError(f"cannot run a script in {directory.parent}; set TMPDIR to a directory without noexec")
 
     def renamed(self, message: str) -> str:
         """Return a message with the `names` in place of the paths in the workspace."""
@@ -108,7 +113,7 @@ class Workspace:
 
 
 def find(tree: Tree, name: str) -> Executable | None:
-    """Return an installed program that is about to render, and add a notice if it is unconfined or behind a script.
+    """Return an installed program that is about to render, and add notices about how it differs from the user's.
 
     Call this before the builds are divided among processes.
     """
@@ -116,15 +121,41 @@ def find(tree: Tree, name: str) -> Executable | None:
     def compute() -> Executable | None:
         is_sandboxed = tree.options.sandbox is not Sandbox.OFF
         program = executables.find(name, is_sandboxed=is_sandboxed)
-        if program and (reason := access.why_not_enforced() if is_sandboxed else "--sandbox=off"):
-            tree.options.notices.add(f"Rendered without a sandbox ({reason}), so check only input that you trust")
-        if program and program.bypassed:
+        if skipped := processes.skipped(name):
             tree.options.notices.add(
-                f"Rendered with {program.path}, and without any flags that {program.bypassed} adds"
+                f"Did not run {skipped}, since PATH names its directory by a relative path;"
+                " if you trust the checkout, use the absolute one"
             )
+        if program:
+            tree.options.notices.update(_notices(program, is_sandboxed=is_sandboxed))
         return program
 
     return tree.once((find, name), compute)
+
+
+def _notices(program: Executable, *, is_sandboxed: bool) -> Iterator[str]:
+    if reason := access.why_not_enforced() if is_sandboxed else "--sandbox=off":
+        yield f"Rendered without a sandbox ({reason}), so check only input that you trust"
+    if program.bypassed:
+        yield f"Rendered with {program.path}, and without any flags that {program.bypassed} adds"
+    if program.missed_pin:
+        yield (
+            f"Used {program.path} ({program.number or 'no version'}), which may not be the version that"
+            f" {files.relative_path(str(program.missed_pin))} pins; install that one, and if you trust the checkout,"
+            " put its directory first on the PATH, as 'mise exec -- crdkit' does"
+        )
+
+
+def require(tree: Tree, name: str) -> Executable:
+    """Return an installed program. Raises `ProgramError` if it is missing, or is a binary that does not work."""
+    program = find(tree, name)
+    if program is None:
+        remedy = "put it on the PATH, pipe the rendered manifests to 'crdkit validate -', or use --exclude"
+        raise ProgramError(f"this directory must be rendered with {name}, which was not found: {remedy}", 1)
+    if program.problem and not program.is_script:  # A wrapper may lack only the command "version".
+        advice = "" if tree.options.sandbox is Sandbox.OFF else f" ({_SHELL_ADVICE})"
+        raise ProgramError(f"{program.problem}{advice}", 1)
+    return program
 
 
 def render(tree: Tree, command: Callable[[Path], Sequence[str]], workspace: Workspace) -> bytes:
@@ -134,10 +165,7 @@ def render(tree: Tree, command: Callable[[Path], Sequence[str]], workspace: Work
     """
     arguments = command(Path("workspace"))
     name = " ".join(arguments[:2])
-    program = find(tree, arguments[0])
-    if program is None:
-        remedy = "pipe the rendered manifests to 'crdkit validate -', or use --exclude"
-        raise ProgramError(f"this directory must be rendered with '{name}': install {arguments[0]}, {remedy}", 1)
+    program = require(tree, arguments[0])
     is_sandboxed = tree.options.sandbox is not Sandbox.OFF
 
     def prepare(directory: Path) -> AbstractContextManager[Command]:
@@ -147,19 +175,32 @@ def render(tree: Tree, command: Callable[[Path], Sequence[str]], workspace: Work
         return program._replace(needs=(*program.needs, *workspace.needs)).command(command(directory)[1:], directory)
 
     compute = partial(_run_in, name, workspace, prepare)
-    if is_sandboxed and program.version and not workspace.copies:
-        invocation = repr([program.version, access.why_not_enforced(), list(arguments)]).encode()
-        result = tree.cache.rendering([invocation, *workspace.key()], compute)
-    else:
-        result = compute()
-    if not result.has_failed:
-        return result.output
-    failure = _failure(name, workspace.renamed(result.output.decode()))
-    if is_sandboxed and _DENIED.search(failure.stderr):
-        raise SandboxError(f"{failure} ({_DENIED_ADVICE})", 1)
-    if is_sandboxed and tree.options.names_programs:
-        raise ProgramError(f"{failure} (a flag that runs a program needs --sandbox=off)", 1, failure.stderr)
-    raise failure
+    try:
+        if is_sandboxed and program.version and not workspace.copies:
+            invocation = repr([program.version, access.why_not_enforced(), list(arguments)]).encode()
+            result = tree.cache.rendering([invocation, *workspace.key()], compute)
+        else:
+            result = compute()
+        if result.has_failed:
+            raise _failure(name, workspace.renamed(result.output.decode()))
+    except ProgramError as failure:
+        if is_sandboxed:
+            raise _with_advice(tree, program, failure) from failure.__cause__
+        raise
+    return result.output
+
+
+def _with_advice(tree: Tree, program: Executable, failure: ProgramError) -> ProgramError:
+    """Return a failure with advice if the sandbox may have caused it. No value or download can then explain it."""
+    if program.problem:
+        return ProgramError(f"{failure}; {program.problem} ({_SHELL_ADVICE})", 1)
+    if program.is_script and not failure.stderr:
+        return ProgramError(f"{failure} ({program.path} is a script; {_SHELL_ADVICE})", 1)
+    if _DENIED.search(failure.stderr) and not access.why_not_enforced():
+        return ProgramError(f"{failure} ({_DENIED_ADVICE})", 1)
+    if tree.options.names_programs:
+        return ProgramError(f"{failure} (a flag that runs a program needs --sandbox=off)", 1, failure.stderr)
+    return failure
 
 
 @contextmanager
@@ -192,6 +233,8 @@ def run(name: str, command: Command) -> bytes:
         raise ProgramError(f"'{name}' {error}", 1) from error
     if result.status:
         stderr = _repeatable_message(result.stderr.decode(errors="replace"), command.environment["TMPDIR"])
+        if not stderr.strip():
+            raise ProgramError(f"'{name}' failed: {result.reason}", 1)
         failure = _failure(name, stderr)
         raise failure if result.status == 1 else ProgramError(str(failure), 1)
     return result.stdout

@@ -153,7 +153,7 @@ def test_overlay_does_not_depend_on_how_its_path_is_written() -> None:
 )
 def test_kustomization_that_does_more_than_list_files_needs_kustomize(content: dict[str, Any]) -> None:
     write({"kustomization.yaml": content, "a.yaml": config_map("a"), "dir/README": ""})
-    assert "must be rendered with 'kubectl kustomize'" in errors(load())["kustomization.yaml"]
+    assert "must be rendered with kubectl, which was not found" in errors(load())["kustomization.yaml"]
 
 
 @pytest.mark.usefixtures("without_kustomize")

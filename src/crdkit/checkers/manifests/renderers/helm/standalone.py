@@ -25,6 +25,7 @@ from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Tas
 from crdkit.checkers.manifests.renderers.helm import alternatives, charts, flags, releases, template
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.rendering import Release, Rendering
+from crdkit.checkers.manifests.renderers.programs import ProgramError
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
@@ -209,7 +210,9 @@ class Helm(Renderer):
 
         def locate(error: DocumentError) -> Input:
             prefix = f"with {names}: " if names else ""
-            message = f"{prefix}{error} (if it needs options, use --helm-values or --helm-option)"
+            message = f"{prefix}{error}"
+            if isinstance(error, ProgramError) and error.stderr:
+                message += " (if it needs options, use --helm-values or --helm-option)"
             return Input(tree.name(chart.file), DocumentError(message, 1))
 
         return Build(

@@ -43,7 +43,7 @@ def require_helm(tree: Tree) -> None:
     """Raise `NotChecked` unless a supported version of Helm is installed."""
     helm = programs.find(tree, "helm")
     if helm and not helm.version:
-        raise NotChecked(Reason.NEEDS_HELM, str(helm.path), "'helm version' fails")
+        raise NotChecked(Reason.NEEDS_HELM, message=helm.problem)
     if version_numbers(tree) < OLDEST:
         raise NotChecked(Reason.NEEDS_HELM)
 

@@ -92,7 +92,8 @@ class _Run:
         self._sources = sources
         self._layout = layout
         self._flags = [*tree.options.kustomize_option, *flags]
-        programs.find(tree, _program()[0])  # Before the builds are divided among processes.
+        for name in ("kustomize", _program()[0]):  # Before the builds are divided among processes.
+            programs.find(tree, name)
         self._helm = programs.find(tree, _HELM) if self._layout.uses_helm else None
 
     def output(self) -> Output:
@@ -102,9 +103,9 @@ class _Run:
         known_apis, possible_apis = self._layout.apis()
         try:
             return Output(self._objects(known_apis))
-        except programs.SandboxError:
-            raise
         except programs.ProgramError as error:
+            if not error.stderr:  # kustomize has not rejected its input, so no other input or option would help.
+                raise
             if possible_apis:
                 with suppress(programs.ProgramError):  # The first failure is reported.
                     objects = self._objects([*known_apis, *possible_apis])
@@ -123,7 +124,7 @@ class _Run:
         if not self._layout.uses_helm:
             return workspace
         options = self._tree.options
-        helm = self._helm or Executable(Path(_HELM))
+        helm = programs.require(self._tree, _HELM) if self._layout.charts else self._helm or Executable(Path(_HELM))
         may_download = options.allow_remote and options.sandbox is Sandbox.OFF
         script = helm_charts.script(helm, options.kube, apis, may_download=may_download)
         return replace(workspace, scripts={_HELM: script}, needs=[executables.SHELL, helm.path, *helm.needs])
