@@ -172,7 +172,7 @@ EXAMPLES = {
     (Reason.NEEDS_VALUES, "other value files"): Example(
         chart() | NO_PORT | {"c/values-a.yaml": "a: b", "c/values-b.yaml": "port: 80"}, {"c/values-b.yaml": "b: c"}
     ),
-    (Reason.DOWNLOAD_FAILED, "helm pull"): Example(
+    (Reason.DOWNLOAD_FAILED, "helm repo add"): Example(
         depending_on("http://127.0.0.1:1"), chart("c/charts/d", ""), arguments=[".", "--allow-remote"]
     ),
     (Reason.NOT_DEPLOYED, "lists the file"): Example(

@@ -5,9 +5,11 @@ from __future__ import annotations
 import hashlib
 import io
 import json
+import ssl
 import tarfile
 import threading
 from collections.abc import Iterator
+from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
@@ -81,6 +83,9 @@ class Repository:
         self.content: dict[str, bytes] = {"/v2/": b"{}"}
         self.authorization: str | None = None
         """The header that each request must have."""
+        self.logins: set[str] = set()
+        """The ``Authorization`` headers that it has received."""
+        self.redirects: dict[str, str] = {}
         self.push(SERVICE)
 
     def push(self, template: str) -> None:
@@ -108,16 +113,26 @@ def _digest(data: bytes) -> str:
 
 @pytest.fixture
 def repository() -> Iterator[Repository]:
+    with serving() as served:
+        yield served
+
+
+@contextmanager
+def serving(tls: ssl.SSLContext | None = None) -> Iterator[Repository]:
     served = Repository()
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             served.requests.append(self.path)
+            served.logins.update(self.headers.get_all("Authorization", []))
             data = served.content.get(self.path.partition("?")[0], b"")
             if served.authorization not in (None, self.headers["Authorization"]):
                 data = b""
                 self.send_response(401)
                 self.send_header("WWW-Authenticate", 'Basic realm="charts"')
+            elif self.path in served.redirects:
+                self.send_response(302)
+                self.send_header("Location", served.redirects[self.path])
             else:
                 self.send_response(200 if data else 404)
             self.send_header("Content-Length", str(len(data)))
@@ -134,8 +149,12 @@ def repository() -> Iterator[Repository]:
             """Keep the output of tests clean."""
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         served.address = f"127.0.0.1:{server.server_port}"
         (thread := threading.Thread(target=server.serve_forever, args=(0.01,))).start()
-        yield served
-        server.shutdown()
-        thread.join()
+        try:
+            yield served
+        finally:
+            server.shutdown()
+            thread.join()

@@ -60,7 +60,7 @@ def test_a_missing_version_is_an_error_but_an_unreachable_repository_is_not(repo
     assert outcome(allow_remote=True).startswith("error: 'helm pull' failed")
     umbrella("http://127.0.0.1:1")
     assert outcome(allow_remote=True).startswith(
-        "download failed: the dependency http://127.0.0.1:1/c: 'helm pull' failed"
+        "download failed: the dependency http://127.0.0.1:1/c: 'helm repo add' failed"
     )
 
 

@@ -1,4 +1,7 @@
-"""Has Helm fetch charts from Helm and OCI repositories into the cache."""
+"""Has Helm fetch charts from Helm and OCI repositories into the cache.
+
+crdkit reads no password. It calls a repository of ``helm repo add`` by its name, so that Helm applies the login.
+"""
 
 from __future__ import annotations
 
@@ -12,14 +15,22 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.checkers.manifests.documents import DocumentError
+from crdkit.checkers.manifests.options import Sandbox
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason
-from crdkit.checkers.sandbox import variables
-from crdkit.checkers.sandbox.processes import Command
+from crdkit.checkers.sandbox import processes, variables
+from crdkit.checkers.sandbox.processes import Command, ProcessError
 
 _EXACT: Final = re.compile(r"v?\d++\.\d++\.\d++(?:[-+][\w.+-]++)?|sha256:\w++")
-_LOOPBACK: Final = re.compile(r"oci://(?:localhost|127\.0\.0\.1|\[::1\])[:/]")
+_LOOPBACK: Final = re.compile(r"oci://(?:localhost|127\.0\.0\.1|\[::1\])(?::[0-9]++)?/")
+_NO_TLS: Final = re.compile("server gave HTTP response to HTTPS client|does not look like a TLS handshake")
+"""How Go reports a server without TLS."""
+_URL: Final = re.compile(r'(?P<scheme>https?://)(?:[^/\s]*@)?(?P<place>[^\s?"]*+)(?:\?[^\s"]*+)?')
+"""A URL, which can have a login before its host or in its query."""
+_NO_LOGINS: Final = b'{"auths": {"none.invalid": {}}}'
+"""A configuration of Docker's. Without any entry, Helm would ask the system's keychain."""
+_MAX_UPDATE_BYTES: Final = 1 << 20
 
 
 def is_exact(version: str) -> bool:
@@ -40,15 +51,6 @@ class Reference(NamedTuple):
         """The repository and the name, as one URL."""
         return f"{self.repository.rstrip('/')}/{self.name}"
 
-    def arguments(self) -> list[str]:
-        """Return the arguments that name the chart in ``helm pull``."""
-        flags = ["--plain-http"] if self.is_insecure or _LOOPBACK.match(self.place) else []
-        if self.repository.startswith("http"):
-            return [*flags, f"--repo={self.repository}", f"--version={self.version}", "--", self.name]
-        if self.version.startswith("sha256:"):
-            return [*flags, "--", f"{self.place}@{self.version}"]
-        return [*flags, f"--version={self.version}", "--", self.place.removeprefix("@").removeprefix("alias:")]
-
 
 def fetch(tree: Tree, reference: Reference) -> Path:
     """Return the directory of a chart in the cache, after running ``helm pull``.
@@ -60,61 +62,124 @@ def fetch(tree: Tree, reference: Reference) -> Path:
     copies = sorted(entry.parent.glob(f"{entry.name}-*"))
     if copies and (tree.options.is_base or reference.version.startswith("sha256:")):
         return copies[0]
-    try:
-        directory = _pull(tree, reference, entry)
-    except (DocumentError, OSError) as error:
-        if _is_absent(tree, reference):
-            raise DocumentError(str(error), 1) from error
-        raise NotChecked(Reason.DOWNLOAD_FAILED, reference.place, str(error)) from error
+    if programs.find(tree, "helm") is None:
+        raise NotChecked(Reason.NEEDS_HELM, reference.place)
+    with tempfile.TemporaryDirectory(dir=entry.parent) as temporary:
+        download = _Download(tree, reference, Path(temporary))
+        try:
+            directory = download.pull(entry)
+        except (DocumentError, ProcessError, json.JsonError, OSError) as error:
+            # Helm quotes the URLs in the user's configuration, which a stranger's chart can select by "@NAME".
+            message = _URL.sub(r"\g<scheme>\g<place>", str(error))
+            if download.is_absent():
+                raise DocumentError(message, 1) from None
+            raise NotChecked(Reason.DOWNLOAD_FAILED, reference.place, message) from None
     for stale in set(copies) - {directory}:
         shutil.rmtree(stale, ignore_errors=True)
     return directory
 
 
-def _pull(tree: Tree, reference: Reference, entry: Path) -> Path:
-    """Unpack a chart into a directory that is named after its content, which other processes may be reading."""
-    with tempfile.TemporaryDirectory(dir=entry.parent) as temporary:
-        flags = ["--untar", f"--untardir={temporary}/chart", f"--destination={temporary}"]
-        _helm(tree, temporary, "pull", *flags, *reference.arguments())
+class _Download:
+    """Runs the commands of Helm's that fetch one chart. They evaluate no template, and have the user's logins."""
+
+    def __init__(self, tree: Tree, reference: Reference, temporary: Path) -> None:
+        self._tree = tree
+        self._reference = reference
+        self._temporary = temporary
+        self._is_oci = reference.repository.startswith("oci://")
+        self._flags: list[str] = []
+        self._chart = reference.place if self._is_oci else ""
+        """What Helm calls the chart. In a Helm repository, that is known once the index is downloaded."""
+        self._environment = variables.for_download() | {
+            "HELM_PLUGINS": str(temporary / "none"),  # A URL in the repository's index could make Helm run a plugin.
+            "HELM_REPOSITORY_CACHE": str(temporary / "indexes"),
+            "TMPDIR": str(temporary),
+        }
+
+    def pull(self, entry: Path) -> Path:
+        """Unpack the chart into a directory that is named after its content, which other processes may be reading."""
+        temporary = self._temporary
+        if not self._is_oci:
+            self._chart = f"{self._download_index()}/{self._reference.name}"
+        elif self._reference.is_insecure and not _LOOPBACK.match(self._chart):
+            # A manifest must not make Helm send a login over the network without TLS.
+            (temporary / "config.json").write_bytes(_NO_LOGINS)
+            self._environment["HELM_REGISTRY_CONFIG"] = str(temporary / "config.json")
+            self._environment["DOCKER_CONFIG"] = str(temporary)
+            self._flags = ["--plain-http"]
+        command = ["pull", "--untar", f"--untardir={temporary}/chart", f"--destination={temporary}"]
+        try:
+            self._helm(*command, *self._arguments(self._reference.version))
+        except DocumentError as error:
+            if not (_LOOPBACK.match(self._chart) and _NO_TLS.search(str(error))):
+                raise
+            self._flags = ["--plain-http"]
+            self._helm(*command, *self._arguments(self._reference.version))
         digest = hashlib.sha256()
-        for file in sorted(filter(Path.is_file, Path(temporary).glob("chart/**/*"))):
+        for file in sorted(filter(Path.is_file, temporary.glob("chart/**/*"))):
             digest.update(os.fsencode(file.relative_to(temporary)) + hashlib.sha256(file.read_bytes()).digest())
         directory = entry.with_name(f"{entry.name}-{digest.hexdigest()[:16]}")
-        for file in Path(temporary).glob("chart/*/Chart.yaml"):
+        for file in temporary.glob("chart/*/Chart.yaml"):
             if not directory.exists():
                 file.parent.rename(directory)
         return directory
 
+    def _download_index(self) -> str:
+        """Download the index of a Helm repository, and return the name by which Helm then knows the repository."""
+        if name := self._known_name():
+            self._update(name)
+            return name
+        # Without the user's repositories, an index cannot get one of their logins by naming a chart of theirs.
+        self._environment["HELM_REPOSITORY_CONFIG"] = str(self._temporary / "repositories.yaml")
+        self._helm("repo", "add", "--", "source", self._reference.repository)
+        return "source"
 
-def _is_absent(tree: Tree, reference: Reference) -> bool:
-    """Return whether a repository responds, and does not have a chart that could not be pulled."""
-    with tempfile.TemporaryDirectory(prefix="crdkit-") as temporary:
+    def _known_name(self) -> str:
+        """Return the name of the user's repository that the reference names, or that has exactly its URL, if any."""
+        repository = self._reference.repository
+        if not repository.startswith("http"):
+            return repository.removeprefix("@").removeprefix("alias:")
+        known = self._tree.once(_Download, lambda: json.decode(self._helm("repo", "list", "--output=json")))
+        return next((entry["name"] for entry in known if entry["url"].rstrip("/") == repository.rstrip("/")), "")
+
+    def _update(self, name: str) -> None:
+        """Download the index of one of the user's repositories."""
+        result = processes.run(self._command("repo", "update", "--", name), _MAX_UPDATE_BYTES)
+        if not any(self._temporary.glob("indexes/*-charts.txt")):
+            # Helm prints the reason to standard output after a tab, and Helm 3 even exits with 0.
+            reason = result.stdout.decode(errors="replace").partition("\t")[2].partition("\n")[0]
+            raise DocumentError(f"'helm repo update' failed: {reason or result.reason}", 1)
+
+    def is_absent(self) -> bool:
+        """Return whether the repository responds, and does not have the chart that could not be pulled."""
+        version = self._reference.version
+        if not self._chart:
+            return False
         try:
-            if reference.repository.startswith("http"):
-                return reference.name not in _search(tree, reference, temporary)
-            _helm(tree, temporary, "show", "chart", *reference._replace(version=">=0.0.0-0").arguments())
+            if not self._is_oci:
+                output = self._helm("search", "repo", f"--version={version}", "--output=json")
+                return all(entry["name"] != self._chart for entry in json.decode(output))
+            self._helm("show", "chart", *self._arguments(">=0.0.0-0"))
         except (DocumentError, json.JsonError):
             return False
         try:  # The registry has another version. Asking again rules out a short outage.
-            _helm(tree, temporary, "show", "chart", *reference.arguments())
+            self._helm("show", "chart", *self._arguments(version))
         except DocumentError:
             return True
-    return False
+        return False
 
+    def _arguments(self, version: str) -> list[str]:
+        """Return the arguments that name a version of the chart."""
+        if self._is_oci and version.startswith("sha256:"):
+            return [*self._flags, "--", f"{self._chart}@{version}"]
+        return [*self._flags, f"--version={version}", "--", self._chart]
 
-def _search(tree: Tree, reference: Reference, temporary: str) -> list[str]:
-    """Return the names of the charts in a Helm repository that have a version in the reference's range."""
-    settings = f"--repository-config={temporary}/repositories.yaml", f"--repository-cache={temporary}"
-    _helm(tree, temporary, "repo", "add", *settings, "--", "source", reference.repository)
-    output = _helm(tree, temporary, "search", "repo", *settings, f"--version={reference.version}", "--output=json")
-    return [entry["name"].removeprefix("source/") for entry in json.decode(output)]
+    def _helm(self, *arguments: str) -> bytes:
+        name = " ".join(arguments[:2]) if arguments[0] == "repo" else arguments[0]
+        return programs.run(f"helm {name}", self._command(*arguments))
 
-
-def _helm(tree: Tree, temporary: str, *arguments: str) -> bytes:
-    """Run a command of Helm's that evaluates no template, with the user's credentials and the network."""
-    helm = programs.find(tree, "helm")
-    if helm is None:
-        raise DocumentError("Helm is not installed", 1)
-    # A URL in the repository's index could otherwise make Helm run a plugin.
-    environment = variables.for_download() | {"HELM_PLUGINS": f"{temporary}/none", "TMPDIR": temporary}
-    return programs.run(f"helm {arguments[0]}", Command([str(helm.path), *arguments], environment, Path(temporary)))
+    def _command(self, *arguments: str) -> Command:
+        helm = programs.require(self._tree, "helm")
+        # Without the sandbox, the program may be a shim, which takes its version from the working directory.
+        directory = None if self._tree.options.sandbox is Sandbox.OFF else Path(helm.path.anchor)
+        return Command([str(helm.path), *arguments], self._environment, directory)
