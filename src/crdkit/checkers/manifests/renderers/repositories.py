@@ -90,7 +90,10 @@ def _git(tree: Tree, root: Path, *arguments: str, separator: str | None = None) 
     def run() -> list[str]:
         try:
             output = GitRepository(root).run(*arguments)
-        except GitError:  # There is no git, or no repository.
+        except GitError as error:
+            if (root / ".git").exists():
+                reason = " ".join(str(error).split())
+                tree.options.notices.add(f"Did not use the remotes, branches or ignored files of git: {reason}")
             return []
         return list(filter(None, os.fsdecode(output).split(separator)))
 

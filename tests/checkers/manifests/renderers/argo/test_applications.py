@@ -155,3 +155,12 @@ def test_an_unlisted_root_application_does_not_render_everything_twice() -> None
     write({"argocd/kustomization.yaml": {"resources": ["a.yaml"]}, "argocd/a.yaml": config_map("a")})
     write({"argocd/root.yaml": application("apps", "root")})
     assert len(deployed()) == 1
+
+
+def test_a_failure_of_git_is_reported() -> None:
+    write({"a.yaml": application("app"), "app/b.yaml": config_map("b")})
+    commit()
+    write({".git/config": "["})
+    notices: set[str] = set()
+    load(follow_releases=True, notices=notices)
+    assert ["fatal: bad config line" in notice for notice in notices] == [True]

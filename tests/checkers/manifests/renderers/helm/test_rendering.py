@@ -115,6 +115,14 @@ def test_an_object_behind_a_test_for_its_api_is_checked() -> None:
     assert (len(deployed("CronTab")), objects()) == (1, [])
 
 
+def test_a_failure_behind_a_test_for_an_api_is_unchecked() -> None:
+    write(chart(template='{{ if .Capabilities.APIVersions.Has "example.com/v1" }}{{ fail "broken" }}{{ end }}'))
+    assert outcome() == (
+        "known only in the cluster: rendered without its optional APIs:"
+        " 'helm template' failed: Error: execution error at (c/templates/a.yaml:1:58): broken"
+    )
+
+
 def test_a_remote_schema_is_fetched_once_and_enforced(repository: Repository) -> None:
     repository.content["/a.json"] = b'{"definitions": {"port": {"$ref": "#/definitions/low"}, "low": {"maximum": 99}}}'
     schema = {"properties": {"port": {"$ref": f"http://{repository.address}/a.json#/definitions/port"}}}

@@ -286,6 +286,7 @@ class Rendering:
             return objects
         others = command.with_flags(f"--api-versions={','.join(self._possible_apis)}").try_run(self._tree)
         if isinstance(others, ProgramError):
+            self._unchecked.append(Unchecked(Reason.NEEDS_CLUSTER, "rendered without its optional APIs", str(others)))
             return objects
         # Helm adds a chart's own CRDs to the cluster, so the second rendering says nothing new about their groups.
         groups = {api.partition("/")[0] for api in self._possible_apis}
