@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
 from crdkit.checkers.manifests import documents, git
 from crdkit.checkers.manifests.documents import NoInput
-from tests.support.checkers.repository import commit, needs_links, write
+from tests.support.checkers.repository import commit, config_map, needs_links, write
+from tests.support.cli.commands import crdkit
 
 
 @pytest.fixture(autouse=True)
@@ -120,3 +123,43 @@ def test_missing_git_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     monkeypatch.setenv("PATH", "")
     with pytest.raises(NoInput, match="git cannot be run"):
         git.export(["old:app"], tmp_path)
+
+
+@pytest.mark.skipif(sys.platform == "win32" or os.getuid() != 0, reason="needs root, to give the checkout away")
+def test_the_advice_of_git_about_another_owner_is_shown_and_works(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("GIT_CONFIG_GLOBAL", str(tmp_path / "gitconfig"))
+    os.chown(".", 65534, 65534)
+    with pytest.raises(NoInput, match=r"git cannot look it up: fatal: detected dubious ownership .* safe\.directory"):
+        git.with_paths("old", ["app"])
+    run_git("config", "--global", "--add", "safe.directory", str(Path.cwd()))
+    assert git.with_paths("old", ["app"]) == ["old:./app"]
+
+
+def test_the_reason_of_git_is_shown_without_advice_to_fetch() -> None:
+    write({".git/config": "[", "ok/a.yaml": config_map("a"), "ok/.hidden/a.yaml": config_map("b")})
+    with pytest.raises(NoInput) as raised:
+        git.with_paths("old", ["app"])
+    reason = "fatal: bad config line 1 in file .git/config"
+    assert str(raised.value) == f"old does not exist as a path, and git cannot look it up: {reason}"
+    result = crdkit("validate", "ok", "--against", "ok")
+    assert result.exit_code == 0
+    assert f"The remotes, branches and ignored files of {Path.cwd()} are unknown: {reason}" in result.stderr
+
+
+def test_a_branch_that_only_the_remote_has_is_suggested() -> None:
+    run_git("update-ref", "refs/remotes/origin/trunk", "old")
+    with pytest.raises(NoInput, match=r"; did you mean origin/trunk\?$"):
+        git.with_paths("trunk", ["app"])
+
+
+def test_only_a_shallow_clone_is_advised_to_fetch_more_history() -> None:
+    run_git("branch", "trunk")
+    run_git("checkout", "--orphan", "unrelated")
+    write({"b.yaml": ""})
+    commit()
+    warning = "no merge base, so the branch's latest commit is used"
+    assert git.merge_base_warning("trunk...") == warning
+    write({".git/shallow": run_git("rev-parse", "HEAD") + "\n"})
+    assert git.merge_base_warning("trunk...") == f"{warning}; fetch more history"

@@ -10,10 +10,11 @@ from typing import Final
 
 from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.manifests.git_repository import LINK_MODE, Entry, GitError, GitRepository
+from crdkit.checkers.manifests.git_repository import LINK_MODE, NOT_FOUND, Entry, GitError, GitRepository
 from crdkit.checkers.manifests.renderers import MARKER_FILES
 
 _MERGE_BASE: Final = "..."
+_FETCH_IT: Final = "if it is a branch or tag, fetch it first"
 _RELEASE_MARKERS: Final = (b"toolkit.fluxcd.io", b"argoproj.io")
 
 
@@ -22,7 +23,7 @@ def is_revision_path(source: str) -> bool:
     revision, colon, _ = source.partition(":")
     if not colon or sources.is_remote(source) or Path(source).drive or source.startswith(("/", "./", "../")):
         return False
-    if os.path.lexists(source) and _commit(revision.removesuffix(_MERGE_BASE)):
+    if os.path.lexists(source) and _is_also_revision(revision.removesuffix(_MERGE_BASE)):
         raise _ambiguous(source)
     return not os.path.lexists(source)
 
@@ -31,18 +32,18 @@ def with_paths(source: str, paths: Sequence[str], *, is_base: bool = False) -> l
     """Expand a source that is only a git revision to ``REVISION:PATH`` for each of ``paths``.
 
     With ``is_base``, any revision but a tag stands for its merge base with HEAD, which is written ``REVISION...``.
-    Any other source is returned as it is. Raises `NoInput` if it is neither a revision nor a path, or is both.
+    Any other source is returned as it is. Raises `NoInput` if it is neither a revision nor a path, or is both, or if
+    git fails.
     """
     if ":" in source or source == documents.STDIN or set(source) & set("*?["):
         return [source]
     if os.path.lexists(source):
-        if _commit(source):
+        if _is_also_revision(source):
             raise _ambiguous(source)
         return [source]
     if not _commit(source):
-        raise NoInput(
-            f"{source} does not exist as a path or as a git revision; if it is a branch or tag, fetch it first"
-        )
+        advice = f"did you mean origin/{source}?" if _commit(f"origin/{source}") else _FETCH_IT
+        raise NoInput(f"{source} does not exist as a path or as a git revision; {advice}")
     if other := next((path for path in paths if not Path(path).exists()), None):
         raise NoInput(
             f"the git revision {source} needs a path, but {other} is not one; correct it or use {source}:PATH"
@@ -94,12 +95,16 @@ def _has_release(file: Path) -> bool:
 def exists(source: str) -> bool:
     """Return whether a ``REVISION:PATH`` names a file or directory."""
     location = f"{source.partition(':')[0]}:{_path_in(_repository(), source)}"
-    return bool(_object_id("rev-parse", "--verify", "--end-of-options", location))
+    return bool(_look_up(source, "rev-parse", "--verify", "--quiet", "--end-of-options", location))
 
 
-def lacks_merge_base(revision: str) -> bool:
-    """Return whether a revision from `with_paths` stands for a merge base that is unknown, and so for itself."""
-    return revision.endswith(_MERGE_BASE) and not _merge_base(revision.removesuffix(_MERGE_BASE))
+def merge_base_warning(revision: str) -> str:
+    """Return a warning if a revision from `with_paths` stands for an unknown merge base, and so for itself, or ""."""
+    if not revision.endswith(_MERGE_BASE) or _merge_base(revision.removesuffix(_MERGE_BASE)):
+        return ""
+    is_shallow = _look_up(revision, "rev-parse", "--is-shallow-repository") == "true"
+    advice = "; fetch more history" if is_shallow else ""
+    return f"no merge base, so the branch's latest commit is used{advice}"
 
 
 def _repository() -> GitRepository:
@@ -128,19 +133,30 @@ def _list_files(repository: GitRepository, revision: str, source: str) -> list[E
 
 
 def _commit(name: str) -> str:
-    return _object_id("rev-parse", "--verify", "--end-of-options", f"{name}^{{commit}}")
+    return _look_up(name, "rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}")
+
+
+def _is_also_revision(path: str) -> bool:
+    """Return whether the name of an existing path is a revision too. A path can be read even if git cannot be used."""
+    try:
+        return bool(_commit(path))
+    except NoInput:
+        return False
 
 
 def _merge_base(revision: str) -> str:
     """Return the commit at which HEAD has left a revision, or "" if that is unknown, as in a shallow clone."""
-    return _object_id("merge-base", "--end-of-options", revision, "HEAD")
+    return _look_up(revision, "merge-base", "--end-of-options", revision, "HEAD")
 
 
-def _object_id(*arguments: str) -> str:
+def _look_up(source: str, *arguments: str) -> str:
+    """Return the output of a git query about a source, or "" if it finds nothing. Raises `NoInput` if git fails."""
     try:
         return _repository().run(*arguments).decode().strip()
-    except GitError:
-        return ""
+    except GitError as error:
+        if error.status == NOT_FOUND:
+            return ""
+        raise NoInput(f"{source} does not exist as a path, and git cannot look it up: {error}") from error
 
 
 def _ambiguous(source: str) -> NoInput:

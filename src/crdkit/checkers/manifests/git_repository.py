@@ -24,6 +24,8 @@ _SETTINGS: Final = (
 )
 _CONFIGURATION_PATHS: Final = ("HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBAL", "GIT_CONFIG_SYSTEM")
 _VARIABLE: Final = re.compile(r"\$\{?(\w++)")
+NOT_FOUND: Final = 1
+"""The exit status of ``rev-parse --verify --quiet`` and ``merge-base`` if there is no such object."""
 _MAX_OUTPUT_BYTES: Final = 128 << 20
 _BATCH_BYTES: Final = 32 << 20
 _MAX_COPY_BYTES: Final = 4 << 30
@@ -32,7 +34,15 @@ _MAX_HEADER_BYTES: Final = 128
 
 
 class GitError(Exception):
-    """Git could not be run, or has failed."""
+    """Git could not be run, or has failed. ``str()`` is git's own reason, and ``status`` its exit status, if any."""
+
+    def __init__(self, reason: str, status: int | None = None) -> None:
+        super().__init__(reason)
+        self.status = status
+
+
+class NoRepository(GitError):
+    """A directory has no repository in ``.git``, so git was not run."""
 
 
 class Entry(NamedTuple):
@@ -70,8 +80,11 @@ class GitRepository:
     def run(self, *arguments: str) -> bytes:
         """Return the output of a git command that has no credentials and no network. Raises `GitError`."""
         marker = self.root / ".git"
-        if not (marker.is_file() or (marker / "HEAD").is_file()):
-            raise GitError("not a git repository")
+        try:
+            if not (marker.is_file() or (marker / "HEAD").is_file()):
+                raise NoRepository(f"{self.root} is not a git repository")
+        except OSError as error:
+            raise GitError(f"cannot read {marker}: {error.strerror}") from error
         return self._start(["-C", str(self.root), *arguments], self._offline)
 
     def download(self, *arguments: str, stdin: bytes = b"", max_bytes: int = _MAX_OUTPUT_BYTES) -> bytes:
@@ -189,5 +202,6 @@ class GitRepository:
         except ProcessError as error:
             raise GitError(f"git {error}") from error
         if result.status:
-            raise GitError(result.stderr.decode(errors="replace").strip())
+            reason = " ".join(result.stderr.decode(errors="replace").split())
+            raise GitError(reason or f"git exited with status {result.status}", result.status)
         return result.stdout

@@ -182,8 +182,8 @@ def _load_revision(
     for location in locations:
         if location not in paths:
             result.notes.append((location, "not in that revision, so its objects are new"))
-    if git.lacks_merge_base(revision):
-        result.notes.append((locations[0], "no merge base, so the branch's latest commit is used; fetch more history"))
+    if warning := git.merge_base_warning(revision):
+        result.notes.append((locations[0], warning))
     return result
 
 

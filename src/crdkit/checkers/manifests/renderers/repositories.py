@@ -12,7 +12,7 @@ from typing import Final
 
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import NoInput
-from crdkit.checkers.manifests.git_repository import GitError, GitRepository
+from crdkit.checkers.manifests.git_repository import GitError, GitRepository, NoRepository
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
@@ -90,10 +90,10 @@ def _git(tree: Tree, root: Path, *arguments: str, separator: str | None = None) 
     def run() -> list[str]:
         try:
             output = GitRepository(root).run(*arguments)
+        except NoRepository:
+            return []
         except GitError as error:
-            if (root / ".git").exists():
-                reason = " ".join(str(error).split())
-                tree.options.notices.add(f"Did not use the remotes, branches or ignored files of git: {reason}")
+            tree.options.notices.add(f"The remotes, branches and ignored files of {root} are unknown: {error}")
             return []
         return list(filter(None, os.fsdecode(output).split(separator)))
 
