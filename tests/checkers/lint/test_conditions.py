@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.lint import schema_paths
 from crdkit.checkers.lint.linter import DEFAULT_RULES, lint
 from crdkit.checkers.lint.schema_paths import Unresolved
@@ -38,9 +38,9 @@ WEBHOOK = {
 }
 
 
-def messages(rule, *crds):
+def messages(rule, *crds, kube=DEFAULT):
     scanned = documents.scan_bytes("\n".join(map(json.dumps, crds)).encode(), "a.json")
-    report = lint([documents.Input("a.json", it) for it in scanned], DEFAULT, enabled=frozenset({rule}))
+    report = lint([documents.Input("a.json", it) for it in scanned], kube, enabled=frozenset({rule}))
     assert not report.has_errors, report.findings
     return [finding.message for finding in report.findings if finding.rule]
 
@@ -121,7 +121,7 @@ FIELD_CASES = {
             number(multipleOf=2, format="double"),
         ],
     ),
-    "empty-range": (
+    "no-valid-value": (
         [
             integer(minimum=1, maximum=0),
             integer(minimum=0, maximum=0, exclusiveMinimum=True),
@@ -129,8 +129,28 @@ FIELD_CASES = {
             string(minLength=2, maxLength=1),
             array(string(), minItems=2, maxItems=1),
             mapping(string(), minProperties=2, maxProperties=1),
+            struct(BC, required=["b", "c"], maxProperties=1),
+            string(minLength=2**40, maxLength=1),
+            integer(minimum=1, maximum=2, exclusiveMinimum=True, exclusiveMaximum=True),
+            integer(minimum=1, maximum=4, multipleOf=5),
+            integer(multipleOf=0),
+            number(minimum=1.1, maximum=1.2, multipleOf=0.5),
+            integer(enum=[1, 2], minimum=3),
+            string(enum=["a", "b"], pattern="^c"),
+            string(enum=["a"], format="date"),
+            INT_OR_STRING | {"minLength": 2, "maxLength": 1, "minimum": 1, "maximum": 0},
         ],
         [
+            integer(minimum=1, maximum=5, multipleOf=5),
+            integer(format="int32", minimum=-(2**31), maximum=2**31 - 1),
+            number(minimum=1.2, maximum=1.1),  # The server truncates both bounds for the value 1.
+            number(minimum=0.1, maximum=0.2, exclusiveMinimum=True, exclusiveMaximum=True),
+            number(minimum=1e20, maximum=1e19),  # Both overflow to the smallest int64.
+            number(enum=[1], minimum=1, exclusiveMinimum=True),
+            string(enum=["a", "c"], pattern="^c"),
+            string(minLength=2**40, pattern="^b+$", format="byte"),
+            struct(BC, required=["b"], minProperties=2, maxProperties=2),
+            INT_OR_STRING | {"minimum": 1, "maximum": 0},
             integer(minimum=1),
             integer(maximum=-1),
             string(minimum=1, maximum=0),
@@ -259,6 +279,27 @@ def test_crd(rule, crd, count):
     assert len(messages(rule, crd)) == count
 
 
+@pytest.mark.parametrize(
+    ("field", "message"),
+    [
+        (
+            integer(format="int32", minimum=0, maximum=4294967295),
+            "no integer because of maximum 4294967295 and format int32; use format int64",
+        ),
+        (
+            number(format="float", maximum=1e39),
+            "no number because of maximum 1e+39 and format float; use format double",
+        ),
+        (integer(format="int32", maximum=1e30), "no integer because of maximum 1e+30"),
+        (integer(minimum=0.5), "no integer because of minimum 0.5"),
+    ],
+)
+def test_a_bound_must_fit_the_format_since_1_36(field, message):
+    crd = manifest(version(struct({"a": field})))
+    assert messages("no-valid-value", crd, kube=KubeVersion.parse("1.36")) == [f".spec.a accepts {message}"]
+    assert messages("no-valid-value", crd, kube=KubeVersion.parse("1.35")) == []
+
+
 def test_unbounded_map_is_called_a_map():
     crd = manifest(version(mapping(integer("true"))))
     assert messages("unbounded-rule", crd) == ["the map .spec has rules but no maxProperties"]
@@ -272,9 +313,9 @@ def test_short_name_is_compared_with_all_names_of_other_crds(name, count):
 
 def test_only_likely_bugs_are_reported_by_default():
     assert sorted(DEFAULT_RULES) == [
-        *("column-path", "column-type", "conversion-loses-fields", "default-under-optional", "empty-range"),
+        *("column-path", "column-type", "conversion-loses-fields", "default-under-optional"),
         *("enum-type", "ignored-keyword", "immutable-but-optional", "immutable-quantity"),
-        *("pattern-alternation", "required-but-undefined"),
+        *("no-valid-value", "pattern-alternation", "required-but-undefined"),
         *("rule-reads-optional-field", "scale-path", "set-of-objects", "short-name-taken"),
     ]
 

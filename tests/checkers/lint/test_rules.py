@@ -76,9 +76,14 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
         [(f"{SPEC}.properties[a].required", "required is ignored for the type of .spec.a")],
         field(type="array", items={"type": "object", "properties": {"b": STRING}, "required": ["b"]}),
     ),
-    "empty-range": (
+    "dropped-by-server": (
+        field(type="string", nullable=False),
+        [(f"{SPEC}.properties[a].nullable", "the API server drops nullable: false")],
+        field(type="boolean", nullable=True, default=False),
+    ),
+    "no-valid-value": (
         field(type="integer", minimum=5, maximum=1),
-        [(f"{SPEC}.properties[a].minimum", "no value of .spec.a meets minimum 5 and maximum 1")],
+        [(f"{SPEC}.properties[a].minimum", ".spec.a accepts no integer because of minimum 5 and maximum 1")],
         field(type="integer", minimum=5, maximum=5),
     ),
     "default-under-optional": (
@@ -277,6 +282,22 @@ def test_conditionally_required_fields_need_no_guard(expression: str, count: int
 
 def test_accepts_an_optional_object_whose_absence_is_documented() -> None:
     assert violations("skipped-default", parent({"default": 1}, description="Off if omitted.")) == []
+
+
+def test_names_whatever_the_server_drops() -> None:
+    text = {"type": "string", "description": "", "maxLength": 0}
+    crd = field(type="object", required=[], properties={"properties": text, "b": text})
+    crd["spec"]["preserveUnknownFields"] = False
+    crd["metadata"] |= {"labels": {}, "creationTimestamp": None}
+    assert sorted(violations("dropped-by-server", crd)) == [
+        ("metadata.labels", "the API server drops labels: {}"),
+        ("spec.preserveUnknownFields", "the API server drops preserveUnknownFields: false"),
+        (
+            f"{SPEC}.properties[a].properties[properties].description",
+            'the API server drops description: "" in 2 places',
+        ),
+        (f"{SPEC}.properties[a].required", "the API server drops required: []"),
+    ]
 
 
 def test_reports_a_repeated_mistake_once() -> None:

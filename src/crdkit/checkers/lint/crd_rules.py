@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Sequence
 from typing import Final
 
 from crdkit.apiextensions.crd.model import CRD, CRDVersion
-from crdkit.apimachinery.meta.paths import SPEC, FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.checkers.lint.rules import Rules, Violation
 from crdkit.checkers.report.findings import Severity, field_label
 from crdkit.checkers.report.formats import abbreviate
 
+_SET_ON_STORAGE: Final = ("creationTimestamp", "generation", "managedFields", "resourceVersion", "uid")
+"""The metadata that every stored CRD has, but the response to an offline write may lack."""
 RULES: Final = Rules[CRD]()
 
 
@@ -59,22 +63,23 @@ def _pruned_fields(version: CRDVersion, other: CRDVersion) -> list[str]:
 
 
 @record
-class CRDWithPeers:
-    """A CRD being linted, together with those linted before it, for rules that look for name clashes."""
+class CRDInInput:
+    """A CRD as the server stores it, together with its manifest and the CRDs that were linted before it."""
 
     crd: CRD
+    manifest: JsonObject
     previous: Sequence[CRD]
 
 
-PEER_RULES: Final = Rules[CRDWithPeers]()
+INPUT_RULES: Final = Rules[CRDInInput]()
 
 
-@PEER_RULES.rule(
+@INPUT_RULES.rule(
     "short-name-taken",
     why="kubectl resolves a short name to only one resource. Within one group, the second CRD is not served.",
     fix="Choose another short name.",
 )
-def short_name_taken(target: CRDWithPeers) -> Iterator[Violation]:
+def short_name_taken(target: CRDInInput) -> Iterator[Violation]:
     """Report short names that another resource already uses."""
     for index, name in enumerate(target.crd.spec_names.short_names):
         path = (SPEC / "names" / "shortNames").index(index)
@@ -89,3 +94,38 @@ def short_name_taken(target: CRDWithPeers) -> Iterator[Violation]:
 def _names(crd: CRD) -> tuple[str, ...]:
     names = crd.spec_names
     return (*names.short_names, names.plural, names.singular)
+
+
+@INPUT_RULES.rule(
+    "dropped-by-server",
+    why="The stored CRD differs from its manifest, so a tool such as Argo CD can show it as out of sync for ever.",
+    fix="Remove the field, which has no effect.",
+    severity=Severity.NOTE,
+)
+def dropped_by_server(target: CRDInInput) -> Iterator[Violation]:
+    """Report the fields of a manifest that the stored CRD lacks. Those with the same name and value are one finding."""
+    places: dict[str, list[FieldPath]] = {}
+    metadata = {name: value for name, value in target.manifest["metadata"].items() if name not in _SET_ON_STORAGE}
+    for path, name, value in _dropped({"metadata": metadata, "spec": target.manifest["spec"]}, target.crd.raw, ROOT):
+        places.setdefault(f"{name}: {json.dumps(value)}", []).append(path)
+    for text, paths in places.items():
+        count = f" in {len(paths)} places" if len(paths) > 1 else ""
+        yield Violation(paths[0], f"the API server drops {text}{count}")
+
+
+def _dropped(
+    written: Json, stored: Json, path: FieldPath, *, is_properties: bool = False
+) -> Iterator[tuple[FieldPath, str, Json]]:
+    """Yield the path, the name and the value of each field that was written but not stored."""
+    if isinstance(written, list) and isinstance(stored, list):
+        for index, (item, stored_item) in enumerate(zip(written, stored, strict=False)):
+            yield from _dropped(item, stored_item, path.index(index))
+    elif isinstance(written, dict) and isinstance(stored, dict):
+        for name, value in written.items():
+            child = path.key(name) if is_properties else path / name
+            if name in stored:
+                yield from _dropped(
+                    value, stored[name], child, is_properties=name == "properties" and not is_properties
+                )
+            else:
+                yield child, name, value

@@ -11,16 +11,24 @@ from crdkit.apiextensions.crd.model import CRD
 from crdkit.apiextensions.crd.warnings import format_warnings
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.lint import cel_rules, client_rules, crd_rules, node_rules, value_rules, version_rules
-from crdkit.checkers.lint.crd_rules import CRDWithPeers
+from crdkit.checkers.lint import (
+    cel_rules,
+    client_rules,
+    crd_rules,
+    node_rules,
+    unsatisfiable,
+    value_rules,
+    version_rules,
+)
+from crdkit.checkers.lint.crd_rules import CRDInInput
 from crdkit.checkers.lint.rules import Rule, Violation, root
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.report.findings import Finding, Report, Severity, field_text
 from crdkit.checkers.validate.crds import ValidCRD, check_crds
 
-_VERSION_RULES: Final = (*version_rules.RULES, *client_rules.RULES)
+_VERSION_RULES: Final = (*version_rules.RULES, *client_rules.RULES, *unsatisfiable.RULES)
 _NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
-RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *_VERSION_RULES, *_NODE_RULES)
+RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.INPUT_RULES, *_VERSION_RULES, *_NODE_RULES)
 DEFAULT_RULES: Final = frozenset(rule.id for rule in RULES if rule.severity is not Severity.NOTE)
 _Target = TypeVar("_Target")
 _Limit = Callable[[str], AbstractContextManager[object]]
@@ -54,7 +62,7 @@ def add_rule_findings(
         replaced = set(format_warnings(crd.raw, crd.kube))  # A lint rule says more about these.
         report.findings = [finding for finding in report.findings if finding.message not in replaced]
         with limit(valid.document.file):
-            report.findings += _findings(valid, _violations(crd, previous, enabled))
+            report.findings += _findings(valid, _violations(CRDInInput(crd, valid.document.value, previous), enabled))
         previous.append(crd)
 
 
@@ -73,9 +81,10 @@ def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], Violation]]
         yield replace(finding, details=details or {})
 
 
-def _violations(crd: CRD, previous: list[CRD], enabled: frozenset[str]) -> Iterator[tuple[Rule[Any], Violation]]:
+def _violations(target: CRDInInput, enabled: frozenset[str]) -> Iterator[tuple[Rule[Any], Violation]]:
+    crd = target.crd
     yield from _apply(crd_rules.RULES, crd, ROOT, enabled)
-    yield from _apply(crd_rules.PEER_RULES, CRDWithPeers(crd, previous), ROOT, enabled)
+    yield from _apply(crd_rules.INPUT_RULES, target, ROOT, enabled)
     for index, version in enumerate(crd.versions):
         path = (SPEC / "versions").index(index)
         yield from _apply(_VERSION_RULES, version, path, enabled)

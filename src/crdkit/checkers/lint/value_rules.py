@@ -1,4 +1,4 @@
-"""Lint rules for patterns, enums, bounds and defaults that probably do not do what their author intended."""
+"""Lint rules for patterns, enums and defaults that probably do not do what their author intended."""
 
 from __future__ import annotations
 
@@ -26,12 +26,6 @@ _JSON_TYPES: Final[dict[str, tuple[type, ...]]] = {
     "array": (list,),
     "object": (dict,),
 }
-_BOUNDS: Final = (
-    ("minimum", "maximum"),
-    ("minLength", "maxLength"),
-    ("minItems", "maxItems"),
-    ("minProperties", "maxProperties"),
-)
 RULES: Final = Rules[Node]()
 
 
@@ -75,19 +69,6 @@ def ignored_keyword(node: Node) -> Iterator[Violation]:
     for keyword, value in node.schema.items():
         if value is not None and node.effective(keyword) is None:
             yield Violation(node.path / keyword, f"{keyword} is ignored for the type of {node.label}")
-
-
-@RULES.rule("empty-range", why="No value can satisfy both bounds.", fix="Swap or correct the bounds.")
-def empty_range(node: Node) -> Iterator[Violation]:
-    """Report lower and upper bounds that contradict each other."""
-    schema = node.schema
-    for lower, upper in _BOUNDS:
-        low, high = node.effective(lower), node.effective(upper)
-        if low is None or high is None:
-            continue
-        exclusive = lower == "minimum" and (schema.get("exclusiveMinimum") or schema.get("exclusiveMaximum"))
-        if low > high or (exclusive and low == high):
-            yield Violation(node.path / lower, f"no value of {node.label} meets {lower} {low} and {upper} {high}")
 
 
 @RULES.rule(
