@@ -96,7 +96,7 @@ def test_path_is_relative_to_the_root_unless_it_starts_with_a_dot(
 ) -> None:
     monkeypatch.chdir("app")
     (copy := tmp_path / "copy").mkdir()
-    assert git.export([f"old:{path}"], copy) == ({f"old:{path}": copy / expected}, copy / "app")
+    assert git.export([f"old:{path}"], copy) == ({f"old:{path}": copy / expected}, copy / "app", {}, {})
     assert (copy / ".git").exists()
 
 
@@ -138,7 +138,7 @@ def test_the_advice_of_git_about_another_owner_is_shown_and_works(
 
 
 def test_the_reason_of_git_is_shown_without_advice_to_fetch() -> None:
-    write({".git/config": "[", "ok/a.yaml": config_map("a"), "ok/.hidden/a.yaml": config_map("b")})
+    write({".git/config": "!", "ok/a.yaml": config_map("a"), "ok/.hidden/a.yaml": config_map("b")})
     with pytest.raises(NoInput) as raised:
         git.with_paths("old", ["app"])
     reason = "fatal: bad config line 1 in file .git/config"

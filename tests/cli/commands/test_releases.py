@@ -222,25 +222,15 @@ def test_a_release_is_compared_with_its_earlier_values_even_if_it_moves() -> Non
     ("old", "new", "arguments"),
     [
         ({}, {"new/a.yaml": SETTINGS}, ["new"]),
-        ({"a.yaml": "kind: ["}, {"a.yaml": SETTINGS}, ["."]),
         ({"a.yaml": deployment(-1)}, {"a.yaml": deployment()}, ["."]),
         ({"a.yaml": obj("Namespace", "Shop")}, {"a.yaml": obj("Namespace", "shop")}, ["."]),
-        ({"k/kustomization.yaml": {"resources": ["a.yaml"]}}, {"k/a.yaml": SETTINGS}, ["."]),
         (chart(), {"c/ci/a.yaml": "port: 81"}, ["c", "--helm-values", "ci/*.yaml"]),
-        (chart(template='{{ fail "a" }}'), chart(), ["."]),
         (chart(), chart(template='{{ if .Release.IsUpgrade }}{{ fail "no password" }}{{ end }}' + SERVICE), ["."]),
         ({"x/a.yaml": job("a"), "y/a.yaml": job("b")}, {"z/a.yaml": job("c")}, ["."]),
         (
             chart(template=json.dumps(deployment(app="{{ .Values.protocol }}"))),
             {"c/ci/a.yaml": "protocol: a"},
             ["c", "--helm-values", "ci/*.yaml"],
-        ),
-        (
-            chart(
-                template=SERVICE + '{{ include "b" . }}', dependencies=[{"name": "l", "repository": "https://a.test"}]
-            ),
-            chart("c/charts/l", '{{ define "b" }}  type: NodePort{{ end }}'),
-            ["."],
         ),
     ],
 )
@@ -252,6 +242,29 @@ def test_the_base_does_not_fail_a_good_change(
     write(new)
     status, output = run(*arguments, "--against", "HEAD", "--fail-on", "warning", "--fail-on=unchecked")
     assert status == 0, output
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ({"a.yaml": "kind: ["}, {"a.yaml": SETTINGS}),
+        ({"k/kustomization.yaml": {"resources": ["a.yaml"]}}, {"k/a.yaml": SETTINGS}),
+        (chart(template='{{ fail "a" }}'), chart()),
+        (
+            chart(
+                template=SERVICE + '{{ include "b" . }}', dependencies=[{"name": "l", "repository": "https://a.test"}]
+            ),
+            chart("c/charts/l", '{{ define "b" }}  type: NodePort{{ end }}'),
+        ),
+    ],
+)
+def test_a_base_that_cannot_be_rendered_is_unchecked(old: dict[str, object], new: dict[str, object]) -> None:
+    write(old)
+    commit()
+    write(new)
+    status, output = run(".", "--against", "HEAD", "--fail-on", "warning")
+    assert (status, "not compared: " in output, "checked only in part" in output) == (0, True, True)
+    assert run(".", "--against", "HEAD", "--fail-on", "unchecked")[0] == 1
 
 
 def test_the_base_has_its_own_value_files() -> None:

@@ -192,6 +192,8 @@ EXAMPLES = {
 }
 OF_OTHER_COMMANDS = {Reason.INCONCLUSIVE, Reason.NOT_EXERCISED, Reason.NOT_EXPLORED}
 """These are tested with ``versions test`` and ``explore``."""
+OF_REVISIONS = {Reason.NO_SUBMODULE, Reason.NOT_COMPARED}
+"""These are tested with git revisions."""
 
 
 def create(files: dict[str, Any]) -> None:
@@ -240,7 +242,7 @@ def test_release_needs_a_recent_helm(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_every_reason_has_an_example() -> None:
-    assert set(Reason) == {reason for reason, _ in EXAMPLES} | OF_OTHER_COMMANDS | {Reason.NEEDS_HELM}
+    assert set(Reason) == {reason for reason, _ in EXAMPLES} | OF_OTHER_COMMANDS | OF_REVISIONS | {Reason.NEEDS_HELM}
 
 
 def test_every_reason_is_documented() -> None:

@@ -4,18 +4,31 @@ from __future__ import annotations
 
 import os
 import posixpath
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from functools import lru_cache
 from pathlib import Path, PurePosixPath
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.git_repository import LINK_MODE, NOT_FOUND, Entry, GitError, GitRepository
 from crdkit.checkers.manifests.renderers import MARKER_FILES
+from crdkit.checkers.manifests.submodules import Submodules
 
 _MERGE_BASE: Final = "..."
 _FETCH_IT: Final = "if it is a branch or tag, fetch it first"
 _RELEASE_MARKERS: Final = (b"toolkit.fluxcd.io", b"argoproj.io")
+
+
+class Copy(NamedTuple):
+    """The copy of a revision, with the place of each ``REVISION:PATH`` and of the working directory in it."""
+
+    places: dict[str, Path]
+    working_directory: Path
+    missing: dict[PurePosixPath, str]
+    """The submodules that the paths may need and that cannot be read, each with the reason."""
+    missing_if_build_fails: dict[PurePosixPath, str]
+    """The same for submodules that only a kustomization or a chart could refer to, whose build would then fail."""
 
 
 def is_revision_path(source: str) -> bool:
@@ -53,49 +66,72 @@ def with_paths(source: str, paths: Sequence[str], *, is_base: bool = False) -> l
     return [f"{source}:./{Path(files.relative_path(path)).as_posix()}".removesuffix("/.") for path in paths]
 
 
-def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = False) -> tuple[dict[str, Path], Path]:
+def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = False) -> Copy:
     """Write the files that some ``REVISION:PATH`` of one revision need to an empty directory. Raises `NoInput`.
 
-    Returns the place of each and of the working directory in the copy. As in git, PATH is relative to the root of the
-    repository unless it starts with a dot. With ``may_be_new``, a path that only the working tree has is left out.
+    As in git, PATH is relative to the root of the repository unless it starts with a dot. With ``may_be_new``, a path
+    is left out if only the working tree has it, or if it is in a submodule that cannot be read.
     """
     source = locations[0]
-    revision = source.partition(":")[0]
-    if revision != (branch := revision.removesuffix(_MERGE_BASE)):
-        revision = _merge_base(branch) or branch
     repository = _repository()
-    entries = _list_files(repository, revision, source)
-    places = {}
+    own_entries, submodules = _list_files(repository, _tree(repository, source), source)
+    entries = [entry for entry in (*own_entries, *submodules.files) if entry.is_readable]
+    copy = Copy({}, directory / _path_in(repository, ":."), {}, {})
     selected: set[Entry] = set()
     for location in locations:
         wanted = _path_in(repository, location)
+        missing = {path: reason for path, reason in submodules.missing.items() if _overlaps(path, wanted)}
+        copy.missing.update(missing)
         if found := [entry for entry in entries if entry.path.is_relative_to(wanted)]:
-            places[location] = directory / wanted
+            copy.places[location] = directory / wanted
             selected.update(found)
-        elif not (may_be_new and (repository.root / wanted).exists()):
+        elif missing and not may_be_new:
+            path = min(missing)
+            raise NoInput(f"cannot read {location} without the submodule {path}: {missing[path]}")
+        elif not (missing or (may_be_new and (repository.root / wanted).exists())):
             raise NoInput(f"{location} is neither a file nor a path in a git revision")
+
+    def write(chosen: set[Entry]) -> None:
+        repository.write([entry for entry in own_entries if entry in chosen], directory)
+        submodules.write([entry for entry in submodules.files if entry in chosen], directory)
+
     (directory / ".git").mkdir()  # This marks the extent of the checkout.
     try:
-        repository.write([entry for entry in entries if entry in selected], directory)
-        has_marker = any(entry.mode == LINK_MODE or entry.path.name in MARKER_FILES for entry in selected)
-        if has_marker or any(_has_release(directory / entry.path) for entry in selected):  # These refer to other files.
-            repository.write([entry for entry in entries if entry not in selected], directory)
+        write(selected)
+        if any(entry.mode == LINK_MODE for entry in selected) or _has_release(directory, selected):
+            write(set(entries) - selected)
+            copy.missing.update(submodules.missing)
+        elif any(entry.path.name in MARKER_FILES for entry in selected):
+            write(set(entries) - selected)
+            copy.missing_if_build_fails.update(submodules.missing)
     except GitError as error:
         raise NoInput(f"cannot copy {source}: {error}") from error
     except OSError as error:
         raise NoInput(f"cannot copy {source}: {error.strerror}") from error
-    return places, directory / _path_in(repository, ":.")
+    return copy
 
 
-def _has_release(file: Path) -> bool:
-    content = b"" if file.is_symlink() else file.read_bytes()
-    return any(marker in content for marker in _RELEASE_MARKERS)
+def _overlaps(left: PurePosixPath, right: PurePosixPath) -> bool:
+    return left.is_relative_to(right) or right.is_relative_to(left)
+
+
+def _has_release(directory: Path, entries: Iterable[Entry]) -> bool:
+    """Return whether a file that has been copied may have an object of Flux or Argo CD, which refers to other files."""
+    paths = (directory / entry.path for entry in entries)
+    contents = (path.read_bytes() for path in paths if not files.has_link(path))
+    return any(marker in content for content in contents for marker in _RELEASE_MARKERS)
 
 
 def exists(source: str) -> bool:
-    """Return whether a ``REVISION:PATH`` names a file or directory."""
-    location = f"{source.partition(':')[0]}:{_path_in(_repository(), source)}"
-    return bool(_look_up(source, "rev-parse", "--verify", "--quiet", "--end-of-options", location))
+    """Return whether a ``REVISION:PATH`` names a file, which may be in a submodule. Raises `NoInput`."""
+    repository = _repository()
+    return _path_in(repository, source) in _paths(repository.root, _tree(repository, source))
+
+
+@lru_cache(maxsize=2)
+def _paths(root: Path, tree: str) -> frozenset[PurePosixPath]:
+    entries, submodules = _list_files(GitRepository(root), tree, tree)
+    return frozenset(entry.path for entry in (*entries, *submodules.files))
 
 
 def merge_base_warning(revision: str) -> str:
@@ -119,17 +155,28 @@ def _path_in(repository: GitRepository, location: str) -> PurePosixPath:
     return PurePosixPath(posixpath.normpath(path))
 
 
-def _list_files(repository: GitRepository, revision: str, source: str) -> list[Entry]:
-    """Return the readable files and links of a revision. Raises `NoInput` if it is missing or lacks a manifest."""
+def _tree(repository: GitRepository, source: str) -> str:
+    """Return the ID of the tree of the revision in a ``REVISION:PATH``. Raises `NoInput`."""
+    revision = source.partition(":")[0]
+    if revision != (branch := revision.removesuffix(_MERGE_BASE)):
+        revision = _merge_base(branch) or branch
     try:
-        tree = repository.download("rev-parse", "--verify", "--end-of-options", f"{revision}^{{tree}}")
-        entries = [entry for entry in repository.entries(tree.decode().strip()) if not entry.is_submodule]
+        return repository.download("rev-parse", "--verify", "--end-of-options", f"{revision}^{{tree}}").decode().strip()
     except GitError as error:
-        raise NoInput(f"{source} is neither a file nor a path in a git revision ({error})") from error
-    for entry in entries:
-        if not entry.is_readable and entry.path.name.endswith(files.SUFFIXES):
+        raise NoInput(f"{source} does not exist as a path, and git cannot look it up: {error}") from error
+
+
+def _list_files(repository: GitRepository, tree: str, source: str) -> tuple[list[Entry], Submodules]:
+    """Return the entries of a tree, and its submodules. Raises `NoInput` if git fails or a manifest is unreadable."""
+    try:
+        entries = repository.entries(tree)
+        submodules = Submodules(repository.root, entries)
+    except GitError as error:
+        raise NoInput(f"cannot read {source}: {error}") from error
+    for entry in (*entries, *submodules.files):
+        if not (entry.is_readable or entry.is_submodule) and entry.path.name.endswith(files.SUFFIXES):
             raise NoInput(f"cannot read {entry.path} in {source}: missing or too large")
-    return [entry for entry in entries if entry.is_readable]
+    return entries, submodules
 
 
 def _commit(name: str) -> str:

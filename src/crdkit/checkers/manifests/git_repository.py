@@ -26,7 +26,7 @@ _CONFIGURATION_PATHS: Final = ("HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBAL", "
 _VARIABLE: Final = re.compile(r"\$\{?(\w++)")
 NOT_FOUND: Final = 1
 """The exit status of ``rev-parse --verify --quiet`` and ``merge-base`` if there is no such object."""
-_MAX_OUTPUT_BYTES: Final = 128 << 20
+MAX_OUTPUT_BYTES: Final = 128 << 20
 _BATCH_BYTES: Final = 32 << 20
 _MAX_COPY_BYTES: Final = 4 << 30
 _MAX_HEADER_BYTES: Final = 128
@@ -87,7 +87,7 @@ class GitRepository:
             raise GitError(f"cannot read {marker}: {error.strerror}") from error
         return self._start(["-C", str(self.root), *arguments], self._offline)
 
-    def download(self, *arguments: str, stdin: bytes = b"", max_bytes: int = _MAX_OUTPUT_BYTES) -> bytes:
+    def download(self, *arguments: str, stdin: bytes = b"", max_bytes: int = MAX_OUTPUT_BYTES) -> bytes:
         """Return the output of a git command that may fetch, as any read in a partial clone does. Raises `GitError`."""
         # With -C, a credential helper would start in the checkout, where a version manager's file could replace it.
         command = [f"--git-dir={self._git_directory}", *arguments]
@@ -190,7 +190,7 @@ class GitRepository:
         arguments: Sequence[str],
         environment: Mapping[str, str],
         stdin: bytes = b"",
-        max_bytes: int = _MAX_OUTPUT_BYTES,
+        max_bytes: int = MAX_OUTPUT_BYTES,
     ) -> bytes:
         program = processes.which("git")
         if program is None:

@@ -169,18 +169,24 @@ def _load_revision(
     revision = locations[0].partition(":")[0]
     with tempfile.TemporaryDirectory(prefix="crdkit-") as temporary:
         root = files.real(temporary)
-        paths, working_directory = git.export(locations, root, may_be_new=options.is_base)
-        names = _RevisionNames(revision, root, paths)
+        copy = git.export(locations, root, may_be_new=options.is_base)
+        names = _RevisionNames(revision, root, copy.places)
         try:
-            copy = load_files(list(map(str, paths.values())), working_directory)
+            result = names.rename_all(load_files(list(map(str, copy.places.values())), copy.working_directory))
         except NoInput as error:
             message = names.rename(str(error))
             if not options.is_base:
                 raise NoInput(message) from error
-            return Manifests(notes=[(locations[0], f"unreadable, so its objects are new: {message}")])
-    result = names.rename_all(copy)
+            cause = Unchecked(Reason.NOT_COMPARED, "unreadable, so its objects are new", message)
+            result = Manifests(unrendered=[Unrendered(locations[0], locations[0], cause)])
+    missing = copy.missing
+    if result.unrendered or any(isinstance(document, DocumentError) for _, document in result.inputs):
+        missing |= copy.missing_if_build_fails
+    for path, reason in missing.items():
+        cause = Unchecked(Reason.NO_SUBMODULE, "", reason)
+        result.unrendered.insert(0, Unrendered(f"{revision}:{path}", str(path), cause))
     for location in locations:
-        if location not in paths:
+        if location not in copy.places and not copy.missing:
             result.notes.append((location, "not in that revision, so its objects are new"))
     if warning := git.merge_base_warning(revision):
         result.notes.append((locations[0], warning))

@@ -28,6 +28,8 @@ class Reason(enum.Enum):
     INEXACT_CRD = "the CRD may differ", "give the cluster's CRD with an earlier --crds"
     NEEDS_REMOTE = "not downloaded", "use --allow-remote"
     DOWNLOAD_FAILED = "download failed", "check the address and your login"
+    NO_SUBMODULE = "submodule not available", "get its commit, or accept this with a baseline"
+    NOT_COMPARED = "not compared", "correct it, or accept this with a baseline"
     NEEDS_HELM = "Helm is not installed", "install Helm 3.17 or later"
     NEEDS_VALUES = "the chart needs values", "add a ci/*-values.yaml to it, or use --helm-values or --helm-option"
     NEEDS_VARIABLE = "variable without a value", "use --substitute NAME=VALUE"

@@ -16,7 +16,7 @@ from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
-from crdkit.checkers.report.unchecked import Reason
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import live, validator, versions
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.runner import Settings
@@ -48,7 +48,7 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
         report = validator.validate(
             current.inputs, settings, against=_existing_inputs(existing), library=library, progress=progress
         )
-        report.findings += _warnings_about_existing(existing, current)
+        _add_uncompared(report, existing, current, fail_on_unchecked=options.fail_on_unchecked)
         _add_unrendered(report, current)
         report.add_release(kube)
         if not options.fail_on_unchecked:
@@ -96,20 +96,31 @@ def _existing_inputs(existing: Manifests) -> list[Input]:
     return inputs
 
 
-def _warnings_about_existing(existing: Manifests, current: Manifests) -> Iterator[Finding]:
-    """Yield a warning for each part of the earlier state that could not be read or rendered, unless it still cannot."""
+def _add_uncompared(report: Report, existing: Manifests, current: Manifests, *, fail_on_unchecked: bool) -> None:
+    """Count the parts of the earlier state that could not be read as unchecked, and warn about them."""
+    warnings = [(Subject(file, -1), message) for file, message in existing.notes]
+    for subject, cause in _uncompared(existing, current):
+        if not cause.is_expected:
+            report.add_partial(subject, cause)
+        if cause.is_expected or not fail_on_unchecked:
+            warnings.append((subject, str(cause).removeprefix(f"{Reason.NOT_COMPARED.text}: ")))
+    for subject, message in warnings:
+        report.findings.append(
+            Finding(subject, subject.line, Severity.WARNING, "", f"not compared: {message}", can_fail=False)
+        )
+
+
+def _uncompared(existing: Manifests, current: Manifests) -> Iterator[tuple[Subject, Unchecked]]:
+    """Yield each part of the earlier state that could not be read or rendered, unless it still cannot."""
     failing = {_local_path(file) for file, document in current.inputs if isinstance(document, DocumentError)}
     unrendered = {(_local_path(entry.file), entry.cause.reason) for entry in current.unrendered}
-    entries = [(file, 1, f"not compared: {message}") for file, message in existing.notes]
     for file, name, cause, line in existing.unrendered:
         if (_local_path(file), cause.reason) not in unrendered:
-            entries.append((file, line, f"not compared: {name}: {cause}"))
+            yield Subject(file, -1, name, line), cause
     for file, document in existing.inputs:
         is_in_base = file.startswith(tuple(existing.revisions))
         if is_in_base and isinstance(document, DocumentError) and _local_path(file) not in failing:
-            entries.append((file, document.line, f"not compared: {document}"))
-    for file, line, message in entries:
-        yield Finding(Subject(file, -1), line, Severity.WARNING, "", message, can_fail=False)
+            yield Subject(file, -1, "", document.line), Unchecked(Reason.NOT_COMPARED, str(document))
 
 
 def _local_path(file: str) -> str:

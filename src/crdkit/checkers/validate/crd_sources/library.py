@@ -15,6 +15,7 @@ from crdkit.checkers.manifests.documents import Document, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, served_versions
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers import MARKER_FILES
+from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.crd_sources import catalog, crd_cache
 
 CATALOG_HINT: Final = (
@@ -158,7 +159,11 @@ def _collect(location: str, options: ReadOptions) -> list[_Collection]:
     is_revision = git.is_revision_path(location)
     inputs = []
     if is_revision or (options.render and not sources.is_remote(location) and _needs_rendering(location)):
-        found = loading.load([location], replace(options, exclude=(), helm_values=())).distinct()
+        manifests = loading.load([location], replace(options, exclude=(), helm_values=()))
+        for file, _, cause, _ in manifests.unrendered:
+            if cause.reason is Reason.NO_SUBMODULE:
+                options.notices.add(f"CRDs may be missing: {file}: {cause}")
+        found = manifests.distinct()
         inputs = [item for item in found if not isinstance(item.document, Document) or _defines(item)]
     contents = []
     if not is_revision:
