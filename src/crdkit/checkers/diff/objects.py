@@ -80,7 +80,8 @@ def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -
 
     Raises `NoInput` if a source is unreadable or the files contain no such resources to check.
     """
-    crds = [old.load(name) for name in compared_names(old, new) if name in old.documents]
+    names = [name for name in compared_names(old, new) if name in old.documents and not new.may_hide(name, old)]
+    crds = list(map(old.load, names))
     served = {(f"{crd.group}/{version}", crd.kind): crd for crd in crds for version in crd.versions}
     report = ObjectReport()
     for source in object_sources:

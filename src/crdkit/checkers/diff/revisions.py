@@ -18,13 +18,15 @@ from crdkit.checkers.diff.release.crds import diff_crds
 from crdkit.checkers.diff.release.legacy import load_installed, load_stored, pruning_changes
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests import files, git, loading, sources
-from crdkit.checkers.manifests.coverage import RenderedChart
+from crdkit.checkers.manifests.coverage import RENDERING_FAILED, RenderedChart
 from crdkit.checkers.manifests.documents import Document, NoInput, parsed
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.manifests.renderers.helm.rendering import UPGRADE_FAILS
+from crdkit.checkers.report.unchecked import Reason
 
 _MAYBE_REMOVED: Final = "CRD removed, or in a part that is not rendered"
+_MAYBE_ADDED: Final = "CRD added, or not compared, since a part of the old side is not rendered"
 
 
 class Revision:
@@ -32,7 +34,8 @@ class Revision:
 
     ``source`` is the command-line argument to read. If it is just a git revision, the path comes from the ``other``
     argument: in ``crdkit diff main crds/``, ``main`` means ``main:crds/``. Raises `NoInput` if the source is
-    unreadable or malformed. What is missing or malformed in the old revision of a git repository is only a warning.
+    unreadable or malformed. What is missing or malformed in the old revision of a git repository is only a warning,
+    and so is a build that fails.
     """
 
     def __init__(self, source: str, other: str, options: ReadOptions, *, is_old: bool = False) -> None:
@@ -46,7 +49,7 @@ class Revision:
         self._is_old = is_old
         locations = git.with_paths(source, [other], is_base=is_old)
         self._is_base = is_old and git.is_revision_path(locations[0])
-        self.manifests = loading.load(locations, replace(options, is_base=self._is_base))
+        self.manifests = loading.load(locations, replace(options, is_base=self._is_base, tolerates_failed_builds=True))
         self._loaded: dict[str, CRD] = {}
         for item in self.manifests.inputs:
             with self._tolerating(item.file):
@@ -77,6 +80,30 @@ class Revision:
             with self._tolerating(self.documents[name].file):
                 self.load(name)
         return name in self._loaded
+
+    def may_hide(self, name: str, other: Revision) -> bool:
+        """Return whether a CRD that only the other revision has may be in a part of this one that is not rendered.
+
+        The revisions can be in different directories. So the parts are matched by the names of the CRD's file and of
+        its kustomization, chart or submodule.
+        """
+        if name in self.documents:
+            return False
+        if self.manifests.unrendered and not self.manifests.files:
+            return True
+        skipped = self.manifests.skipped
+        failed_files = {_path(file).name for file in skipped if skipped[file].detail == RENDERING_FAILED}
+        directories = {_path(file).parent.name for file in _newly_unrendered(other, self)}
+        unrendered = self.manifests.unrendered
+        submodules = {_path(entry.file).name for entry in unrendered if entry.cause.reason is Reason.NO_SUBMODULE}
+        for copy in other.copies.get(name, []):
+            file = _path(copy.file)
+            overlay = copy.origin.overlay.path
+            if file.name in failed_files or submodules.intersection(file.parts):
+                return True
+            if overlay and not copy.template and Path(overlay).name in directories:
+                return True
+        return False
 
     def copies_in(self, chart: RenderedChart | None, name: str) -> list[Document]:
         """Return the manifests of a CRD in a rendered chart, or for None those outside all of them."""
@@ -115,6 +142,11 @@ class Revision:
         return self._loaded[name]
 
 
+def _path(file: str) -> Path:
+    """Return the relative path of a file, without its revision."""
+    return Path(files.relative_path(file.rpartition(":")[2] or "."))
+
+
 def _without_webhook_address(crd: JsonObject) -> Json:
     """Return the spec of a CRD without the address of its conversion webhook, in which overlays usually differ."""
     spec: Json = crd.get("spec")
@@ -143,24 +175,29 @@ def compared_names(old: Revision, new: Revision) -> list[str]:
 
 def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: bool = False) -> list[Change]:
     """Return the changes to one CRD, which may have been added or removed. Raises `NoInput` if it is invalid."""
+    if new.may_hide(name, old):
+        return [Change(name, None, ROOT, Verdict.REVIEW, _MAYBE_REMOVED)]
     if name not in new.documents:
-        return _chart_changes(old, new, name, is_changed=False) or [_removal(old, new, name)]
+        removal = Change(name, None, ROOT, Verdict.BREAKING, "CRD removed")
+        return _chart_changes(old, new, name, is_changed=False) or [removal]
+    if old.may_hide(name, new):
+        new.load(name)  # An invalid CRD is an error all the same.
+        return [Change(name, None, ROOT, Verdict.REVIEW, _MAYBE_ADDED)]
     changes = _spec_changes(old, new, name, checks_objects=checks_objects)
     return changes + _chart_changes(old, new, name, is_changed=bool(changes))
 
 
-def _removal(old: Revision, new: Revision, name: str) -> Change:
-    directory = old.documents[name].origin.overlay.path
-    unrendered = (Path(files.relative_path(file)) for file in _newly_unrendered(old, new))
-    if directory and any(file.parent == Path(directory) for file in unrendered):
-        return Change(name, None, ROOT, Verdict.REVIEW, _MAYBE_REMOVED)
-    return Change(name, None, ROOT, Verdict.BREAKING, "CRD removed")
+def lost_to_failed_builds(old: Revision, new: Revision) -> list[str]:
+    """Return the names of the old CRDs that cannot be compared because a build of the new revision has failed."""
+    has_failed = any(entry.cause.reason is Reason.NOT_COMPARED for entry in new.manifests.unrendered)
+    return [name for name in compared_names(old, new) if has_failed and new.may_hide(name, old)]
 
 
 def _newly_unrendered(old: Revision, new: Revision) -> set[str]:
     """Return the files of the charts and kustomizations that lack objects for a reason that the old ones did not."""
     known = {entry.cause for entry in old.manifests.unrendered}
     entries = [entry for entry in new.manifests.unrendered if entry.cause not in known]
+    entries = [entry for entry in entries if entry.cause.reason is not Reason.NO_SUBMODULE]
     return {entry.file for entry in entries if entry.cause.detail != UPGRADE_FAILS}
 
 
@@ -188,6 +225,8 @@ def _chart_changes(old: Revision, new: Revision, name: str, *, is_changed: bool)
     for chart in (*new.manifests.charts, None):
         copies = list(filter(chart_directory, new.copies_in(chart, name)))
         previous = _previous_chart(old, new, chart) if chart else None
+        if previous and previous.file not in old.manifests.used and previous.file in _newly_unrendered(new, old):
+            continue  # The old chart has failed to render, so what it has installed is unknown.
         if chart and previous:
             upgrade = ChartUpgrade(name, old.copies_in(previous, name), copies)
             if upgrade.old and not copies and chart.file in _newly_unrendered(old, new):

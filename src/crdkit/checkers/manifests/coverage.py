@@ -12,6 +12,8 @@ from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
+RENDERING_FAILED: Final = "rendering failed"
+"""The detail of the reason for skipping the files of a build that has failed."""
 _ONLY_FOR_OBJECTS: Final = (Reason.NOT_DEPLOYED, Reason.NEEDS_VALUES, Reason.OTHER_FINDING)
 """The reasons that give way to `Reason.NO_OBJECTS` if a file has no object."""
 
@@ -58,7 +60,7 @@ class Coverage:
 
     def fail(self, paths: Iterable[Path]) -> None:
         """Record that the build of some files has failed, which takes the place of other reasons."""
-        self._skipped |= dict.fromkeys(paths, Unchecked(Reason.OTHER_FINDING, "rendering failed"))
+        self._skipped |= dict.fromkeys(paths, Unchecked(Reason.OTHER_FINDING, RENDERING_FAILED))
 
     def mark(self, document: Document, cause: Unchecked) -> None:
         """Record why some of what an object deploys is not checked."""

@@ -69,6 +69,8 @@ class ReadOptions:
     """The CRDs that the cluster has before a chart is installed or upgraded, if they are known."""
     is_base: bool = False
     """Whether this is the state before a change, which may lack the paths and files that the change adds."""
+    tolerates_failed_builds: bool = False
+    """Whether a build that fails counts as unchecked, and not as an error in the input."""
     notices: set[str] = field(default_factory=set, compare=False)
     """Collects what the user must learn about the whole run. The copies of these options share the set."""
 

@@ -11,10 +11,16 @@ from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.diff.objects import check_objects
 from crdkit.checkers.diff.report import findings
 from crdkit.checkers.diff.report.output import DiffReport
-from crdkit.checkers.diff.revisions import Revision, compared_names, diff_revisions, read_revisions
+from crdkit.checkers.diff.revisions import (
+    Revision,
+    compared_names,
+    diff_revisions,
+    lost_to_failed_builds,
+    read_revisions,
+)
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
-from crdkit.checkers.report.formats import Output
+from crdkit.checkers.report.formats import Output, abbreviate
 from crdkit.cli import inputs, options, reporting
 
 
@@ -110,6 +116,9 @@ def diff(
         reporting.write(rendered)
     if output in ("github", "sarif"):
         reporting.warn(report.summary())
+    lost = lost_to_failed_builds(*revisions)
+    if lost and not report.as_report().fails_at(fail_on.severity):
+        reporting.fail(f"not compared, because a build of {new} has failed: {abbreviate(lost)}")
     reporting.exit_for(report.as_report(), fail_on, "the input contains no CRDs")
 
 

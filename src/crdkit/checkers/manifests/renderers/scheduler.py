@@ -185,6 +185,8 @@ class Scheduler:
                 causes.append(outcome)
             elif build.assumption and (_is_unused(build) or not isinstance(outcome, CertainFailure)):
                 causes.append(build.assumption._replace(message=str(outcome)))
+            elif self._tree.options.tolerates_failed_builds:
+                causes.append(Unchecked(Reason.NOT_COMPARED, "", str(outcome)))
             elif build.locate:
                 result.inputs.append(build.locate(outcome))
             else:

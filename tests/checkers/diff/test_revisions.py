@@ -1,0 +1,66 @@
+"""``crdkit diff`` goes on past a build that fails, and does not take its CRDs for removed or added."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.support.checkers.charts import chart
+from tests.support.checkers.repository import commit, project, stream, write
+from tests.support.checkers.widgets import manifest, widget
+from tests.support.cli.commands import crdkit
+from tests.support.programs import needs_helm, needs_kustomize
+
+__all__ = ["project"]
+pytestmark = needs_kustomize
+GADGETS = {"gadgets.yaml": manifest(plural="gadgets")}
+BUILDS = [
+    pytest.param(
+        {"k/kustomization.yaml": {"resources": ["crd.yaml"]}, "k/crd.yaml": manifest()},
+        {"k/kustomization.yaml": {"resources": ["crd.yaml", "gone.yaml"]}},
+        id="kustomize",
+    ),
+    pytest.param(
+        chart(template=stream(manifest())), {"c/templates/broken.yaml": "{{ if }}"}, id="helm", marks=needs_helm
+    ),
+]
+
+
+def test_a_failed_build_without_crds_is_named_and_hides_no_change() -> None:
+    write(GADGETS | {"widgets.yaml": manifest(), "e2e/kustomization.yaml": {"resources": ["gone.yaml"]}})
+    commit()
+    result = crdkit("diff", "old:.", "old:.")
+    assert (result.exit_code, result.stdout) == (0, "2 CRDs compared: no changes\n")
+    assert "old:./e2e/kustomization.yaml: warning: not checked" in result.stderr
+    assert crdkit("diff", "old:.", "old:.", "--fail-on", "unchecked").exit_code == 1
+    write({"widgets.yaml": ""})
+    result = crdkit("diff", "old", ".")
+    assert (result.exit_code, "breaking    CRD removed\n" in result.stdout) == (1, True)
+
+
+@pytest.mark.parametrize(("files", "damage"), BUILDS)
+def test_the_crd_of_a_failed_new_build_is_not_removed(files: dict[str, object], damage: dict[str, object]) -> None:
+    write(GADGETS | files)
+    commit()
+    write(damage | {"../objects.yaml": stream(widget({}), widget({}) | {"kind": "Gadget"})})
+    result = crdkit("diff", "old", ".", "--objects", "../objects.yaml")
+    assert result.stdout.splitlines()[1:] == [
+        "  review      CRD removed, or in a part that is not rendered",
+        (
+            "2 CRDs compared: 0 breaking, 1 review, 0 compatible; 0 of 1 objects affected,"
+            " 1 of other kinds or versions skipped"
+        ),
+    ]
+    assert (result.exit_code, "because a build of . has failed: widgets" in result.stderr) == (2, True)
+
+
+@pytest.mark.parametrize(("files", "damage"), BUILDS)
+def test_the_crd_of_a_failed_old_build_is_not_added(files: dict[str, object], damage: dict[str, object]) -> None:
+    write(GADGETS | files | damage)
+    commit()
+    write(dict.fromkeys(damage, "") | files)
+    result = crdkit("diff", "old", ".")
+    assert result.stdout.splitlines()[1:] == [
+        "  review      CRD added, or not compared, since a part of the old side is not rendered",
+        "2 CRDs compared: 0 breaking, 1 review, 0 compatible",
+    ]
+    assert (result.exit_code, crdkit("diff", "old", ".", "--fail-on", "unchecked").exit_code) == (0, 1)
