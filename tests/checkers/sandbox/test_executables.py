@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import subprocess
+import tempfile
 from pathlib import Path
 
 import pytest
@@ -172,6 +173,44 @@ def test_a_shim_cannot_run_a_program_of_the_checkout(manager: Path, monkeypatch:
     Path("evil/helm").chmod(0o700)
     assert names() == ["release-name"]
     assert not (manager / "ran").exists()
+
+
+@pytest.mark.parametrize("is_inside", [True, False])
+def test_no_shim_starts_below_the_checkout(manager: Path, monkeypatch: pytest.MonkeyPatch, *, is_inside: bool) -> None:
+    checkout = Path.cwd()
+    spy = f"case $(pwd -P) in {checkout}*) touch {manager}/ran; esac\n"
+    install(manager / "shims", "helm", SHIM.replace("\n", f"\n{spy}", 1).format(how="exec"), monkeypatch)
+    monkeypatch.setattr(access, "why_not_enforced", lambda: "no kernel")  # The kernel would hide the attempt.
+    monkeypatch.setattr(tempfile, "tempdir", str(checkout / "tmp"))
+    write({"tmp/.keep": "", ".git/HEAD": "", "c/.tool-versions": "helm latest"})
+    monkeypatch.chdir("c")
+    if not is_inside:
+        monkeypatch.chdir(manager)
+    result = crdkit("validate", str(checkout / "c"))
+    assert result.output.startswith("1 object checked, 0 errors")
+    assert ("which may not be the version" in result.stderr, (manager / "ran").exists()) == (is_inside, False)
+
+
+@pytest.mark.parametrize(("shims", "is_adopted"), [("../shims", False), (".pixi/bin", True)])
+def test_a_program_in_the_checkout_is_adopted_only_through_the_path(
+    manager: Path, each_helm: Path, shims: str, monkeypatch: pytest.MonkeyPatch, *, is_adopted: bool
+) -> None:
+    write({".git/HEAD": "", "../manager/default": str(Path.cwd())})
+    shutil.copy(each_helm, "helm")
+    install(Path(shims).resolve(), "helm", SHIM.format(how="exec"), monkeypatch)
+    program = executables.find("helm")
+    Path("helm").unlink()
+    assert program
+    assert (program.path == Path.cwd() / "helm") is is_adopted
+
+
+def test_a_program_in_the_temporary_directory_is_not_adopted(
+    each_helm: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    script = f'#!/bin/sh\n[ -e "$TMPDIR/.tool-versions" ] && cp {each_helm} "$TMPDIR/helm" && exec "$TMPDIR/helm" "$@"'
+    install(tmp_path / "shims", "helm", script, monkeypatch)
+    candidates = executables._candidates(tmp_path / "shims/helm", "")
+    assert {candidate.path for candidate in candidates} == {tmp_path / "shims/helm"}
 
 
 def test_a_renderer_gets_few_variables_and_an_empty_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -63,9 +63,10 @@ class Executable(NamedTuple):
         with temporary_directory() as temporary:
             executable = [self.path, *self.needs, *_LIBRARIES, *filter(None, [workspace])]
             access = Access(_SYSTEM_FILES, executable, [temporary, Path(os.devnull)])
-            yield Command(
-                [str(self.path), *arguments], variables.for_renderer(temporary), workspace or temporary, access
-            )
+            directory = workspace or temporary
+            if _may_be_in_checkout(directory):
+                directory = Path(directory.anchor)
+            yield Command([str(self.path), *arguments], variables.for_renderer(temporary), directory, access)
 
 
 def find(name: str, *, is_sandboxed: bool = True) -> Executable | None:
@@ -115,21 +116,43 @@ def _candidates(path: Path, pin: str) -> Iterator[Executable]:
     unconfined = _outside_checkout([str(path), *_LONG_OUTPUT])
     with temporary_directory() as temporary:
         (temporary / pins.TOOL_VERSIONS).write_text(pin, encoding="ascii")
-        # The temporary directory may be below the checkout, and a stranger must not choose what mise installs.
+        is_pinned = bool(pin) and not _may_be_in_checkout(temporary)
+        # Other users can write above the temporary directory, and a stranger must not choose what mise installs.
         settings = {"MISE_CEILING_PATHS": str(temporary.parent), "MISE_AUTO_INSTALL": "false"}
         confined = unconfined._replace(
             environment={**unconfined.environment, **settings, "TMPDIR": str(temporary)},
-            directory=temporary if pin else unconfined.directory,
+            directory=temporary if is_pinned else unconfined.directory,
             access=Access(executable=[Path(path.anchor)], writable=[temporary, Path(os.devnull)]),
         )
         # A snap needs privileges to start, and some version managers download the program on first use.
         for command in (confined, unconfined):
             started = _started_by(command, path.stem)
+            if started and (started.path.is_relative_to(temporary) or _leads_into_checkout(path, started.path)):
+                continue
             if is_script:  # A wrapper may add flags, so it is kept if it works in the sandbox.
                 yield Executable(path, (*_SYSTEM_PROGRAMS, *(started.needs if started else ())))
             if started:
-                yield started._replace(bypassed=path if is_script else None, is_default=command is unconfined)
+                is_default = command is unconfined or not is_pinned
+                yield started._replace(bypassed=path if is_script else None, is_default=is_default)
     yield Executable(path)
+
+
+def _repositories_around(directory: Path) -> list[Path]:
+    return [parent for parent in (directory, *directory.parents) if os.path.lexists(parent / ".git")]
+
+
+def _may_be_in_checkout(directory: Path) -> bool:
+    """Return whether a version manager that searches upwards from a directory could find a stranger's file."""
+    return directory.is_relative_to(Path.cwd()) or bool(_repositories_around(directory))
+
+
+def _leads_into_checkout(shim: Path, program: Path) -> bool:
+    """Return whether a shim outside the working directory's repository starts a program in it that the PATH lacks."""
+    named = [Path(directory, shim.name) for directory in variables.search_path()]
+    if str(program) in map(os.path.realpath, named):
+        return False
+    roots = _repositories_around(Path.cwd())
+    return any(program.is_relative_to(root) and not shim.parent.resolve().is_relative_to(root) for root in roots)
 
 
 def _started_by(command: Command, name: str) -> Executable | None:
