@@ -140,14 +140,18 @@ def test_another_index_cannot_borrow_a_login(private: Repository) -> None:
     assert private.logins | other.logins == set()
 
 
-@pytest.mark.parametrize("url", ["http://me:s3cret@{}", "http://s3cret@{}", "http://{}?token=s3cret"])
+@pytest.mark.parametrize(
+    "url", ["http://me:s3cret@{}", "http://s3cret@{}", "http://{}?token=s3cret", "http://{}/s3cret"]
+)
 @pytest.mark.parametrize("missing", ["/index.yaml", "/c-1.0.0.tgz"])
 def test_a_login_in_a_url_is_not_printed(repository: Repository, url: str, missing: str) -> None:
+    repository.content |= {f"/s3cret{path}": content for path, content in repository.content.items()}
     helm("repo", "add", "private", url.format(repository.address))
     del repository.content[missing]
+    del repository.content[f"/s3cret{missing}"]
     depend_on("@private")
     message = outcome(allow_remote=True)
-    assert f"failed to fetch http://{repository.address}{missing} : 404" in message
+    assert f"failed to fetch http://{repository.address} : 404" in message
     assert "s3cret" not in message
 
 

@@ -26,8 +26,8 @@ _EXACT: Final = re.compile(r"v?\d++\.\d++\.\d++(?:[-+][\w.+-]++)?|sha256:\w++")
 _LOOPBACK: Final = re.compile(r"oci://(?:localhost|127\.0\.0\.1|\[::1\])(?::[0-9]++)?/")
 _NO_TLS: Final = re.compile("server gave HTTP response to HTTPS client|does not look like a TLS handshake")
 """How Go reports a server without TLS."""
-_URL: Final = re.compile(r'(?P<scheme>https?://)(?:[^/\s]*@)?(?P<place>[^\s?"]*+)(?:\?[^\s"]*+)?')
-"""A URL, which can have a login before its host or in its query."""
+_URL: Final = re.compile(r'://(?:[^/\s]*@)?(?P<host>[^/\s?"]*+)(?P<path>[^\s?"]*+)(?:\?[^\s"]*+)?')
+"""A URL after its scheme. It can have a login before its host, in its path or in its query."""
 _NO_LOGINS: Final = b'{"auths": {"none.invalid": {}}}'
 """A configuration of Docker's. Without any entry, Helm would ask the system's keychain."""
 _MAX_UPDATE_BYTES: Final = 1 << 20
@@ -70,7 +70,8 @@ def fetch(tree: Tree, reference: Reference) -> Path:
             directory = download.pull(entry)
         except (DocumentError, ProcessError, json.JsonError, OSError) as error:
             # Helm quotes the URLs in the user's configuration, which a stranger's chart can select by "@NAME".
-            message = _URL.sub(r"\g<scheme>\g<place>", str(error))
+            is_named = not reference.repository.startswith(("http://", "https://", "oci://"))
+            message = _URL.sub(r"://\g<host>" if is_named else r"://\g<host>\g<path>", str(error))
             if download.is_absent():
                 raise DocumentError(message, 1) from None
             raise NotChecked(Reason.DOWNLOAD_FAILED, reference.place, message) from None
