@@ -131,6 +131,7 @@ FIELD_CASES = {
             mapping(string(), minProperties=2, maxProperties=1),
             struct(BC, required=["b", "c"], maxProperties=1),
             string(minLength=2**40, maxLength=1),
+            string(minLength=65536, maxLength=16384),
             integer(minimum=1, maximum=2, exclusiveMinimum=True, exclusiveMaximum=True),
             integer(minimum=1, maximum=4, multipleOf=5),
             integer(multipleOf=0),
@@ -148,6 +149,8 @@ FIELD_CASES = {
             number(minimum=1e20, maximum=1e19),  # Both overflow to the smallest int64.
             number(enum=[1], minimum=1, exclusiveMinimum=True),
             string(enum=["a", "c"], pattern="^c"),
+            string(minLength=16384, maxLength=65536),
+            mapping(string(), minProperties=65536, maxProperties=65536),
             string(minLength=2**40, pattern="^b+$", format="byte"),
             struct(BC, required=["b"], minProperties=2, maxProperties=2),
             INT_OR_STRING | {"minimum": 1, "maximum": 0},

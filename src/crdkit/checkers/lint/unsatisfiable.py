@@ -75,7 +75,10 @@ def _may_accept(schema: JsonObject, kube: KubeVersion) -> bool:
         schema = _without(schema, "pattern")
         if schema.get("type") not in ("integer", "number"):
             schema = _without(schema, "format")
-        schema |= {key: min(schema[key], _MAX_SIZE) for key in _SIZES if key in schema}
+        # Large sizes would need large candidates. Smaller ones in the same order contradict each other just as much.
+        large = {key: schema[key] for key in _SIZES if schema.get(key, 0) > _MAX_SIZE}
+        ranking = sorted(large.values())
+        schema |= {key: _MAX_SIZE + 1 + ranking.index(size) for key, size in large.items()}
     if _has_uncertain_multiples(schema):
         only_factor = _without(schema, "minimum", "maximum", "enum", "pattern")
         is_numeric = schema.get("type") in ("integer", "number")
@@ -108,7 +111,7 @@ def _candidates(schema: JsonObject) -> Iterator[Json]:
         yield "a" * schema.get("minLength", 0)
         yield [0] * schema.get("minItems", 0)
         smallest = dict.fromkeys(schema.get("required", ()), 0)
-        names = (str(number) for number in range(_MAX_SIZE) if str(number) not in smallest)
+        names = (str(number) for number in range(schema.get("minProperties", 0)) if str(number) not in smallest)
         while len(smallest) < schema.get("minProperties", 0):
             smallest[next(names)] = 0
         yield smallest
