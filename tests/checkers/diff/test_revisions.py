@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.checkers.report.formats import Output
+from crdkit.checkers.sandbox import processes
 from tests.support.checkers.charts import chart
 from tests.support.checkers.repository import commit, project, stream, write
 from tests.support.checkers.widgets import manifest, widget
@@ -29,8 +31,10 @@ def test_a_failed_build_without_crds_is_named_and_hides_no_change() -> None:
     write(GADGETS | {"widgets.yaml": manifest(), "e2e/kustomization.yaml": {"resources": ["gone.yaml"]}})
     commit()
     result = crdkit("diff", "old:.", "old:.")
-    assert (result.exit_code, result.stdout) == (0, "2 CRDs compared: no changes\n")
-    assert "old:./e2e/kustomization.yaml: warning: not checked" in result.stderr
+    assert (result.exit_code, result.stdout.splitlines()[1:]) == (0, ["2 CRDs compared: no changes; 1 not checked"])
+    for output in Output:
+        result = crdkit("diff", "old:.", "old:.", "--fail-on", "review", "-o", output)
+        assert (output, result.exit_code, "gone.yaml" in result.stdout) == (output, 0, True)
     assert crdkit("diff", "old:.", "old:.", "--fail-on", "unchecked").exit_code == 1
     write({"widgets.yaml": ""})
     result = crdkit("diff", "old", ".")
@@ -43,14 +47,17 @@ def test_the_crd_of_a_failed_new_build_is_not_removed(files: dict[str, object], 
     commit()
     write(damage | {"../objects.yaml": stream(widget({}), widget({}) | {"kind": "Gadget"})})
     result = crdkit("diff", "old", ".", "--objects", "../objects.yaml")
-    assert result.stdout.splitlines()[1:] == [
+    assert result.stdout.splitlines()[1::2] == [
         "  review      CRD removed, or in a part that is not rendered",
         (
             "2 CRDs compared: 0 breaking, 1 review, 0 compatible; 0 of 1 objects affected,"
-            " 1 of other kinds or versions skipped"
+            " 1 of other kinds or versions skipped; 1 not checked"
         ),
     ]
-    assert (result.exit_code, "because a build of . has failed: widgets" in result.stderr) == (2, True)
+    assert (
+        result.exit_code,
+        "because a build of . has failed or a submodule is missing: widgets" in result.stderr,
+    ) == (2, True)
 
 
 @pytest.mark.parametrize(("files", "damage"), BUILDS)
@@ -59,8 +66,17 @@ def test_the_crd_of_a_failed_old_build_is_not_added(files: dict[str, object], da
     commit()
     write(dict.fromkeys(damage, "") | files)
     result = crdkit("diff", "old", ".")
-    assert result.stdout.splitlines()[1:] == [
+    assert result.stdout.splitlines()[1::2] == [
         "  review      CRD added, or not compared, since a part of the old side is not rendered",
-        "2 CRDs compared: 0 breaking, 1 review, 0 compatible",
+        "2 CRDs compared: 0 breaking, 1 review, 0 compatible; 1 not checked",
     ]
     assert (result.exit_code, crdkit("diff", "old", ".", "--fail-on", "unchecked").exit_code) == (0, 1)
+
+
+def test_a_missing_renderer_is_not_tolerated(monkeypatch: pytest.MonkeyPatch) -> None:
+    write(GADGETS | chart(template=stream(manifest())))
+    commit()
+    which = processes.which
+    monkeypatch.setattr(processes, "which", lambda name: None if name == "helm" else which(name))
+    result = crdkit("diff", "old", ".")
+    assert (result.exit_code, "must be rendered with helm, which was not found" in result.stderr) == (2, True)

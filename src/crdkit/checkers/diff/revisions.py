@@ -25,6 +25,8 @@ from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.manifests.renderers.helm.rendering import UPGRADE_FAILS
 from crdkit.checkers.report.unchecked import Reason
 
+FAILURES: Final = (Reason.NOT_COMPARED, Reason.NO_SUBMODULE)
+"""The reasons for a failed build and a missing submodule, past which the comparison goes on."""
 _MAYBE_REMOVED: Final = "CRD removed, or in a part that is not rendered"
 _MAYBE_ADDED: Final = "CRD added, or not compared, since a part of the old side is not rendered"
 
@@ -35,7 +37,7 @@ class Revision:
     ``source`` is the command-line argument to read. If it is just a git revision, the path comes from the ``other``
     argument: in ``crdkit diff main crds/``, ``main`` means ``main:crds/``. Raises `NoInput` if the source is
     unreadable or malformed. What is missing or malformed in the old revision of a git repository is only a warning,
-    and so is a build that fails.
+    and so is a build whose input is rejected.
     """
 
     def __init__(self, source: str, other: str, options: ReadOptions, *, is_old: bool = False) -> None:
@@ -187,9 +189,9 @@ def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: b
     return changes + _chart_changes(old, new, name, is_changed=bool(changes))
 
 
-def lost_to_failed_builds(old: Revision, new: Revision) -> list[str]:
-    """Return the names of the old CRDs that cannot be compared because a build of the new revision has failed."""
-    has_failed = any(entry.cause.reason is Reason.NOT_COMPARED for entry in new.manifests.unrendered)
+def lost_to_failures(old: Revision, new: Revision) -> list[str]:
+    """Return the names of the old CRDs that cannot be compared because of `FAILURES` in the new revision."""
+    has_failed = any(entry.cause.reason in FAILURES for entry in new.manifests.unrendered)
     return [name for name in compared_names(old, new) if has_failed and new.may_hide(name, old)]
 
 

@@ -70,7 +70,7 @@ class ReadOptions:
     is_base: bool = False
     """Whether this is the state before a change, which may lack the paths and files that the change adds."""
     tolerates_failed_builds: bool = False
-    """Whether a build that fails counts as unchecked, and not as an error in the input."""
+    """Whether a build whose input is rejected counts as unchecked, and not as an error."""
     notices: set[str] = field(default_factory=set, compare=False)
     """Collects what the user must learn about the whole run. The copies of these options share the set."""
 

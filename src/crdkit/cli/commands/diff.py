@@ -12,12 +12,14 @@ from crdkit.checkers.diff.objects import check_objects
 from crdkit.checkers.diff.report import findings
 from crdkit.checkers.diff.report.output import DiffReport
 from crdkit.checkers.diff.revisions import (
+    FAILURES,
     Revision,
     compared_names,
     diff_revisions,
-    lost_to_failed_builds,
+    lost_to_failures,
     read_revisions,
 )
+from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.formats import Output, abbreviate
@@ -99,12 +101,7 @@ def diff(
         read += affected.files
     unchecked: list[Finding] = []
     for manifests in read:
-        if fail_on.unchecked:
-            coverage = Report()
-            manifests.add_to(coverage)
-            unchecked += [finding for finding in coverage.findings if finding not in unchecked]
-        else:
-            reporting.warn_about(manifests, includes_patches=False)
+        unchecked += [finding for finding in _unchecked(manifests, fail_on) if finding not in unchecked]
     ignored_fields = values["ignore_field"]
     ignored_versions = values["ignore_version"]
     relevant = [change for change in changes if not findings.is_ignored(change, ignored_fields, ignored_versions)]
@@ -116,9 +113,11 @@ def diff(
         reporting.write(rendered)
     if output in ("github", "sarif"):
         reporting.warn(report.summary())
-    lost = lost_to_failed_builds(*revisions)
+    lost = lost_to_failures(*revisions)
     if lost and not report.as_report().fails_at(fail_on.severity):
-        reporting.fail(f"not compared, because a build of {new} has failed: {abbreviate(lost)}")
+        reporting.fail(
+            f"not compared, because a build of {new} has failed or a submodule is missing: {abbreviate(lost)}"
+        )
     reporting.exit_for(report.as_report(), fail_on, "the input contains no CRDs")
 
 
@@ -131,6 +130,18 @@ def _compare(old: Revision, new: Revision, *, checks_objects: bool) -> list[Chan
                 changes += diff_revisions(old, new, name, checks_objects=checks_objects)
             progress.advance()
     return changes
+
+
+def _unchecked(manifests: Manifests, fail_on: FailOn) -> list[Finding]:
+    """Return the findings about unchecked input that belong in the report, and print warnings about the rest."""
+    if fail_on.unchecked:
+        coverage = Report()
+        manifests.add_to(coverage)
+        return coverage.findings
+    failed = [entry for entry in manifests.unrendered if entry.cause.reason in FAILURES]
+    others = [entry for entry in manifests.unrendered if entry.cause.reason not in FAILURES]
+    reporting.warn_about(replace(manifests, unrendered=others), includes_patches=False)
+    return [replace(finding, can_fail=False) for finding in Manifests(unrendered=failed).warnings]
 
 
 def _apply_baseline(baseline: reporting.BaselineFiles, report: DiffReport) -> DiffReport:

@@ -50,7 +50,7 @@ class DiffReport:
     """The number of places that filters or a baseline left out."""
     fail_on: FailOn = FailOn()
     unchecked: Sequence[Finding] = ()
-    """With ``--fail-on unchecked``, the errors about input that was skipped or not rendered."""
+    """Warnings about failed builds and missing submodules, or with ``--fail-on unchecked`` errors about all gaps."""
 
     @property
     def verdict(self) -> Verdict:

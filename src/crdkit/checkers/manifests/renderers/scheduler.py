@@ -23,6 +23,7 @@ from crdkit.checkers.manifests.renderers.base import (
     deploys_others,
     failure,
 )
+from crdkit.checkers.manifests.renderers.programs import ProgramError
 from crdkit.checkers.manifests.tree import Inventory, Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
@@ -185,7 +186,7 @@ class Scheduler:
                 causes.append(outcome)
             elif build.assumption and (_is_unused(build) or not isinstance(outcome, CertainFailure)):
                 causes.append(build.assumption._replace(message=str(outcome)))
-            elif self._tree.options.tolerates_failed_builds:
+            elif self._tree.options.tolerates_failed_builds and _is_rejection(outcome):
                 causes.append(Unchecked(Reason.NOT_COMPARED, "", str(outcome)))
             elif build.locate:
                 result.inputs.append(build.locate(outcome))
@@ -222,6 +223,11 @@ def _attempt(run: Callable[[], Output]) -> Output | DocumentError | Unchecked:
         return error
     except NotChecked as error:
         return error.record
+
+
+def _is_rejection(error: DocumentError) -> bool:
+    """Return whether a build has failed on its input, and not because a program is missing, crashed or was stopped."""
+    return not isinstance(error, ProgramError) or bool(error.stderr)
 
 
 def _is_unused(build: Build) -> bool:
