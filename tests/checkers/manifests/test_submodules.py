@@ -15,6 +15,7 @@ from crdkit.checkers.manifests import submodules
 from crdkit.checkers.manifests.documents import NoInput
 from tests.support.checkers.crontabs import make_crd
 from tests.support.checkers.repository import commit, config_map, git, load, names, needs_links, obj, unrendered, write
+from tests.support.checkers.widgets import manifest
 from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_kustomize
 
@@ -217,7 +218,7 @@ def test_a_link_in_a_submodule_cannot_leave_the_copy(tmp_path: Path) -> None:
         load("old:lib")
 
 
-@pytest.mark.parametrize("limit", ["_MAX_SUBMODULES", "_MAX_FILES"])
+@pytest.mark.parametrize("limit", ["_MAX_SUBMODULES", "_MAX_FILES", "_MAX_PATH_BYTES"])
 def test_submodules_that_multiply_are_bounded(limit: str, monkeypatch: pytest.MonkeyPatch) -> None:
     commit_id = with_library({"a.yaml": config_map("lib")})
     for _ in range(3):
@@ -227,3 +228,94 @@ def test_submodules_that_multiply_are_bounded(limit: str, monkeypatch: pytest.Mo
     monkeypatch.setattr(submodules, limit, 7)
     with pytest.raises(NoInput, match="it has more than"):
         load(forged(commit_id, "lib"))
+
+
+def follow_advice(text: str) -> None:
+    output_of("-c", "protocol.file.allow=always", *shlex.split(text.split("'")[1])[1:])
+
+
+def test_a_submodule_that_is_not_checked_out_is_unchecked() -> None:
+    repository("../inner", {"a.yaml": config_map("inner")})
+    with_library({"a.yaml": config_map("lib")})
+    git(f"-C ../lib {SUBMODULE} add ../inner inner")
+    repository("../lib", {})
+    git("-C lib pull -q")
+    commit()
+    git("clone -q ../project ../clone")
+    with chdir("../clone"):
+        advice = "run 'git -C . submodule update --init --recursive --checkout -- lib', or use --exclude"
+        assert unrendered(load()) == [f"submodule not available: it is not checked out; {advice}"]
+        assert (unrendered(load("lib")), unrendered(load("app"))) == (unrendered(load()), [])
+        for arguments in ([], ["--against", "old"]):
+            command = ["validate", ".", "--fail-on", "unchecked", *arguments]
+            assert crdkit(*command).exit_code == 1
+            for pattern in ("lib", "lib/", "./lib", "lib/**"):
+                assert crdkit(*command, "--exclude", pattern).exit_code == 0
+        follow_advice(advice)
+        assert (names(), unrendered(load())) == (["inner", "lib", "own"], [])
+        git("-C lib submodule deinit -q inner")
+        (entry,) = load().unrendered
+        assert entry.file == "lib/inner"
+        follow_advice(entry.cause.message)
+        assert names() == ["inner", "lib", "own"]
+
+
+def test_an_empty_directory_is_unchecked_if_git_cannot_list_the_submodules() -> None:
+    with_library({"a.yaml": config_map("lib")})
+    git("submodule deinit -q lib")
+    Path(".git/index").write_text("damaged")
+    assert unrendered(load()) == ["submodule not available: it is empty, and git cannot say whether it is a submodule"]
+
+
+@pytest.mark.parametrize("command", ["checkout -q --detach", "checkout -qb other", "pack-refs --all"])
+def test_a_stale_submodule_gets_a_notice(command: str) -> None:
+    with_library({"a.yaml": config_map("first")})
+    notices: set[str] = set()
+    git(f"-C lib {command}")
+    load(notices=notices)
+    repository("lib", {"a.yaml": config_map("second")})
+    git("-C lib pack-refs --all")
+    load("app", notices=notices)
+    assert notices == set()
+    load("lib/a.yaml", notices=notices)
+    load(notices=notices)
+    (notice,) = notices
+    assert notice.startswith("The submodule lib was read at another commit than the recorded one;")
+    follow_advice(notice)
+    assert names() == ["first", "own"]
+
+
+def test_the_configuration_of_a_checked_out_submodule_is_not_read() -> None:
+    with_library({"a.yaml": config_map("lib"), ".gitmodules": ""})
+    repository("lib", {"b.yaml": ""})
+    Path(".git/modules/lib/config").write_text("[malformed")
+    notices: set[str] = set()
+    assert unrendered(load(notices=notices)) == []
+    assert [notice.partition(" at ")[0] for notice in notices] == ["The submodule lib was read"]
+
+
+def test_diff_fails_if_a_missing_submodule_of_the_new_side_hides_a_crd() -> None:
+    with_library({"crd.yaml": make_crd()})
+    git("submodule deinit -q lib")
+    write({"widgets.yaml": manifest()})
+    git("add widgets.yaml", f"update-index --cacheinfo 160000,{'1' * 40},lib")
+    for new in (".", f"{output_of('write-tree')}:."):
+        result = crdkit("diff", "old:.", new)
+        assert (result.exit_code, "or a submodule is missing: crontabs" in result.stderr) == (2, True)
+
+
+def test_the_advice_for_a_partial_clone_works() -> None:
+    with_library({"a.yaml": config_map("first")})
+    repository("../lib", {"a.yaml": config_map("second")})
+    git("-C lib pull -q", "config uploadpack.allowFilter true", "-C ../lib config uploadpack.allowFilter true")
+    commit()
+    flags = ("--filter=blob:none", "--also-filter-submodules", "--recurse-submodules")
+    output_of("-c", "protocol.file.allow=always", "clone", *flags, Path.cwd().as_uri(), "../clone")
+    with chdir("../clone"):
+        first = output_of("rev-parse", "old~")
+        with pytest.raises(NoInput, match="some of its files are missing; check out that revision once"):
+            load(f"{first}:lib")
+        with pytest.raises(NoInput, match="is missing; run 'git -C lib fetch origin"):
+            load(forged("1" * 40, "lib"))
+        git(f"checkout -q {first}", f"{SUBMODULE} update --init --recursive")
+        assert names(f"{first}:lib") == ["first"]

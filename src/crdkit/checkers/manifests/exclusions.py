@@ -75,7 +75,7 @@ def _matcher(patterns: Iterable[str], base: Path, current: Path) -> Callable[[Pa
         if path == base:
             return False
         name = _relative(path, base)
-        if path.is_dir():
+        if os.path.isdir(path):  # noqa: PTH112 (tolerates long names)
             name += "/"
         return spec.match_file(name)
 

@@ -114,7 +114,8 @@ class Listing:
         """The skipped files and directories whose names start with a dot."""
         self.scopes: dict[Path, Scope] = {}
         self._exclusions = exclusions
-        self._visited: set[Path] = set()
+        self.directories: dict[Path, Scope] = {}
+        """The directories that were listed, by `real`."""
         self._links: list[tuple[str, Scope]] = []
         for path in paths:
             self._add_path(path)
@@ -152,9 +153,9 @@ class Listing:
             raise NoInput(f"the path {path} does not exist")
 
     def _add_directory(self, directory: str, scope: Scope) -> None:
-        if real(directory) in self._visited:
+        if real(directory) in self.directories:
             return
-        self._visited.add(real(directory))
+        self.directories[real(directory)] = scope
         try:
             entries = sorted(Path(directory).iterdir(), key=_sort_key)
         except OSError as error:

@@ -13,7 +13,7 @@ from pathlib import Path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.checkers.manifests import crossplane, files, git, sources, variables
+from crdkit.checkers.manifests import crossplane, files, git, sources, submodules, variables
 from crdkit.checkers.manifests.coverage import RenderedChart, Unrendered
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import ObjectKey, object_key
@@ -141,6 +141,9 @@ def _render(tree: Tree) -> Manifests:
         inputs = variables.substitute_all(inputs, tree.options.variables)
     used, skipped = tree.coverage.account(tree.listing, partial(plain.has_objects, tree))
     unrendered = tree.coverage.unrendered + other_tools.unrendered(inputs, were_followed=tree.options.render)
+    if tree.working_directory == files.real("."):  # The copy of a revision has no index.
+        for path, advice in submodules.not_checked_out(tree.listing, tree.coverage.used, tree.options.notices).items():
+            unrendered.append(Unrendered(tree.name(path), tree.name(path), Unchecked(Reason.NO_SUBMODULE, "", advice)))
     skipped |= scheduler.excluded
     unrendered = list(dict.fromkeys(unrendered))
     return Manifests(
@@ -171,6 +174,8 @@ def _load_revision(
         root = files.real(temporary)
         copy = git.export(locations, root, may_be_new=options.is_base)
         names = _RevisionNames(revision, root, copy.places)
+        exclusions = options.exclusions._replace(working_directory=copy.working_directory)
+        matchers = [exclusions.matcher(place, root) for place in copy.places.values()]
         try:
             result = names.rename_all(load_files(list(map(str, copy.places.values())), copy.working_directory))
         except NoInput as error:
@@ -183,6 +188,8 @@ def _load_revision(
     if result.unrendered or any(isinstance(document, DocumentError) for _, document in result.inputs):
         missing |= copy.missing_if_build_fails
     for path, reason in missing.items():
+        if any(is_excluded(root / path / "*") for is_excluded in matchers):
+            continue
         cause = Unchecked(Reason.NO_SUBMODULE, "", reason)
         result.unrendered.insert(0, Unrendered(f"{revision}:{path}", str(path), cause))
     for location in locations:

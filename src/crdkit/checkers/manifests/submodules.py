@@ -3,6 +3,8 @@
 A revision is untrusted, and so are its ``.gitmodules`` and any repository that lies in the checkout. So neither that
 file nor the configuration of a submodule is read. Git runs on the checkout's own repository, without a network, and is
 only given the object directories of the submodules. The ID of a commit is enough to find it in those.
+
+The submodules of the working tree are read as ordinary files. `not_checked_out` finds those that are absent or stale.
 """
 
 from __future__ import annotations
@@ -10,7 +12,8 @@ from __future__ import annotations
 import os
 import re
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
+from contextlib import suppress
 from pathlib import Path, PurePosixPath
 from typing import Final
 
@@ -19,9 +22,13 @@ from crdkit.checkers.manifests.git_repository import MAX_OUTPUT_BYTES, NOT_FOUND
 
 _MAX_SUBMODULES: Final = 1000
 _MAX_FILES: Final = 1_000_000
-_MAX_GIT_FILE_BYTES: Final = 4096
+_MAX_PATH_BYTES: Final = 64 << 20
+_MAX_GIT_FILE_BYTES: Final = 4 << 20
 _UPDATE: Final = "'git submodule update --init --recursive'"
 _CHECK_OUT: Final = f"check out that revision once, and run {_UPDATE} there"
+_INCOMPLETE: Final = f"some of its files are missing; {_CHECK_OUT}"
+_NOT_FETCHED: Final = "from promisor remote"
+"""Is in the error with which git ends if an object is missing, and the checkout is a partial clone."""
 
 
 class Submodules(GitRepository):
@@ -41,8 +48,13 @@ class Submodules(GitRepository):
             common_directory = self.root / os.fsdecode(self.run("rev-parse", "--git-common-dir")).removesuffix("\n")
             for directory in {Path(self._git_directory), files.real(common_directory)}:  # They differ in a worktree.
                 self._object_directories += _object_directories(files.real(directory / "modules"))
+        path_bytes = 0
         for submodule in submodules:  # The list grows meanwhile.
-            for entry in self._list(submodule):
+            listed = self._list(submodule)
+            path_bytes += len(listed) * len(bytes(submodule.path)) + sum(len(bytes(entry.path)) for entry in listed)
+            if path_bytes > _MAX_PATH_BYTES:
+                raise GitError(f"it has more than {_MAX_PATH_BYTES} bytes in the paths of its submodules' files")
+            for entry in listed:
                 found = submodules if entry.is_submodule else self.files
                 found.append(entry._replace(path=submodule.path / entry.path))
             if len(submodules) > _MAX_SUBMODULES or len(self.files) > _MAX_FILES:
@@ -68,10 +80,10 @@ class Submodules(GitRepository):
                 return []
             entries = self.entries(submodule.object_id)
         except GitError as error:
-            self.missing[submodule.path] = str(error)
+            self.missing[submodule.path] = _INCOMPLETE if _NOT_FETCHED in str(error) else str(error)
             return []
         if any(entry.size is None and not entry.is_submodule for entry in entries):
-            self.missing[submodule.path] = f"some of its files are missing; {_CHECK_OUT}"
+            self.missing[submodule.path] = _INCOMPLETE
             return []
         return entries
 
@@ -79,7 +91,7 @@ class Submodules(GitRepository):
         try:
             return bool(self._object_directories and self.download("rev-parse", "--verify", "-q", f"{object_id}^0"))
         except GitError as error:
-            if error.status != NOT_FOUND:
+            if error.status != NOT_FOUND and _NOT_FETCHED not in str(error):
                 raise
             return False
 
@@ -103,17 +115,97 @@ class Submodules(GitRepository):
         directory = self.root / submodule.path
         if not self._is_plain_directory(directory):
             return _CHECK_OUT
-        repository = directory / ".git"
-        if not os.path.lexists(repository):
+        if not os.path.lexists(directory / ".git"):
             return f"run {_UPDATE}"
-        if files.is_file(repository) and not repository.is_symlink():
-            with repository.open("rb") as stream:
-                content = os.fsdecode(stream.read(_MAX_GIT_FILE_BYTES).replace(b"\0", b"?"))
-            repository = directory / content.removeprefix("gitdir: ").strip()
-        if files.real(repository / "objects") not in self._object_directories:
+        if files.real(_git_directory_of(directory) / "objects") not in self._object_directories:
             return "its .git is broken, or refers to a repository outside the checkout, which is not read"
         name = shlex.quote(files.relative_path(str(directory)))
         return f"run 'git -C {name} fetch origin {submodule.object_id}'"
+
+
+class _WorkingTree(GitRepository):
+    """The submodules in the index of the repository in ``root``. Git never runs on their own repositories."""
+
+    def _recorded(self, directory: Path) -> dict[Path, str]:
+        """Return the commit that the root or a submodule records for each of its submodules. Raises `GitError`."""
+        if not files.is_file(directory / ".gitmodules"):
+            return {}
+        environment = self._offline | {"GIT_INDEX_FILE": str(_git_directory_of(directory) / "index")}
+        output = self._start([f"--git-dir={self._git_directory}", "ls-files", "--stage", "-z"], environment)
+        found = re.findall(r"(?:^|\0)160000 (\w++) \d\t([^\0]++)", os.fsdecode(output))
+        return {directory / name: object_id for object_id, name in found}
+
+    def empty_submodules(self, listing: files.Listing, used: Collection[Path], notices: set[str]) -> dict[Path, str]:
+        """Return the listed submodules that are not checked out, each with advice. Raises `GitError`.
+
+        A notice is added for each submodule that was listed or ``used``, and is not at its recorded commit.
+        """
+        read = {parent for path in (*listing.directories, *used) for parent in (path, *path.parents)}
+        empty = {}
+        parents = [self.root]
+        for parent in parents:  # The list grows meanwhile.
+            for directory, object_id in self._recorded(parent).items():
+                if directory not in read:
+                    continue
+                command = ["git", "-C", files.relative_path(str(parent)), "submodule", "update", "--init"]
+                command += ["--recursive", "--checkout", "--", directory.relative_to(parent).as_posix()]
+                if _is_empty(directory, listing):
+                    empty[directory] = f"it is not checked out; run '{shlex.join(command)}', or use --exclude"
+                elif os.path.lexists(directory / ".git"):
+                    parents.append(directory)
+                    if _head(_git_directory_of(directory)) not in (object_id, ""):
+                        notices.add(
+                            f"The submodule {files.relative_path(str(directory))} was read at another commit than the"
+                            f" recorded one; to check that one, run '{shlex.join(command)}'"
+                        )
+        return empty
+
+
+def not_checked_out(listing: files.Listing, used: Collection[Path], notices: set[str]) -> dict[Path, str]:
+    """Return the empty submodules of the working tree that were listed, with advice. Stale ones get ``notices``."""
+    checkouts = {scope.checkout for scope in (*listing.directories.values(), *listing.scopes.values())}
+    if checkouts:
+        checkouts.add(files.Checkout.around("."))  # A named path may be inside one of its submodules.
+    empty: dict[Path, str] = {}
+    for root in sorted(files.real(checkout.root) for checkout in checkouts if checkout.is_repository):
+        if not files.is_file(root / ".gitmodules"):
+            continue
+        try:
+            empty |= _WorkingTree(root).empty_submodules(listing, used, notices)
+        except GitError as error:
+            notices.add(f"The submodules of {root} are unknown: {error}")
+            suspects = [path for path in listing.directories if path.is_relative_to(root) and _is_empty(path, listing)]
+            empty |= dict.fromkeys(suspects, "it is empty, and git cannot say whether it is a submodule")
+    return empty
+
+
+def _is_empty(directory: Path, listing: files.Listing) -> bool:
+    """Return whether a directory was listed and is empty, unless all that it could contain is excluded."""
+    scope = listing.directories.get(directory)
+    return scope is not None and not any(directory.iterdir()) and not scope.is_excluded(directory / "*")
+
+
+def _read(file: Path) -> str:
+    """Return the start of one of git's own files, or "" if it is not a readable regular file."""
+    if files.is_file(file) and not file.is_symlink():
+        with suppress(OSError), file.open("rb") as stream:
+            return os.fsdecode(stream.read(_MAX_GIT_FILE_BYTES).replace(b"\0", b"?")).strip()
+    return ""
+
+
+def _git_directory_of(directory: Path) -> Path:
+    """Return the ``.git`` of a working tree, or the directory that this names if it is a file."""
+    return directory / (_read(directory / ".git").removeprefix("gitdir: ") or ".git")
+
+
+def _head(git_directory: Path) -> str:
+    """Return the ID of the commit that is checked out, or "" if it is unknown. Git would read the configuration."""
+    head = _read(git_directory / "HEAD")
+    if not head.startswith("ref: "):
+        return head
+    branch = head.removeprefix("ref: ")
+    packed = re.search(rf"^(\w++) {re.escape(branch)}$", _read(git_directory / "packed-refs"), re.MULTILINE)
+    return _read(git_directory / branch) or (packed[1] if packed else "")
 
 
 def _object_directories(directory: Path) -> Iterator[Path]:
