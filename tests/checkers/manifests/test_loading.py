@@ -118,7 +118,7 @@ def test_revision_has_the_names_of_git_and_the_overlays_of_the_working_tree(monk
 
 @pytest.mark.parametrize(
     ("path", "message"),
-    [("gone", "gone does not exist"), ("old:gone", "neither a file nor"), ("new:.", "neither a file nor")],
+    [("gone", "gone does not exist"), ("old:gone", "neither a file nor"), ("new:.", "git cannot look it up")],
 )
 def test_missing_source_is_rejected(path: str, message: str) -> None:
     write({"a.yaml": config_map("a")})
