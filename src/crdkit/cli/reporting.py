@@ -31,6 +31,8 @@ if TYPE_CHECKING:
 PROGRESS_DELAY_SECONDS: Final = 1.0
 """How long a command runs before its progress bar appears."""
 _REFRESH_SECONDS: Final = 0.1
+LOG_SECONDS: Final = 15.0
+"""The time between two lines of progress in a log."""
 EXIT_CANNOT_RUN: Final = 2
 _UNCHECKED: Final = "unchecked"
 
@@ -82,11 +84,16 @@ def within_limits(subject: str) -> Iterator[None]:
 
 
 class ProgressBar(Progress):
-    """A progress bar that appears after a delay, and only if standard error is a terminal."""
+    """A progress bar that appears after a delay, if standard error is a terminal.
 
-    def __init__(self) -> None:
+    Otherwise, and only with ``in_log``, a line is printed from time to time.
+    """
+
+    def __init__(self, *, in_log: bool = False) -> None:
         self._is_terminal = sys.stderr.isatty()
-        self._next_refresh = time.monotonic() + PROGRESS_DELAY_SECONDS
+        self._is_shown = self._is_terminal or in_log
+        self._started = time.monotonic()
+        self._next_refresh = self._started + (PROGRESS_DELAY_SECONDS if self._is_terminal else LOG_SECONDS)
         self._description, self._done, self._total = "", 0, 0
         self._bar: Bar | None = None
 
@@ -95,11 +102,17 @@ class ProgressBar(Progress):
         self._description, self._done, self._total = description, 0, total
 
     @override
-    def advance(self) -> None:
-        self._done += 1
-        if not self._is_terminal or time.monotonic() < self._next_refresh:
+    def advance(self, steps: int = 1) -> None:
+        self._done += steps
+        now = time.monotonic()
+        if not self._is_shown or now < self._next_refresh:
             return
-        self._next_refresh = time.monotonic() + _REFRESH_SECONDS
+        if not self._is_terminal:
+            self._next_refresh = now + LOG_SECONDS
+            count = f"{self._done} of {self._total}" if self._total else self._done
+            warn(f"crdkit: {self._description}: {count} after {now - self._started:.0f} s")
+            return
+        self._next_refresh = now + _REFRESH_SECONDS
         bar = self._bar or self._show()
         bar.update(self._task, description=self._description, completed=self._done, total=self._total or None)
         bar.refresh()
@@ -120,9 +133,9 @@ class ProgressBar(Progress):
             self._bar.stop()
 
 
-def progress() -> closing[ProgressBar]:
-    """Provide a progress bar for the duration of a ``with`` block."""
-    return closing(ProgressBar())
+def progress(*, in_log: bool = False) -> closing[ProgressBar]:
+    """Provide a `ProgressBar` for the duration of a ``with`` block."""
+    return closing(ProgressBar(in_log=in_log))
 
 
 def warn_about(manifests: Manifests, *, includes_patches: bool = True) -> None:

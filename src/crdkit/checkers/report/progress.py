@@ -11,8 +11,8 @@ class Progress:
     def begin(self, description: str, total: int = 0) -> None:
         """Start a new phase of ``total`` steps; 0 means that the number is unknown."""
 
-    def advance(self) -> None:
-        """Count one completed step."""
+    def advance(self, steps: int = 1) -> None:
+        """Count completed steps. With 0, a long step shows that it is still running."""
 
 
 NO_PROGRESS: Final = Progress()

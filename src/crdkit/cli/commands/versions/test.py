@@ -63,7 +63,7 @@ def test(
     Exits with 1 if a finding reaches the --fail-on severity, 2 if nothing could be tested, and otherwise 0.
     """
     results = Results()
-    with reporting.progress() as progress:
+    with reporting.progress(in_log=True) as progress:
         manifests = inputs.load(paths, replace(reading, fail_on_unchecked=fail_on.unchecked), progress)
         settings = Settings(allow_remote=reading.allow_remote, **values)
         limits.run_interruptibly(results.test(manifests.distinct(), settings, progress))
