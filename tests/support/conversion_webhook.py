@@ -19,6 +19,13 @@ from crdkit.apiserver.http import certificates
 Function = Callable[[Any, str], Any]
 
 
+class Panic(BaseException):
+    """Makes the webhook respond with the HTTP ``status``, or close the connection if that is None."""
+
+    def __init__(self, status: int | None) -> None:
+        self.status = status
+
+
 def _review(function: Function, review: dict[str, Any]) -> dict[str, Any]:
     request = review["request"]
     response = {"uid": request["uid"], "result": {"status": "Success"}}
@@ -48,7 +55,13 @@ def conversion_webhook(function: Function) -> Iterator[dict[str, Any]]:
 
         def do_POST(self) -> None:
             review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-            body = json.dumps(_review(function, review)).encode()
+            try:
+                body = json.dumps(_review(function, review)).encode()
+            except Panic as panic:
+                self.close_connection = True
+                if panic.status:
+                    self.send_error(panic.status)
+                return
             self.send_response(200)
             self.send_header("Content-Type", "application/json")
             self.send_header("Content-Length", str(len(body)))

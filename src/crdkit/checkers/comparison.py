@@ -131,6 +131,8 @@ def _compare_field(pair: Difference) -> Iterator[Difference]:
     """Compare a field of an object that is present, where an absent value stands for the default."""
     default = pair.schema.default
     is_defaulted = pair.after in (ABSENT, default) and not isinstance(pair.after, dict)
+    if pair.after is None and not pair.schema.nullable:  # The server replaces such a null with the default.
+        is_defaulted = True
     if default is ABSENT or pair.before is ABSENT or not is_defaulted:
         yield from _compare(pair)
     elif not means_the_same(pair.before, default, pair.schema):

@@ -10,10 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from crdkit.cli import reporting
 from tests.support.checkers.conversions import BROKEN, LOGIN, QUESTIONABLE, SIZE, WEBHOOK, ZONED, by_spec, crd_with
 from tests.support.checkers.widgets import PRESERVE, integer, manifest, struct, version, widget
 from tests.support.cli.diff import run, write
-from tests.support.conversion_webhook import conversion_webhook
+from tests.support.conversion_webhook import Panic, conversion_webhook
 
 parse_duration = QUESTIONABLE["parses a duration"].function
 clamp = BROKEN["clamps a number"].function
@@ -99,8 +100,8 @@ def test_one_cause_in_two_crds_is_one_finding_and_one_entry():
     write("other.json", crd_with(LOSSY, SIZE, plural="gadgets"))
     (finding,) = json.loads(run("versions test lossy.json other.json -o json").stdout)["findings"]
     assert finding["also"] == [
-        "spec.tls.user",
         "gadgets.example.com spec.tls.host",
+        "spec.tls.user",
         "gadgets.example.com spec.tls.user",
     ]
     assert "1 suppressed" in run("versions test lossy.json other.json --write-baseline known.json").stderr
@@ -208,6 +209,34 @@ def test_a_real_webhook_is_called():
         result = run_process("crd.json")
     assert "status: the conversion v1 -> v2 fails if this field is absent" in result.stdout
     assert "Kind=Widget failed: KeyError('status')" in result.stdout
+
+
+@pytest.mark.parametrize(
+    ("status", "remark"),
+    [(None, "closed the connection without a response"), (500, "responded with status 500"), (400, "")],
+)
+def test_a_crash_of_a_webhook_is_named(status, remark):
+    def panic_without_size(spec):
+        if "size" not in spec:
+            raise Panic(status)
+
+    with conversion_webhook(by_spec(panic_without_size)) as conversion:
+        write("hook.json", crd_with(SIZE, SIZE, conversion=conversion))
+        finding = json.loads(run("versions test hook.json --allow-remote -o json").stdout)["findings"][0]
+    assert (finding["field"], finding["message"].startswith("crash: ")) == ("spec.size", bool(remark))
+    assert remark in finding["result"]
+
+
+def test_a_long_run_shows_its_progress_in_a_log(monkeypatch):
+    assert "Testing conversions" not in run("versions test good.json").stderr
+    monkeypatch.setattr(reporting, "LOG_SECONDS", 0)
+    assert "crdkit: Testing conversions: 1 of " in run("versions test good.json").stderr
+
+
+def test_the_same_steps_are_printed_once():
+    write("two.json", crd_with(struct({"a": ZONED, "b": ZONED}), struct({"a": SIZE, "b": SIZE})))
+    output = run("versions test two.json").stdout
+    assert (output.count("example: "), output.count("steps: ")) == (2, 1)
 
 
 def test_a_webhook_that_does_not_listen_is_no_finding():

@@ -371,6 +371,9 @@ _RETRY = {"limit": 3, "jitter": False, "policy": "Always"}
 
 QUESTIONABLE = {
     "adds a value": Case((SIZE, SIZE), by_spec(lambda spec: spec.setdefault("size", 3)), "value-added", "spec.size"),
+    "converts one of two fields": Case(
+        (LOGIN, LOGIN), by_spec(lambda spec: "host" in spec and spec.pop("user", 0)), "invalid-union", "spec.user"
+    ),
     "moves a value": Case((_DEPRECATED_TIMEOUT, _TIMEOUTS), by_spec(move_timeout), "value-moved", "spec.timeout"),
     "drops a deprecated field": Case(
         (struct({"size": integer(), "zone": string(description="The zone.\n\nDeprecated: It has no effect.")}), SIZE),

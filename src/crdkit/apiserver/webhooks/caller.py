@@ -18,6 +18,14 @@ class ConnectFailed(CallFailed):
     """No connection to a webhook could be made, so the failure does not depend on the request."""
 
 
+class ErrorResponse(CallFailed):
+    """A webhook has responded with the unsuccessful HTTP status ``code``."""
+
+    def __init__(self, message: str, code: int) -> None:
+        super().__init__(message)
+        self.code = code
+
+
 class ServiceNotFound(CallFailed):
     """A webhook's Service does not exist."""
 

@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.offload import run_in_thread_if
 from crdkit.apimachinery.meta.types import Json
-from crdkit.apiserver.webhooks.caller import JSON, Caller, CallFailed, WebhookResponse
+from crdkit.apiserver.webhooks.caller import JSON, Caller, CallFailed, ErrorResponse, WebhookResponse
 from crdkit.apiserver.webhooks.client_config import ClientConfig
 from crdkit.apiserver.webhooks.documents import DocumentError, decode_document, is_large_document
 
@@ -32,7 +32,7 @@ async def call_webhook(caller: Caller, config: ClientConfig, body: bytes, *, tim
     response = await caller.post(config, body, timeout_seconds=timeout_seconds)
     if not 200 <= response.status <= 206:
         message = await run_in_thread_if(is_large_document(response.body), _status_message, response.body)
-        raise CallFailed(_generic_message(response) if message is None else message)
+        raise ErrorResponse(_generic_message(response) if message is None else message, response.status)
     if not response.body:
         raise CallFailed(
             f"0-length response with status code: {response.status} and content type: {response.content_type or JSON}"

@@ -156,11 +156,21 @@ def _format_finding(finding: Finding) -> str:
 
 
 def _text(report: Report) -> str:
-    """Format a report as text, one finding per line. A lint rule's "why" and "fix" are printed only the first time."""
-    lines, explained = [], set[str]()
+    """Format a report as text. A rule's "why" and "fix" are printed only the first time, and so are equal "steps"."""
+    lines = []
+    explained: set[str] = set()
+    shown_steps = []
     for finding in report.grouped():
-        lines.append(_format_finding(replace(finding, why="", fix="") if finding.rule in explained else finding))
+        shortened = finding
+        if finding.rule in explained:
+            shortened = replace(shortened, why="", fix="")
         explained.add(finding.rule)
+        details = dict(finding.details)
+        if "steps" in details and details["steps"] in shown_steps:
+            del details["steps"]
+        elif "steps" in details:
+            shown_steps.append(details["steps"])
+        lines.append(_format_finding(replace(shortened, details=details)))
     return "\n".join(lines)
 
 

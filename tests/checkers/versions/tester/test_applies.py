@@ -12,7 +12,7 @@ def test_the_proof_applies_a_smallest_object_and_then_leaves_out_the_field():
     schema = struct({"size": integer(default=1), "host": string(), "note": string()}, required=["host"])
     finding = first(Case((schema, schema), by_spec(lambda spec: spec["size"])).check(), "apply-fails")
     assert finding.example["spec"].keys() == {"size", "host"}
-    assert finding.message.startswith("the conversion fails without this field, which breaks server-side apply in v1")
+    assert finding.message.startswith("crash: the conversion fails without this field, which breaks server-side")
     assert "KeyError: 'size'" in finding.result
     assert list(map(str, finding.steps)) == [
         "create the object in v2 (the example, converted)",

@@ -15,4 +15,4 @@ def test_another_field_is_named_with_what_differs_from_the_first():
         replace(finding, field="spec.d", rule="value-changed"),
     ]
     (merged,) = one_per_cause([finding, *others])
-    assert merged.also == ("spec.a", "v2 spec.b", "gadgets.example.com spec.c", "spec.d [value-changed]")
+    assert merged.also == ("gadgets.example.com spec.c", "spec.a", "v2 spec.b", "spec.d [value-changed]")

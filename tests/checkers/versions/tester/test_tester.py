@@ -60,6 +60,22 @@ def test_a_section_that_the_conversion_always_adds_is_not_a_reverted_edit():
     assert Case((limits, limits), convert).check().errors == []
 
 
+def test_a_pattern_for_names_in_one_version_is_a_stricter_schema():
+    named = struct({"metadata": struct({"name": string(pattern="^main$")})})
+    crd = crdkit.load(manifest(version(name="v1", root=named), version(name="v2", root=struct({}))))
+    assert found(crdkit.check_conversion(crd)) == {("stricter-schema", "metadata.name")}
+
+
+def test_a_null_in_place_of_the_default_is_no_loss():
+    def omit_default(spec):
+        if spec.get("zone") == "west":
+            del spec["zone"]
+
+    zoned = struct({"zone": string(default="west")})
+    case = Case((zoned, struct({"zone": string()})), by_spec(omit_default, lambda spec: spec.setdefault("zone", None)))
+    assert ("value-lost", "v1") not in {(finding.rule, finding.version) for finding in case.check().findings}
+
+
 def test_values_with_the_same_meaning_are_counted():
     equivalent = CORRECT["normalizes"].check().equivalent
     assert {"v1 spec.memory", "v1 spec.timeout", "v1 spec.started", "v1 spec.ports", "v1 spec.labels"} <= {*equivalent}
@@ -160,9 +176,9 @@ def test_an_object_of_the_user_supplies_a_value_and_does_not_replace_the_generat
 
 def test_a_value_of_the_user_opens_a_branch_of_the_conversion():
     schema = struct({"type": string(), "git": LOGIN})
-    case = Case((schema, schema), by_spec(lambda spec: spec["git"] if spec.get("type") == "Git" else None))
+    case = Case((schema, schema), by_spec(lambda spec: spec["git"] if spec.get("type") == "Code" else None))
     assert case.check().findings == []
-    assert found(case.check(objects=[widget({"type": "Git", "git": {}})])) == {("conversion-fails", "spec.git")}
+    assert found(case.check(objects=[widget({"type": "Code", "git": {}})])) == {("conversion-fails", "spec.git")}
 
 
 def test_a_failure_with_a_value_of_the_user_is_an_error():
@@ -216,9 +232,9 @@ def test_one_cause_is_one_group():
     for finding in Case((old, new), None).check().findings:
         groups.setdefault(finding.cause, set()).add(finding.field)
     assert sorted(map(sorted, groups.values())) == [
-        ["spec.owner.uid", "spec.peers[*].uid"],
-        ["spec.tls.host", "spec.tls.user"],
-        ["spec.zone"],
+        ["spec.owner.uid"],
+        ["spec.peers[*].uid"],
+        ["spec.tls.host", "spec.tls.user", "spec.zone"],
     ]
 
 

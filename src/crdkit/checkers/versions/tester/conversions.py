@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
+from http import HTTPStatus
 from typing import Final
 
 from crdkit.apimachinery.meta.errors import ConversionFailed
@@ -11,14 +12,20 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.converter import Converter, webhook_error
 from crdkit.apiserver.conversion.function import FunctionConverter, FunctionFailed
 from crdkit.apiserver.conversion.webhook import WebhookConverter
-from crdkit.apiserver.webhooks.caller import ConnectFailed
+from crdkit.apiserver.http_client import UnusableResponse
+from crdkit.apiserver.webhooks.caller import CallFailed, ConnectFailed, ErrorResponse
 from crdkit.checkers.limits import OutOfTime
+from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.versions.tester.problems import Proof, Step, Verb, intermittent_failure
 
 REPETITIONS: Final = 12
 """How often a request is repeated to see whether its result varies."""
 _HANGING_SECONDS: Final = 5
 """A call that has taken this long when the time limit ends it counts as a failure."""
+_RECOVERED_PANIC: Final = "internal error occurred during conversion"
+"""The error with which controller-runtime responds after a panic."""
+_BUGS: Final = (ArithmeticError, AttributeError, LookupError, NameError, RecursionError, TypeError)
+"""The exceptions that Python raises for a bug. A function rejects an object with another one, such as `ValueError`."""
 _SYSTEM_METADATA: Final = {
     "uid": "00000000-0000-4000-8000-000000000000",
     "creationTimestamp": "2025-01-01T00:00:00Z",
@@ -36,9 +43,10 @@ class TimedConverter:
     It raises `Unreachable` instead of `ConversionFailed` if the failure cannot depend on the object.
     """
 
-    def __init__(self, converter: Converter, deadline: float) -> None:
+    def __init__(self, converter: Converter, deadline: float, progress: Progress = NO_PROGRESS) -> None:
         self._converter = converter
         self._deadline = deadline
+        self._progress = progress
         self.has_hung = False
         """Whether the time limit has interrupted a call of the user's function."""
         self.last_failure: tuple[JsonObject, str] | None = None
@@ -47,6 +55,8 @@ class TimedConverter:
         """The first failed call that has succeeded when it was repeated. Its caller has only seen the success."""
         self.locations: Final[dict[str, tuple[str, int]]] = {}
         """The file and the line at which the user's function raised an exception, by the message of the failure."""
+        self.crashes: Final[dict[str, str]] = {}
+        """How the conversion has crashed, by the message of the failure."""
 
     def check_time(self) -> None:
         """Raise `OutOfTime` if the deadline has passed."""
@@ -81,6 +91,7 @@ class TimedConverter:
 
     async def _call(self, obj: JsonObject, api_version: str) -> JsonObject:
         self.check_time()
+        self._progress.advance(0)  # A single object with many problems can take minutes.
         if obj.get("metadata"):  # Server-side apply may have removed it.
             obj = obj | {"metadata": _SYSTEM_METADATA | obj["metadata"]}
         self.last_failure = None
@@ -90,6 +101,8 @@ class TimedConverter:
             return await self._call_function(obj, api_version)  # A function may run without an event loop.
         except ConversionFailed as error:
             self.last_failure = (obj, str(error))
+            if crash := _describe_crash(error):
+                self.crashes[str(error)] = crash
             raise
 
     async def _call_webhook(self, obj: JsonObject, api_version: str) -> JsonObject:
@@ -116,3 +129,18 @@ class TimedConverter:
             if error.location:
                 self.locations[str(error)] = error.location
             raise
+
+
+def _describe_crash(error: ConversionFailed) -> str:
+    """Return how a conversion has crashed, or "" if it has failed in an orderly way."""
+    cause = error.__cause__
+    if isinstance(error, FunctionFailed):
+        return "the function has not handled this exception" if isinstance(cause, _BUGS) else ""
+    if isinstance(cause, ErrorResponse) and cause.code == HTTPStatus.INTERNAL_SERVER_ERROR:
+        return "the webhook responded with status 500, as after an unhandled exception; see its log"
+    network_error = cause.__cause__ if isinstance(cause, CallFailed) else None
+    if isinstance(network_error, ConnectionError) and not isinstance(network_error, UnusableResponse):
+        return "the webhook closed the connection without a response, as Go does after a panic; see its log"
+    if str(error).endswith(_RECOVERED_PANIC):
+        return "controller-runtime responds so after a panic; see the webhook's log"
+    return ""

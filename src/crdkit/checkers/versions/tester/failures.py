@@ -267,11 +267,17 @@ class Diagnosis:
         controls = [alone]
         for other in self._elements(alone):
             if other.field != element.field:
-                controls += [paths.replace(alone, other.path, value) for value in other.node.finite_values]
+                controls += [paths.replace(alone, other.path, value) for value in self._choices(other)]
         for control in controls:
             if await self._converts(control):
                 return False
         return True
+
+    def _choices(self, element: Element) -> list[Json]:
+        """Return the values of an enum or a Boolean, or the ordinary ones in place of a value that is not made up."""
+        if isinstance(element.value, str) and self._generator.is_from_sample(element):
+            return self._generator.usable(element.node)
+        return element.node.finite_values
 
     def _avoid(self, repair: _Repair) -> None:
         """Make the generator do without the value that a repair replaces."""
@@ -337,7 +343,8 @@ def _unparsable(element: Element, failure: Failure, advice: str) -> Problem:
 def _caused_by(element: Element, failure: Failure, condition: str, *, is_enough: bool) -> Problem:
     cause = f"if this field {condition}" if is_enough else "for a combination of this field and others"
     message = f"the conversion {failure.direction} fails {cause}"
-    return Problem(Rule.CONVERSION_FAILS, element.field, message, failure.message)
+    advice = "the field is absent" if element.value is ABSENT and not is_enough else ""
+    return Problem(Rule.CONVERSION_FAILS, element.field, message, failure.message, advice=advice)
 
 
 def _innermost(elements: list[Element]) -> list[Element]:

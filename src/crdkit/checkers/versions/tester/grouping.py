@@ -1,7 +1,12 @@
-"""Groups the problems of conversions that are probably fixed together, so that each cause is reported once."""
+"""Groups the problems of conversions that are probably fixed together, so that each cause is reported once.
+
+The errors of one sort in one object, such as the fields that a container loses, are a group. Another object joins that
+group only if it has the same name, type and errors. Warnings are grouped more coarsely, mostly by their rule.
+"""
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Final, NamedTuple
 
@@ -10,8 +15,7 @@ from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest
 
-_ONE_FIX: Final = (Rule.APPLY_FAILS, Rule.ZERO_VALUE_LOST, Rule.EDIT_REVERTED)
-"""The errors whose fields all need the same remedy."""
+_LOSSES: Final = (*DIFFERENCES, Rule.ZERO_VALUE_LOST)
 _GONE: Final = (Rule.VALUE_LOST, Rule.DEPRECATED_FIELD_LOST, Rule.VALUE_MOVED)
 _LESSER: Final = (Rule.AMBIGUOUS_VALUE, Rule.UNUSUAL_VALUE, Rule.VALUE_ADDED)
 """The warnings that add nothing to the loss of their field."""
@@ -25,25 +29,62 @@ class Proven(NamedTuple):
 
 
 def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Proven]]:
-    """Return the proofs of the tests of any CRDs in groups. The groups and their members are in the order of `Rule`."""
+    """Return the proofs of the tests of any CRDs in groups. Crashes come first, and then the order of `Rule`."""
     groups: list[tuple[set[Hashable], list[Proven]]] = []
     for test in tests:
-        for proof in _distinct(test):
-            marks = set(_marks(test, proof))
-            members = []
-            for other_marks, others in groups:
-                if other_marks & marks:
-                    members += others
-                    marks |= other_marks
+        for marks, members in _first_groups(test):
+            related = [group for group in groups if group[0] & marks]
             groups = [group for group in groups if not group[0] & marks]
-            groups.append((marks, [*members, Proven(test, proof)]))
+            all_marks = marks.union(*(other_marks for other_marks, _ in related))
+            groups.append((all_marks, [other for _, others in related for other in others] + members))
     return sorted((sorted(members, key=_rank) for _, members in groups), key=lambda members: _rank(members[0]))
 
 
-def _rank(member: Proven) -> tuple[int, bool]:
-    """Return a key to sort by. The status comes last, since a controller can often write it again."""
+def _first_groups(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[Proven]]]:
+    """Yield the errors of each object and each single warning of a test. Those with a common mark belong together."""
+    errors: dict[tuple[Hashable, FieldPath], list[Proven]] = defaultdict(list)
+    for proof in _distinct(test):
+        problem = proof.problem
+        if problem.rule.severity is Severity.ERROR:
+            errors[_sort(test, problem), lost_section(test, problem)[:-1]].append(Proven(test, proof))
+        else:
+            yield set(_warning_marks(test, proof)), [Proven(test, proof)]
+    for (sort, owner), members in errors.items():
+        members.sort(key=_depth_in_section)
+        problems = [member.proof.problem for member in members]
+        fields = frozenset(lost_section(test, problem)[-1:] for problem in problems)
+        # A bug in one direction shows on the round trips from both versions, and one in shared code in several places.
+        in_both_directions = (sort, fields, test.round_trip.source.crd.name, owner)
+        in_shared_type = (sort, fields, _type_name(owner), _properties(test, problems[0], owner))
+        yield {in_both_directions, in_shared_type}, members
+
+
+def _depth_in_section(member: Proven) -> int:
+    """Return how far below its `lost_section` a problem is. One that is about the section itself is the clearest."""
     problem = member.proof.problem
-    return list(Rule).index(problem.rule), problem.field.is_within(STATUS)
+    return len(problem.field) - len(lost_section(member.test, problem))
+
+
+def _sort(test: RoundTripTest, problem: Problem) -> Hashable:
+    """Return what the errors of one object must have in common to be one finding."""
+    if problem.rule is Rule.CONVERSION_FAILS:
+        return test.round_trip.converter.locations.get(problem.result) or problem.message, problem.named_field[-1:]
+    if problem.rule is Rule.ZERO_VALUE_LOST and not _is_in_lost_section(test, problem):
+        return problem.rule
+    return _LOSSES if problem.rule in _LOSSES else problem.rule
+
+
+def _type_name(owner: FieldPath) -> str:
+    """Return the name of an object's field. An embedded spec, such as Shipwright's ``buildSpec``, is a spec too."""
+    name = next((step for step in reversed(owner) if isinstance(step, str)), "")
+    return "spec" if name.endswith("Spec") else name
+
+
+def _rank(member: Proven) -> tuple[bool, int, bool]:
+    """Return a key to sort by. Crashes come first. The status comes last, since a controller can write it again."""
+    problem = member.proof.problem
+    is_crash = problem.rule.severity is Severity.ERROR and bool(member.test.crash_of(problem))
+    return not is_crash, list(Rule).index(problem.rule), problem.field.is_within(STATUS)
 
 
 def _distinct(test: RoundTripTest) -> Iterator[Proof]:
@@ -81,59 +122,50 @@ def _repeats(test: RoundTripTest, problem: Problem, loss: Problem) -> bool:
     return is_consequence and loss.rule is Rule.VALUE_LOST and problem.field == loss.field
 
 
-def _marks(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
-    """Yield the marks of a problem's cause. Problems that have one in common are reported together."""
+def _warning_marks(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
+    """Yield the marks of a warning's cause. Warnings that have one in common are reported together."""
     problem = proof.problem
     rule = problem.rule
     if rule is Rule.UNPARSABLE_VALUE:
         yield problem.message
         return
-    if rule is Rule.CONVERSION_FAILS:
-        symptom = test.round_trip.converter.locations.get(problem.result) or problem.message
-        yield symptom, problem.named_field
-        yield symptom, _declaration(test, problem, problem.field)
-        return
-    # A bug in one direction shows on the round trips from both versions, and one in shared code in several CRDs.
     yield rule, problem.named_field
-    if rule is Rule.ZERO_VALUE_LOST and _is_in_lost_section(test, problem.field):
-        rule = Rule.VALUE_LOST
-    if rule in _ONE_FIX:
-        yield test, problem.message
-    elif rule in DIFFERENCES:
-        yield test.round_trip.name, _declaration(test, problem, problem.field)
-        yield test.round_trip.name, _declaration(test, problem, _lost_section(test, problem.field))
-        # Of two fields that are mixed up, neither is wrong without the other.
-        for key in proof.others:
-            if key in test.proofs and problem.key in test.proofs[key].others:
-                yield test, frozenset((key, problem.key))
-    elif rule is Rule.VALUE_MOVED:
+    if rule is Rule.VALUE_MOVED:
         yield from ((rule, field) for other, field, _ in proof.others if other in _GONE)
-    elif rule is Rule.VALUE_ADDED or rule.severity is Severity.ERROR:
-        yield problem.message, _declaration(test, problem, problem.field)
+    elif rule is Rule.VALUE_ADDED:
+        yield problem.message, problem.field[-1:], _properties(test, problem, problem.field[:-1])
     else:
         yield rule
 
 
-def _declaration(test: RoundTripTest, problem: Problem, field: FieldPath) -> Hashable:
-    """Return the name of a field and of those beside it, which are the same wherever a shared type is used."""
+def _properties(test: RoundTripTest, problem: Problem, owner: FieldPath) -> Hashable:
+    """Return the names of an object's fields, which are the same wherever its type is used."""
     sampler = test.round_trip.samplers[1 if problem.rule in ABOUT_THE_RESULT else 0]
-    parent = sampler.root.find(field[:-1])
-    if parent is None or not parent.properties:
-        return field
-    return field[-1:], tuple(parent.properties)
+    node = sampler.root.find(owner)
+    if node is None or not node.properties:
+        return owner
+    return tuple(node.properties)
 
 
-def _is_in_lost_section(test: RoundTripTest, field: FieldPath) -> bool:
-    """Return whether a field is in a section that is lost with more than its zero values."""
-    section = _lost_section(test, field)
+def _is_in_lost_section(test: RoundTripTest, problem: Problem) -> bool:
+    """Return whether a problem's field is in a section that is lost with more than its zero values."""
+    section = _outermost_lost(test, problem.field)
     return any(rule is Rule.VALUE_LOST and other.is_within(section) for rule, other, _ in test.proofs)
 
 
-def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
-    """Return the outermost field around ``field`` in which every exercised subfield loses values."""
+def lost_section(test: RoundTripTest, problem: Problem) -> FieldPath:
+    """Return the field that a problem is about as a whole. For a loss, that can be a section around its own field."""
+    field = problem.field
+    if _sort(test, problem) == _LOSSES:
+        field = _outermost_lost(test, field)
+    return problem._replace(field=field).named_field
+
+
+def _outermost_lost(test: RoundTripTest, field: FieldPath) -> FieldPath:
+    """Return the outermost field around ``field`` in which every exercised subfield loses values, below the top."""
     lost = {other for rule, other, _ in test.proofs if rule in (*_GONE, Rule.ZERO_VALUE_LOST)}
     changed = {other for rule, other, _ in test.proofs if rule is Rule.VALUE_CHANGED}
-    while len(field) > 1:
+    while field[:-2]:
         inside = [other for other in test.generator.exercised if other.is_within(field.parent)]
         if not inside or not all(other in changed or any(map(other.is_within, lost)) for other in inside):
             break

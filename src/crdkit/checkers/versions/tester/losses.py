@@ -30,14 +30,18 @@ _MESSAGES: Final = {
 }
 
 
+def description_of(version: CRDVersion, field: FieldPath) -> str:
+    """Return the description of a field in the schema of a version, or "" if it has none."""
+    description = paths.get({"spec": version.crd.spec}, schema_path(version.name, field) / "description")
+    return description if isinstance(description, str) else ""
+
+
 def is_deprecated(version: CRDVersion, field: FieldPath) -> bool:
     """Return whether the description of a field, or of a section around it, has Go's marker for deprecation."""
-    manifest = {"spec": version.crd.spec}
     # On the whole object, spec or status, the marker is about the version, whose objects must still be converted.
     while field and field not in (SPEC, STATUS):
-        description = paths.get(manifest, schema_path(version.name, field) / "description")
         # Older versions of controller-gen join the lines of a comment.
-        sentences = description.replace(". ", "\n").splitlines() if isinstance(description, str) else []
+        sentences = description_of(version, field).replace(". ", "\n").splitlines()
         if any(sentence.lstrip().startswith("Deprecated:") for sentence in sentences):
             return True
         field = field.parent

@@ -18,6 +18,7 @@ from crdkit.checkers.samples.generator import Choices
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.elements import Element, root_element
+from crdkit.checkers.versions.tester.unions import Union, Unions
 
 _SEVERAL: Final = 2
 _LONGEST: Final = 3
@@ -177,13 +178,17 @@ class ObjectGenerator:
 
     The caller passes each object that was converted to `record`, and the causes of failures to `avoid`, `exclude`
     and `use`, so that one failure does not hide the rest. The values in ``samples``, which are the user's objects, are
-    used beside made-up ones. Objects share their nested values and must not be modified.
+    used beside made-up ones. Whole objects keep to the ``unions``. Objects share their nested values and must not be
+    modified.
     """
 
-    def __init__(self, sampler: Sampler, seed: int, samples: Iterable[JsonObject] = ()) -> None:
+    def __init__(
+        self, sampler: Sampler, seed: int, samples: Iterable[JsonObject] = (), unions: Unions | None = None
+    ) -> None:
         self.sampler: Final = sampler
         self.root: Final = sampler.root
         self.paths: Final = {self.root: ROOT} | {node: field for field, node in self.root.descendants()}
+        self._unions = unions or Unions(self.root)
         self._excluded: Final = set(_within_oversized(self.root))
         self._random = Random(seed)  # noqa: S311 (not for security)
         self.source: Final = ValueSource(self._random)
@@ -245,6 +250,17 @@ class ObjectGenerator:
         """Replace the values of a field."""
         self._values[node] = values
         self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
+
+    def select(self, node: Node, selections: list[str], *, is_complete: bool) -> None:
+        """Treat the values of a union's selector as a sample's. If they are complete, a made-up word is unusual."""
+        if node.schema.enum:
+            return
+        values = self.values(node)
+        self._sample_values[node] += [value for value in selections if value not in self._sample_values[node]]
+        if is_complete:
+            self.use(node, Values(list(selections), [], values.ordinary[:1]))
+        else:
+            self.use(node, values._replace(boundary=values.boundary + selections))
 
     def values(self, node: Node) -> Values:
         """Return the values of a field without subfields."""
@@ -310,10 +326,18 @@ class ObjectGenerator:
 
     def random(self, style: Style) -> JsonObject:
         """Generate a random object."""
-        obj: JsonObject = self._generator.generate(self.root, self._choices_for(style))
+        obj = self._generator.generate(self.root, self._choices_for(style))
+        obj = self._completed(self._unions.repair(obj, self._random))
         if not style.has_metadata:
             return obj
         return obj | {"metadata": obj["metadata"] | _METADATA}
+
+    def _completed(self, obj: JsonObject) -> JsonObject:
+        """Return an object with the needed members that it selects, unless the conversion is known to fail on them."""
+        for member in self._unions.missing_members(obj):
+            if not self.is_excluded(member.node):
+                obj = paths.replace(obj, member.path, self.minimal(member.node))
+        return obj
 
     def _choices_for(self, style: Style) -> Choices:
         return _RandomChoices(self, self._random, style)
@@ -340,8 +364,26 @@ class ObjectGenerator:
 
     def around(self, node: Node, value: Json) -> JsonObject | None:
         """Generate a small object in which the field ``node`` has ``value``, or None if the rules seem to forbid it."""
+        obj = self._embed(node, value)
+        return obj and self._completed(obj)
+
+    def _embed(self, node: Node, value: Json) -> JsonObject | None:
         obj = self._generator.embed(self.root, self.paths[node], value, only_valid=True)
-        return obj if isinstance(obj, dict) else None
+        return self._unions.repair(obj, self._random, self.paths[node]) if isinstance(obj, dict) else None
+
+    def selections(self, union: Union) -> Iterator[Callable[[], JsonObject | None]]:
+        """Yield functions that generate a small object for each value of a selector, with each member and with none."""
+        for value, members in union.selects.items():
+            for member in (*members, ""):
+                yield partial(self._selecting, union, value, member)
+
+    def _selecting(self, union: Union, value: str, member: str) -> JsonObject | None:
+        node = union.node
+        fields = {name: item for name, item in self.shallow(node).items() if name not in union.members}
+        fields[union.selector] = value
+        if member:
+            fields[member] = self.shallow(node.properties[member])
+        return self._embed(node, fields)
 
     def shallow(self, node: Node) -> Json:
         """Generate a value for a field with all its scalars, but without optional objects, lists and maps."""

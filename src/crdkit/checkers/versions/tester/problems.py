@@ -23,6 +23,16 @@ class Rule(enum.Enum):
         """The name under which reports and baselines know the rule, such as ``value-lost``."""
         return self.name.lower().replace("_", "-")
 
+    CONVERSION_FAILS = (
+        Severity.ERROR,
+        "One stored object that cannot be converted fails every list in the other version.",
+        "Convert every object that the schema accepts, or change the schema to reject this one.",
+    )
+    APPLY_FAILS = (
+        Severity.ERROR,
+        "Server-side apply converts the part of an object that one field manager owns, before defaults and validation.",
+        "Treat every field as optional in the conversion, also one that is required or has a default.",
+    )
     VALUE_LOST = (
         Severity.ERROR,
         "The server reports no error, and the value is gone for good.",
@@ -43,16 +53,6 @@ class Rule(enum.Enum):
         "The conversion restores an old value from an annotation, over the one that a client has just written.",
         "Restore only what the client's version cannot hold, and remove the annotation when you read it.",
     )
-    CONVERSION_FAILS = (
-        Severity.ERROR,
-        "One stored object that cannot be converted fails every list in the other version.",
-        "Convert every object that the schema accepts, or change the schema to reject this one.",
-    )
-    APPLY_FAILS = (
-        Severity.ERROR,
-        "Server-side apply converts the part of an object that one field manager owns, before defaults and validation.",
-        "Treat every field as optional in the conversion, also one that is required or has a default.",
-    )
     ORDER_VARIES = (
         Severity.ERROR,
         "The original order is gone, and clients see changes that nobody has made.",
@@ -67,6 +67,11 @@ class Rule(enum.Enum):
         Severity.ERROR,
         "Clients get an object that breaks their version's schema, and that cannot be restored from a backup.",
         "Return an object that is valid in the requested version.",
+    )
+    INVALID_UNION = (
+        Severity.WARNING,
+        "That is harmless if the fields are alternatives, of which an object must set exactly one.",
+        "If they are, reject other objects in the schema. If not, convert such objects, and add one as a sample.",
     )
     VALUE_MOVED = (
         Severity.WARNING,

@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import escaping, formats
-from crdkit.checkers.report.findings import Severity, format_details
+from crdkit.checkers.report.findings import Severity, field_text, format_details
 from crdkit.checkers.versions.tester.problems import Step
 
 
@@ -40,6 +40,8 @@ class ConversionFinding:
     """The other fields with the same cause, where one finding stands for all. Not part of the public API."""
     path: FieldPath = ROOT
     """The ``field`` as data. Not part of the public API."""
+    section: FieldPath = ROOT
+    """The ``path``, or the outermost section around it that is lost as a whole. Not part of the public API."""
     crd: str = ""
     """The name of the CRD. Not part of the public API."""
     covers: tuple[str, ...] = ()
@@ -103,7 +105,9 @@ def one_per_cause(findings: Iterable[ConversionFinding]) -> list[ConversionFindi
 def _with_others(first: ConversionFinding, others: list[ConversionFinding]) -> ConversionFinding:
     labels = {(first.crd, first.field): ""}
     covers = set(first.covers)
-    for other in others:
+    # A text report shortens the list, so it begins with one field of each further object.
+    heads = {(other.crd, other.section[:-1]): other for other in reversed([first, *others])}
+    for other in sorted(others, key=lambda other: heads[other.crd, other.section[:-1]] is not other):
         label = other.field if other.version == first.version else f"{other.version} {other.field}".rstrip()
         if other.crd != first.crd:
             label = f"{other.crd} {label}".rstrip()
@@ -111,7 +115,18 @@ def _with_others(first: ConversionFinding, others: list[ConversionFinding]) -> C
             label += f" [{other.rule}]"
         labels.setdefault((other.crd, other.field), label)
         covers.update(other.covers)
-    return replace(first, also=tuple(filter(None, labels.values())), covers=tuple(sorted(covers)))
+    message = first.message + _summary_of_object(first, others)
+    return replace(first, message=message, also=tuple(filter(None, labels.values())), covers=tuple(sorted(covers)))
+
+
+def _summary_of_object(first: ConversionFinding, others: list[ConversionFinding]) -> str:
+    """Return the end of an error's message, which names all affected fields of its object if there are several."""
+    owner = first.section[:-1]
+    sections = {other.section for other in (first, *others) if other.crd == first.crd and other.section[:-1] == owner}
+    if first.severity is not Severity.ERROR or len(sections) == 1:
+        return ""
+    names = ", ".join(sorted(field_text(section[-1:]) for section in sections))
+    return f"; affected in {field_text(owner) or 'the object'}: {names}"
 
 
 def statistics(reports: Iterable[ConversionReport]) -> dict[str, int]:

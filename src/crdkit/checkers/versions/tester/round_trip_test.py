@@ -26,6 +26,7 @@ from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values
+from crdkit.checkers.versions.tester.union_search import UnionSearch
 
 _STYLES: Final = (
     *[FULL] * 4,
@@ -60,14 +61,15 @@ def count_steps(root: Node) -> int:
 
 
 class RoundTripTest:
-    """The test of one `RoundTrip`, with generated objects and with ``samples``, which are the user's valid objects.
+    """The test of one `RoundTrip`, with generated objects and with ``samples``, the user's objects in any version.
 
     The attributes hold the results so far, also after `OutOfTime` or `Unreachable` has ended the test.
     """
 
     def __init__(self, round_trip: RoundTrip, samples: Sequence[JsonObject], seed: int, progress: Progress) -> None:
         self.round_trip: Final = round_trip
-        self.generator: Final = ObjectGenerator(round_trip.source, seed, samples)
+        self._samples = round_trip.in_first_version(samples)
+        self.generator: Final = ObjectGenerator(round_trip.source, seed, self._samples, round_trip.unions)
         self.proofs: Final[dict[Key, Proof]] = {}
         self.converted = 0
         """The number of objects that came back."""
@@ -83,17 +85,21 @@ class RoundTripTest:
         self._has_unusual_values = False
         self._unusual_keys: set[Key] = set()
         """The keys of the errors that have turned out to need an unusual value."""
-        self._samples = samples
+        self._sample_keys: set[Key] = set()
+        """The keys of the problems that the user's own objects have."""
         self._progress = progress
         self._diagnosis = Diagnosis(round_trip, self.generator)
         self._losses = Losses(round_trip, self.generator)
         self._moves = Moves(round_trip, self.generator)
+        self._unions = UnionSearch(round_trip, self.generator, samples)
 
     async def run_random(self) -> None:
         """Test the user's objects, the smallest object, and random ones."""
         generator = self.generator
+        await self._unions.find_selectors()
         for sample in self._samples:
             await self._test(sample, is_generated=False)
+        self._sample_keys = set(self.proofs)
         await self._test_until_converted(partial(generator.minimal, generator.root))
         for style in self._track(_STYLES):
             await self._test_until_converted(partial(generator.random, style))
@@ -101,6 +107,9 @@ class RoundTripTest:
     async def run_untested(self) -> None:
         """Test what the random objects have missed, and then unusual values."""
         generator = self.generator
+        for union in self._unions.suggested:
+            for generate in generator.selections(union):
+                await self._test_until_converted(generate)
         for node in self._track(generator.paths):
             for generate in generator.untested(node):
                 await self._test_until_converted(generate)
@@ -112,6 +121,16 @@ class RoundTripTest:
         for node in generator.paths:
             for generate in generator.untested_unusual(node):
                 await self._test_until_converted(generate)
+        await self._excuse_absent_members()
+
+    async def _excuse_absent_members(self) -> None:
+        """Turn the losses that need a union without any member into warnings, now that all unions are known."""
+        for key, proof in list(self.proofs.items()):
+            if key in self._sample_keys:
+                continue
+            if warning := await self._unions.find_absent_member(proof.problem, proof.example):
+                del self.proofs[key]
+                self.proofs[warning.key] = proof._replace(problem=warning)
 
     async def _test_lists(self) -> None:
         """Test that lists keep their order, also if the request is repeated."""
@@ -161,10 +180,15 @@ class RoundTripTest:
         tested = [show(value) for value in values if self.generator.has_tested(node, value)]
         return [value for value in tested if (problem.field, value) not in self.returned_enum_values]
 
+    def crash_of(self, problem: Problem) -> str:
+        """Return how the conversion has crashed, or "" if a problem is no crash."""
+        return self.round_trip.converter.crashes.get(problem.result, "")
+
     def never_filled(self, problem: Problem) -> bool:
         """Return whether a problem is that a result lacks a value which the conversion has set in no result at all."""
         is_rejection = problem.rule in (Rule.STRICTER_SCHEMA, Rule.INVALID_RESULT)
-        return is_rejection and bool(problem.field) and problem.field not in self._filled
+        is_converted = bool(problem.field) and not problem.field.is_within(METADATA)
+        return is_rejection and is_converted and problem.field not in self._filled
 
     async def _fill_rejected_fields(self) -> None:
         """Try to get a value into the fields that are `never_filled`, which may be parsed out of another string."""
@@ -215,19 +239,25 @@ class RoundTripTest:
                 self._repeated_failures += 1
                 if not self.converted:
                     return  # An object in another style is more likely to be the first that converts.
+            else:
+                await self._unions.find_selectors()
 
     def _is_hopeless(self) -> bool:
         """Return whether every object seems to fail, as when the webhook does not know one of the versions."""
         return not self.converted and self._repeated_failures >= _MAX_FAILURES_WITHOUT_RESULT
 
     async def _test(self, obj: JsonObject, *, is_generated: bool) -> bool:
-        """Send a valid object along the round trip, note its problems, and return whether it came back."""
+        """Send a valid object along the round trip, note its problems, and return whether that is done.
+
+        The result is False if the conversion fails, or if the object turns out to set two members of a union.
+        """
         conversions = await self.round_trip.run(obj)
         if conversions.failure:
             await self._explain(obj, conversions.failure, is_generated=is_generated)
             return False
         self.converted += 1
-        self.generator.record(obj)
+        if self.round_trip.unions.missing_members(obj):
+            return True  # Such an object must not fail, but it has no meaning that could be lost.
         differences = self.round_trip.differences(obj, conversions)
         self.equivalent.update(other.field for other in differences if other.outcome is Outcome.EQUIVALENT)
         self._note_filled(conversions)
@@ -239,10 +269,15 @@ class RoundTripTest:
         # The problems must be reported even if the test ends before their objects have shrunk.
         for problem in new:
             self.proofs[problem.key] = Proof(problem, obj, self.round_trip.steps(problem.rule))
-        for problem in new:
+        for index, problem in enumerate(new):
             proof = await self._prove(problem, obj, is_generated=is_generated)
             del self.proofs[problem.key]
             self.proofs.setdefault(proof.problem.key, proof)
+            if proof.problem.rule is Rule.INVALID_UNION:
+                for unproven in new[index + 1 :]:
+                    del self.proofs[unproven.key]
+                return False
+        self.generator.record(obj)
         return True
 
     def _new(self, problems: list[Problem], obj: JsonObject) -> list[Problem]:
@@ -283,7 +318,7 @@ class RoundTripTest:
 
     async def _problems_like(self, problem: Problem, obj: JsonObject) -> dict[Key, Problem] | None:
         """Repeat the check that has found a problem with another object. Return None if that cannot be converted."""
-        if not self.round_trip.accepts(obj):
+        if not self.round_trip.accepts(obj) or self.round_trip.unions.missing_members(obj):
             return None
         conversions = await self.round_trip.run(obj)
         if conversions.failure:
@@ -322,7 +357,7 @@ class RoundTripTest:
         return proof
 
     async def _prove(self, problem: Problem, obj: JsonObject, *, is_generated: bool) -> Proof:
-        """Return the proof of a problem of ``obj``. It becomes a warning if the value has moved or is unusual."""
+        """Return the proof of a problem of ``obj``. It may become a warning, as when the value has only moved."""
         proof = await self._smallest(problem, obj)
         if move := await self._moves.explain(proof.problem, proof.example):
             # A value may move in the smallest object and yet be lost in another, as when only its first item moves.
@@ -335,6 +370,8 @@ class RoundTripTest:
             for _ in range(REPETITIONS):
                 if not await self._shows(problem, proof.example):
                     return proof._replace(problem=problem._replace(result=f"{problem.result}, but not in every call"))
+        if is_generated and (warning := await self._unions.find_rival(problem, proof.example)):
+            return proof._replace(problem=warning)
         is_unusual = is_generated and await self._needs_unusual_value(problem, proof.example)
         example = await shrink_values(self.generator, proof.example, partial(self._shows, problem))
         if example != proof.example:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import field
 from itertools import pairwise
 from typing import Final, NamedTuple
@@ -23,6 +23,7 @@ from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.problems import Problem, Rule, Step, Verb
+from crdkit.checkers.versions.tester.unions import Unions
 
 _TYPES: Final[dict[str, type | tuple[type, ...]]] = {
     "string": str,
@@ -73,11 +74,16 @@ class RoundTrip:
         """The version in which the round trip turns around."""
         self.versions: Final[list[CRDVersion]] = [sampler.version for sampler in samplers]
         self.name: Final = " -> ".join(version.name for version in self.versions)
+        self.unions: Final = Unions(self.source.root)
 
     def accepts(self, obj: JsonObject) -> bool:
-        """Return whether a client can write an object in the round trip's first version. Raises `OutOfTime`."""
+        """Return whether an object is valid in the first version and keeps to the unions. Raises `OutOfTime`."""
         self.converter.check_time()
-        return not write_errors(self.source, obj)
+        return self.unions.allow(obj) and not write_errors(self.source, obj)
+
+    def in_first_version(self, objects: Iterable[JsonObject]) -> list[JsonObject]:
+        """Return those of some custom resources that are in the version with which the round trip starts."""
+        return [obj for obj in objects if obj["apiVersion"] == self.source.version.api_version]
 
     def decode(self, obj: JsonObject) -> JsonObject:
         """Return a copy of an object in the first version as the server would decode it, with its defaults."""
@@ -182,6 +188,8 @@ class RoundTrip:
 
 def _rule_for_rejection(element: Element, original: Element, arbitrary: list[Json]) -> Rule:
     """Return the rule for a rejected element of a result. The ``original`` has ``arbitrary`` values outside enums."""
+    if element.path.is_within(METADATA):  # A schema can constrain only the name, which no conversion may change.
+        return Rule.STRICTER_SCHEMA
     value = element.value
     if value is not ABSENT:
         if not isinstance(value, _TYPES.get(element.node.schema.type, object)):

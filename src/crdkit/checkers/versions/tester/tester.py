@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import replace
@@ -24,7 +24,7 @@ from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreachable
-from crdkit.checkers.versions.tester.grouping import Proven, group_by_cause
+from crdkit.checkers.versions.tester.grouping import Proven, group_by_cause, lost_section
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest, count_steps
@@ -103,7 +103,7 @@ class ConversionTest:
         self.crd: Final = crd
         in_use = [version for version in crd.stored.versions if version.served or version.storage]
         self._samplers = {version.name: Sampler(crd, version.name) for version in in_use}
-        self._samples: dict[str, list[JsonObject]] = defaultdict(list)
+        self._samples: list[JsonObject] = []
         self.round_trip_tests: _Tests = {}
         self._gaps: list[ConversionFinding] | None = None
         """The findings about what was not tested, or None if there was no time to finish."""
@@ -134,7 +134,7 @@ class ConversionTest:
         sample = obj | {"metadata": {"name": "example"} | kept}
         if errors := write_errors(self._samplers[version.name], sample):
             raise ValueError(f"not valid in {version.name}: {errors[0]}")
-        self._samples[version.name].append(self.crd.prune(sample))
+        self._samples.append(self.crd.prune(sample))
 
     def _round_trips(self) -> Iterator[tuple[str, ...]]:
         """Yield the names of the versions on each round trip. With many versions, there are too many for a list.
@@ -180,10 +180,10 @@ class ConversionTest:
         tests = self.round_trip_tests
         # Most problems show in the first stage, so a time limit should let every round trip have that.
         for names in self._round_trips():
-            timed = TimedConverter(converter, deadline)
+            timed = TimedConverter(converter, deadline, progress)
             timed.check_time()
             round_trip = RoundTrip([self._samplers[name] for name in names], timed)
-            tests[names] = RoundTripTest(round_trip, self._samples[names[0]], seed, progress)
+            tests[names] = RoundTripTest(round_trip, self._samples, seed, progress)
             await tests[names].run_random()
         self._has_tried_all_round_trips = True
         for test in tests.values():
@@ -246,19 +246,24 @@ def _finding(test: RoundTripTest, proof: Proof, cause: int) -> ConversionFinding
     result = problem.result
     if len(lost_values) > 1:
         result += f"; these values never come back: {', '.join(lost_values)}"
-    if problem.advice:
-        result += f" ({problem.advice})"
+    message = problem.message
+    crash = test.crash_of(problem)
+    if crash:
+        message = f"crash: {message}"
+    if remarks := "; ".join(filter(None, (problem.advice, crash))):
+        result += f" ({remarks})"
     return ConversionFinding(
         problem.rule.id,
         problem.rule.severity,
         version.name,
         field_text(problem.field),
-        problem.message,
+        message,
         proof.example,
         proof.steps,
         result,
         cause,
         path=problem.field,
+        section=lost_section(test, problem),
         crd=test.round_trip.source.crd.name,
         covers=tuple(_baseline_keys(test, problem)),
         location=test.round_trip.converter.locations.get(problem.result),

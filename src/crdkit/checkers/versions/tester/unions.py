@@ -1,0 +1,109 @@
+"""Keeps generated objects to the unions of their API, so that the test uses only objects that someone could write.
+
+A union is an object that sets one of several optional fields, which are its members. By Kubernetes' convention, a
+string beside them selects the member, as ``type: RollingUpdate`` selects ``rollingUpdate`` in a Deployment's strategy.
+Few schemas enforce that, and a conversion is right to drop a member that is not selected.
+See https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#unions.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from random import Random
+from typing import NamedTuple
+
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Step
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.samples.nodes import Node, size_of
+from crdkit.checkers.versions.tester.elements import Element, root_element
+
+
+class Union(NamedTuple):
+    """The members of the object ``node`` that each value of its field ``selector`` ``selects``.
+
+    A union without a selector has "" there, and the name of each member selects that member.
+    """
+
+    node: Node
+    selector: str
+    selects: dict[str, list[str]]
+    needed: frozenset[str] = frozenset()
+    """The members without which their value of the selector means nothing, as ``type: Git`` needs a URL."""
+
+    @property
+    def members(self) -> set[str]:
+        """The names of all members."""
+        return {member for members in self.selects.values() for member in members}
+
+    def value_in(self, fields: JsonObject) -> str:
+        """Return the value of the selector in an object. Without a selector, that is the name of the first member."""
+        if not self.selector:
+            return next((name for name in fields if name in self.selects), "")
+        return str(fields.get(self.selector, self.node.properties[self.selector].schema.default))
+
+    def unselected(self, fields: JsonObject) -> set[str]:
+        """Return the members that an object sets although it does not select them."""
+        return (self.members & fields.keys()) - set(self.selects.get(self.value_in(fields), ()))
+
+    def missing(self, fields: JsonObject) -> str:
+        """Return the needed member that an object selects but does not set, or "" if there is none."""
+        selected = self.selects.get(self.value_in(fields), [])
+        if selected and self.needed.issuperset(selected) and fields.keys().isdisjoint(selected):
+            return selected[0]
+        return ""
+
+    def repair(self, fields: JsonObject, wanted: Step, random: Random) -> JsonObject:
+        """Return a copy of an object without `unselected` members. The field ``wanted`` is kept."""
+        present = [name for name in fields if name in self.members]
+        value = self.value_in(fields)
+        if wanted in present or not self.selector or value not in self.selects:
+            kept = wanted
+            if wanted not in present:  # A larger member needs more objects to be tested as well.
+                (kept,) = random.choices(present, weights=[size_of(fields[name]) for name in present])
+            value = random.choice([other for other, members in self.selects.items() if kept in members])
+        repaired = {name: item for name, item in fields.items() if name not in present or name in self.selects[value]}
+        if self.selector:
+            repaired[self.selector] = value
+        return repaired
+
+
+class Unions:
+    """The unions that have been found in the custom resources with the schema ``root``."""
+
+    def __init__(self, root: Node) -> None:
+        self._root = root
+        self._unions: dict[Node, list[Union]] = defaultdict(list)
+
+    def add(self, union: Union) -> None:
+        """Keep all further objects to a union."""
+        self._unions[union.node].append(union)
+
+    def allow(self, obj: JsonObject) -> bool:
+        """Return whether a custom resource sets only members that it selects."""
+        return not any(union.unselected(element.value) for element, union in self._in(obj))
+
+    def missing_members(self, obj: JsonObject) -> list[Element]:
+        """Return the needed members that a custom resource selects but does not set."""
+        members = (element.child(name) for element, union in self._in(obj) if (name := union.missing(element.value)))
+        return list(filter(None, members))
+
+    def repair(self, obj: JsonObject, random: Random, keep: FieldPath = ROOT) -> JsonObject:
+        """Return a copy of a custom resource that `allow` accepts. The field ``keep`` stays in it."""
+        for element, union in list(self._in(obj)):
+            fields = paths.get(obj, element.path)  # An earlier repair may have changed or removed the object.
+            if isinstance(fields, dict) and union.unselected(fields):
+                is_on_the_way = keep.is_within(element.field) and keep != element.field
+                wanted = keep[len(element.field)] if is_on_the_way else ""
+                obj = paths.replace(obj, element.path, union.repair(fields, wanted, random))
+        return obj
+
+    def _in(self, obj: JsonObject) -> Iterator[tuple[Element, Union]]:
+        """Yield each object in a custom resource that is a union, before those inside it."""
+        if not self._unions:
+            return
+        top = root_element(self._root, obj)
+        for element in (top, *top.walk()):
+            if isinstance(element.value, dict):
+                yield from ((element, union) for union in self._unions.get(element.node, ()))
