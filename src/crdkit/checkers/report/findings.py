@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import enum
 from collections import Counter
+from collections.abc import Collection
 from dataclasses import field, replace
 from typing import Final, NamedTuple
 
@@ -77,6 +78,8 @@ class Finding:
     """Whether the finding can fail a run. One about the state before a change cannot."""
     details: JsonObject = dataclasses.field(default_factory=dict, compare=False)
     """Further facts by name, such as an example. Baselines do not compare them."""
+    repeated: tuple[str, ...] = ()
+    """The names of the ``details`` that a reader has already seen. Only ``-o json`` prints them."""
     covers: tuple[str, ...] = ()
     """A key for each problem that the finding stands for. If there are any, a baseline lists these."""
     cause: int = -1
@@ -96,7 +99,7 @@ class Finding:
     @property
     def detail_lines(self) -> list[str]:
         """The ``details`` as lines of text."""
-        return format_details(self.details)
+        return format_details(self.details, self.repeated)
 
     def fails_at(self, severity: Severity) -> bool:
         """Return whether the finding can fail a run, and has the given severity or a higher one."""
@@ -114,10 +117,12 @@ def field_label(field: FieldPath) -> str:
     return f".{format_path(field)}" if field else "."
 
 
-def format_details(details: JsonObject) -> list[str]:
-    """Return a line such as ``name: value`` for each detail of a finding. A long list of strings is cut short."""
+def format_details(details: JsonObject, omitted: Collection[str] = ()) -> list[str]:
+    """Return a line ``name: value`` for each detail that is not ``omitted``. A long list of strings is cut short."""
     lines = []
     for name, value in details.items():
+        if name in omitted:
+            continue
         text = value
         if isinstance(value, dict):
             text = json.encode(value).decode()

@@ -165,12 +165,11 @@ def _text(report: Report) -> str:
         if finding.rule in explained:
             shortened = replace(shortened, why="", fix="")
         explained.add(finding.rule)
-        details = dict(finding.details)
-        if "steps" in details and details["steps"] in shown_steps:
-            del details["steps"]
-        elif "steps" in details:
-            shown_steps.append(details["steps"])
-        lines.append(_format_finding(replace(shortened, details=details)))
+        if steps := finding.details.get("steps"):
+            if steps in shown_steps:
+                shortened = replace(shortened, repeated=(*finding.repeated, "steps"))
+            shown_steps.append(steps)
+        lines.append(_format_finding(shortened))
     return "\n".join(lines)
 
 

@@ -12,7 +12,14 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.paths import STATUS, FieldPath
 from crdkit.checkers.report.findings import Severity
-from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
+from crdkit.checkers.versions.tester.problems import (
+    ABOUT_THE_RESULT,
+    DIFFERENCES,
+    Problem,
+    Proof,
+    Rule,
+    without_trailing_wildcards,
+)
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest
 
 _LOSSES: Final = (*DIFFERENCES, Rule.ZERO_VALUE_LOST)
@@ -22,10 +29,11 @@ _LESSER: Final = (Rule.AMBIGUOUS_VALUE, Rule.UNUSUAL_VALUE, Rule.VALUE_ADDED)
 
 
 class Proven(NamedTuple):
-    """A ``proof`` and the ``test`` that found it."""
+    """A ``proof`` and the ``test`` that found it. ``section`` is its field, or a section around it that is lost."""
 
     test: RoundTripTest
     proof: Proof
+    section: FieldPath
 
 
 def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Proven]]:
@@ -45,24 +53,22 @@ def _first_groups(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[Pro
     errors: dict[tuple[Hashable, FieldPath], list[Proven]] = defaultdict(list)
     for proof in _distinct(test):
         problem = proof.problem
-        if problem.rule.severity is Severity.ERROR:
-            errors[_sort(test, problem), lost_section(test, problem)[:-1]].append(Proven(test, proof))
-        else:
-            yield set(_warning_marks(test, proof)), [Proven(test, proof)]
+        member = Proven(test, proof, problem.named_field)
+        if problem.rule.severity is not Severity.ERROR:
+            yield set(_warning_marks(test, proof)), [member]
+            continue
+        sort = _sort(test, problem)
+        if sort == _LOSSES:
+            member = member._replace(section=_lost_section(test, problem.field))
+        errors[sort, member.section[:-1]].append(member)
     for (sort, owner), members in errors.items():
-        members.sort(key=_depth_in_section)
-        problems = [member.proof.problem for member in members]
-        fields = frozenset(lost_section(test, problem)[-1:] for problem in problems)
+        # A problem with a whole section is clearer than one with a field deep inside it.
+        members.sort(key=lambda member: len(member.proof.problem.field) - len(member.section))
+        fields = frozenset(member.section[-1:] for member in members)
         # A bug in one direction shows on the round trips from both versions, and one in shared code in several places.
         in_both_directions = (sort, fields, test.round_trip.source.crd.name, owner)
-        in_shared_type = (sort, fields, _type_name(owner), _properties(test, problems[0], owner))
+        in_shared_type = (sort, fields, _type_name(owner), _properties(test, members[0].proof.problem, owner))
         yield {in_both_directions, in_shared_type}, members
-
-
-def _depth_in_section(member: Proven) -> int:
-    """Return how far below its `lost_section` a problem is. One that is about the section itself is the clearest."""
-    problem = member.proof.problem
-    return len(problem.field) - len(lost_section(member.test, problem))
 
 
 def _sort(test: RoundTripTest, problem: Problem) -> Hashable:
@@ -149,19 +155,11 @@ def _properties(test: RoundTripTest, problem: Problem, owner: FieldPath) -> Hash
 
 def _is_in_lost_section(test: RoundTripTest, problem: Problem) -> bool:
     """Return whether a problem's field is in a section that is lost with more than its zero values."""
-    section = _outermost_lost(test, problem.field)
+    section = _lost_section(test, problem.field)
     return any(rule is Rule.VALUE_LOST and other.is_within(section) for rule, other, _ in test.proofs)
 
 
-def lost_section(test: RoundTripTest, problem: Problem) -> FieldPath:
-    """Return the field that a problem is about as a whole. For a loss, that can be a section around its own field."""
-    field = problem.field
-    if _sort(test, problem) == _LOSSES:
-        field = _outermost_lost(test, field)
-    return problem._replace(field=field).named_field
-
-
-def _outermost_lost(test: RoundTripTest, field: FieldPath) -> FieldPath:
+def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
     """Return the outermost field around ``field`` in which every exercised subfield loses values, below the top."""
     lost = {other for rule, other, _ in test.proofs if rule in (*_GONE, Rule.ZERO_VALUE_LOST)}
     changed = {other for rule, other, _ in test.proofs if rule is Rule.VALUE_CHANGED}
@@ -170,4 +168,4 @@ def _outermost_lost(test: RoundTripTest, field: FieldPath) -> FieldPath:
         if not inside or not all(other in changed or any(map(other.is_within, lost)) for other in inside):
             break
         field = field.parent
-    return field
+    return without_trailing_wildcards(field)

@@ -187,6 +187,7 @@ class Results:
             rule.fix,
             place=file.removeprefix(f"{Path.cwd()}{os.sep}"),
             details=finding.details,
+            repeated=finding.repeated,
             covers=finding.covers,
             cause=finding.cause,
         )

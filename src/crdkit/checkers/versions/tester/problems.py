@@ -201,10 +201,14 @@ class Problem(NamedTuple):
     @property
     def named_field(self) -> FieldPath:
         """The ``field``, or its list or map if it is an item. Which of the two differs can depend on the object."""
-        field = self.field
-        while field and isinstance(field[-1], Wildcard):
-            field = field.parent
-        return field
+        return without_trailing_wildcards(self.field)
+
+
+def without_trailing_wildcards(field: FieldPath) -> FieldPath:
+    """Return the list or the map of a field that is an item, and any other field as it is."""
+    while field and isinstance(field[-1], Wildcard):
+        field = field.parent
+    return field
 
 
 def intermittent_failure(error: str) -> Problem:

@@ -42,6 +42,8 @@ class ConversionFinding:
     """The ``field`` as data. Not part of the public API."""
     section: FieldPath = ROOT
     """The ``path``, or the outermost section around it that is lost as a whole. Not part of the public API."""
+    repeated: tuple[str, ...] = ()
+    """The names of the ``details`` that only repeat the message. Not part of the public API."""
     crd: str = ""
     """The name of the CRD. Not part of the public API."""
     covers: tuple[str, ...] = ()
@@ -62,7 +64,9 @@ class ConversionFinding:
 
     def __str__(self) -> str:
         title = ": ".join(filter(None, (self.severity, self.field, self.message)))
-        return "\n    ".join(map(escaping.terminal, [f"{title} [{self.rule}]", *format_details(self.details)]))
+        return "\n    ".join(
+            map(escaping.terminal, [f"{title} [{self.rule}]", *format_details(self.details, self.repeated)])
+        )
 
 
 @record
@@ -115,8 +119,10 @@ def _with_others(first: ConversionFinding, others: list[ConversionFinding]) -> C
             label += f" [{other.rule}]"
         labels.setdefault((other.crd, other.field), label)
         covers.update(other.covers)
-    message = first.message + _summary_of_object(first, others)
-    return replace(first, message=message, also=tuple(filter(None, labels.values())), covers=tuple(sorted(covers)))
+    merged = replace(first, also=tuple(filter(None, labels.values())), covers=tuple(sorted(covers)))
+    if affected := _summary_of_object(first, others):
+        merged = replace(merged, message=first.message + affected, repeated=("also",) if len(heads) == 1 else ())
+    return merged
 
 
 def _summary_of_object(first: ConversionFinding, others: list[ConversionFinding]) -> str:

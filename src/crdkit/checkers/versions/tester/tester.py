@@ -24,7 +24,7 @@ from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreachable
-from crdkit.checkers.versions.tester.grouping import Proven, group_by_cause, lost_section
+from crdkit.checkers.versions.tester.grouping import Proven, group_by_cause
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest, count_steps
@@ -80,7 +80,7 @@ def report_together(tests: Sequence[ConversionTest], deadline: float) -> list[Co
         with limits.enforce(deadline + _GROUPING_SECONDS):
             groups = group_by_cause(round_trips)
     except limits.LimitReached:
-        singles = ([Proven(test, proof)] for test in round_trips for proof in test.proofs.values())
+        singles = ([Proven(test, proof, ROOT)] for test in round_trips for proof in test.proofs.values())
         groups = list(islice(singles, _MAX_UNGROUPED))
         gaps.append(_gap(Rule.NOT_TESTED, "there are too many findings to report"))
     reports = []
@@ -239,7 +239,7 @@ def _gap(rule: Rule, message: str, result: str = "") -> ConversionFinding:
     return ConversionFinding(rule.id, rule.severity, "", "", message, {}, (), result)
 
 
-def _finding(test: RoundTripTest, proof: Proof, cause: int) -> ConversionFinding:
+def _finding(test: RoundTripTest, proof: Proof, section: FieldPath, cause: int) -> ConversionFinding:
     problem = proof.problem
     version = test.round_trip.versions[1 if problem.rule in ABOUT_THE_RESULT else 0]
     lost_values = test.lost_enum_values(problem)
@@ -263,7 +263,7 @@ def _finding(test: RoundTripTest, proof: Proof, cause: int) -> ConversionFinding
         result,
         cause,
         path=problem.field,
-        section=lost_section(test, problem),
+        section=section,
         crd=test.round_trip.source.crd.name,
         covers=tuple(_baseline_keys(test, problem)),
         location=test.round_trip.converter.locations.get(problem.result),
