@@ -2,7 +2,8 @@
 
 import pytest
 
-from crdkit.explore.traces.keys import has_name
+from crdkit.explore.traces.keys import has_name, is_derived
+from tests.support.explore.builders import claim, kite, make, owned
 
 
 @pytest.mark.parametrize("text", ["web", "web-config", "default/web", "website and web", "my.web.example"])
@@ -17,3 +18,7 @@ def test_a_name_within_a_word_is_not_found(text: str) -> None:
 
 def test_no_text_has_an_empty_name() -> None:
     assert not has_name("a - b", "")
+
+
+def test_only_the_claim_of_an_ephemeral_volume_is_derived() -> None:
+    assert [is_derived(owned(claim("1Gi"), owner)) for owner in (make("Pod"), kite())] == [True, False]

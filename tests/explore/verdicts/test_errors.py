@@ -8,6 +8,7 @@ import pytest
 
 from crdkit.apimachinery.meta.paths import parse
 from crdkit.explore.traces.histories import (
+    Addition,
     CascadingDeletion,
     Deletion,
     History,
@@ -16,6 +17,7 @@ from crdkit.explore.traces.histories import (
     ManualChange,
     NamespaceDeletion,
     Neighbor,
+    ReferenceRun,
     Upgrade,
 )
 from crdkit.explore.traces.keys import key_of
@@ -31,6 +33,7 @@ from tests.support.explore.builders import (
     edit_verdict,
     errors,
     evaluator,
+    evaluator_of,
     fault,
     kite,
     make,
@@ -202,6 +205,66 @@ def test_a_child_that_is_not_restored_hides_no_deleted_data() -> None:
     objects = [make("Service"), claim("1Gi")]
     deletion = trace(Deletion(1, key_of(objects[0])), step(objects), step([], Phase.DELETION, deleted=objects))
     assert errors(evaluator(objects).evaluate(deletion)) == ["deleted-data"]
+
+
+def test_a_child_that_is_not_restored_hides_no_other_deleted_child() -> None:
+    objects = [make("Service"), config("1")]
+    deletion = trace(Deletion(1, key_of(objects[0])), step(objects), step([], Phase.DELETION, deleted=objects))
+    assert remaining(evaluator(objects).evaluate(deletion)) == [
+        "Service default/a: is not created again",
+        "ConfigMap default/a: exists only in a fresh install",
+    ]
+
+
+@pytest.mark.parametrize(
+    "history",
+    [
+        ManualChange(1, key_of(config("1")), parse("data.value"), config("1")),
+        Addition(1, "annotation", frozenset(), frozenset()),
+    ],
+)
+def test_a_change_by_another_client_hides_no_deleted_data(history: History) -> None:
+    objects = [config("1"), claim("1Gi")]
+    changed = trace(history, step(objects), step(objects, Phase.EXTERNAL_CHANGE, deleted=[claim("1Gi")]))
+    assert errors(evaluator(objects).evaluate(changed)) == ["deleted-data"]
+
+
+def nameless(verb: str, code: int) -> list[Request]:
+    return [request(verb, make("ConfigMap", ""), code, second) for second in range(3)]
+
+
+def test_a_forbidden_create_has_no_name_and_may_succeed_later() -> None:
+    assert errors(edit_verdict(OLD, NEW, NEW, requests=nameless("create", 403))) == ["rejected-write"]
+    requests = [*nameless("create", 403), request("create", config("2"), 201, 4)]
+    assert remaining(edit_verdict(OLD, NEW, NEW, requests=requests)) == []
+
+
+@pytest.mark.parametrize(("code", "expected"), [(403, []), (422, ["rejected-write"])])
+def test_a_later_step_may_grant_a_permission(code: int, expected: list[str]) -> None:
+    rejected = step(OLD, requests=[request("update", config("1"), code)])
+    granted = step(NEW, index=2, requests=[request("update", config("2"))])
+    source = evaluator_of([trace(ReferenceRun(0), rejected, granted)])
+    assert errors(source.results()[0].verdicts[0]) == expected
+
+
+def test_a_forbidden_deletecollection_is_an_error() -> None:
+    assert errors(edit_verdict(OLD, [kite()], OLD, requests=nameless("deletecollection", 403))) == ["rejected-write"]
+
+
+@pytest.mark.parametrize(
+    ("details", "expected"),
+    [
+        ({"requests": nameless("create", 403)}, ["rejected-write"]),
+        ({"requests": loop(20, changed=False), "is_idle": False}, ["no-rest"]),
+    ],
+)
+def test_the_fresh_create_of_an_edit_can_have_an_error(details: dict, expected: list[str]) -> None:
+    assert errors(edit_verdict(OLD, step(NEW, **details), NEW)) == expected
+
+
+def test_a_field_can_differ_after_an_edit_and_again_after_it_is_undone() -> None:
+    wrong = [kite(), config("3")]
+    assert [own.step.phase for own in edit_verdict(OLD, NEW, wrong, wrong).observations] == [Phase.EDIT, Phase.UNDO]
 
 
 def test_a_missing_child_after_an_upgrade_is_a_warning() -> None:

@@ -248,7 +248,7 @@ class EditBatch:
             written = {
                 request.target.namespace
                 for request in run.journal.requests
-                if request.changed and request.seconds > since
+                if (request.changed or (request.is_write and request.is_rejected)) and request.seconds > since
             }
             ignore = Ignore(run.setup.ignore)
             failures = [line for line in run.journal.output if _is_failure(line, since, ignore)]

@@ -84,6 +84,8 @@ def is_derived(obj: JsonObject) -> bool:
         return group_kind(owner).group in WORKLOAD_GROUPS
     if kind == GroupKind("discovery.k8s.io", "EndpointSlice") and owner:
         return group_kind(owner) == SERVICE
+    if kind == CLAIM and owner:  # The claim of an ephemeral volume goes with its pod.
+        return group_kind(owner) == POD
     if kind == CONFIG_MAP:
         return bool(obj["metadata"]["name"] == "kube-root-ca.crt")
     if kind == GroupKind("networking.k8s.io", "IPAddress"):

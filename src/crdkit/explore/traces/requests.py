@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
 from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces import keys
 
 REPEATS: Final = 3
 """The number of different seconds in which something must fail to count as persistent."""
@@ -84,6 +85,15 @@ class Request(NamedTuple):
         """Whether the cluster has no such resource in any version, so that the key has its name in place of a kind."""
         return bool(self.target.resource) and self.key.group_kind.kind == self.target.resource
 
+    def may_concern(self, key: ObjectKey) -> bool:
+        """Return whether the request may be about an object, whose name can be a pattern such as ``web-*``.
+
+        A deletecollection has no name, and nor has a create that authorization rejects before it reads the body.
+        """
+        if not (self.key.name and key.name):
+            return self.key._replace(name="") == key._replace(name="")
+        return keys.fits(self.key, key)
+
     def __str__(self) -> str:
         text = f"{self.seconds:5.1f}s {self.code} {self.target}"
         return f"{text}  <- the injected fault" if self.fault else text
@@ -100,7 +110,9 @@ def rejections(requests: Iterable[Request]) -> dict[Request, int]:
         if request.is_rejected:
             latest[request.target] = request
             seconds.setdefault(request.target, set()).add(int(request.seconds))
-        elif request.target in latest:
-            del latest[request.target]
-            del seconds[request.target]
+            continue
+        # A create that authorization has rejected has no name.
+        for target in (request.target, request.target._replace(name="")):
+            latest.pop(target, None)
+            seconds.pop(target, None)
     return {request: len(seconds[target]) for target, request in latest.items()}

@@ -103,7 +103,8 @@ def _is_obsolete(failed: Request, step: StepTrace, state: State) -> bool:
     if failed.code == 403 and any(map(is_deleted, state.objects.get(namespace, ()))):
         return True  # The server forbids every create in a namespace that is terminating.
     has_gone = key in state.deletions and keys.is_custom(key) and failed.target.verb != "create"
-    if key not in state.objects and (has_gone or failed.target.verb.startswith("delete")):
+    exists = key in state.objects or (not key.name and any(map(failed.may_concern, state.objects)))
+    if not exists and (has_gone or failed.target.verb.startswith("delete")):
         return True
     for later in step.requests[step.requests.index(failed) :]:
         if later.key != failed.key or not later.is_write or later.code >= 400:

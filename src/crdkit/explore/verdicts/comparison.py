@@ -37,7 +37,7 @@ class Comparison:
         self.expected = reference.states[self.step.index]
         """The state of a fresh install."""
         self.counterpart: State | None = None
-        """If the step is a change by the user, the state of a fresh install of the input before that change."""
+        """The expected state before the step, if the step is a change such as an edit. Otherwise None."""
         match self.step.phase:
             case Phase.EDIT:
                 self.expected = states.fresh
@@ -78,6 +78,8 @@ class Comparison:
         if step.phase is not Phase.SCENARIO:
             found += self._violations()
         found += activity.endless_writes(step, self.actual, is_obstructed=self.trace.history.obstructs)
+        if step.phase is Phase.EDIT:
+            found += self._errors_of_fresh_create()
         found += self._stack_traces()
         has_fault = not any(earlier.phase is Phase.FAULT for earlier in self.trace.steps[: self.position])
         found += activity.crashes_after_fault(step, has_fault=has_fault)
@@ -86,6 +88,19 @@ class Comparison:
         if step.phase is Phase.UPGRADE:
             found += self._restarted_workloads()
         return found
+
+    def _errors_of_fresh_create(self) -> list[Difference]:
+        """Return the forbidden and the endless writes that follow the create of the edited sample.
+
+        An operator with a separate handler for creates may have them there, and not after the edit.
+        """
+        found = []
+        for step in self.trace.fresh[-1:]:
+            found += activity.endless_writes(step, self.expected)
+            for request, seconds in activity.failed_requests(step, self.expected).items():
+                if request.is_write and request.code == 403 and seconds >= REPEATS:
+                    found.append(activity.request_difference(request, self.expected))
+        return [own._replace(detail=f"{own.detail}, in a fresh install of the edited sample") for own in found]
 
     def _violations(self) -> list[Difference]:
         """Return the violations of invariants at the end of the step."""
@@ -117,8 +132,8 @@ class Comparison:
         found = list(differences.object_differences(self.expected, self.actual))
         if self.step.phase is Phase.UNDO:  # The edit may have begun before the operator had finished.
             found = [difference for difference in found if not self._is_as_in_reference(difference)]
-        baseline = self.previous if self.is_change else self.expected
-        recreated = differences.recreated(self.actual, baseline, self.previous)
+        compared = self.previous if self.is_change else self.expected
+        recreated = differences.recreated(self.actual, compared, self.previous)
         # To replace an object is how an immutable field is changed, and the result is that of a fresh install.
         losses = [loss for loss in recreated if loss.is_about(*WITH_DATA) or not self.is_change]
         losses += self._regenerated()
@@ -128,10 +143,15 @@ class Comparison:
         found += differences.unready_workloads(self.expected, self.actual)
         found += activity.unfinished_handlers(self.actual, self.previous)
         if any(difference.rule is Rule.MISSING and difference.key == deleted for difference in found):
-            # The other differences follow from this one, but lost data is never left out.
-            data = [other for other in found if other.is_about(*WITH_DATA) and other.key not in collected]
-            return [Difference(Rule.NOT_RESTORED, deleted, "is not created again"), *data]
+            # The other differences follow from this one, but a lost object is never left out.
+            others = [other for other in self.losses_in(found) if other.key not in collected]
+            return [Difference(Rule.NOT_RESTORED, deleted, "is not created again"), *others]
         return found
+
+    def losses_in(self, found: Sequence[Difference]) -> list[Difference]:
+        """Return those of some differences that are about data, or about an object that the step has deleted."""
+        missing = {other.key for other in found if other.rule is Rule.MISSING} & self.previous.keys
+        return [other for other in found if other.is_about(*WITH_DATA) or other.key in missing]
 
     def _is_as_in_reference(self, difference: Difference) -> bool:
         state = self.reference.states[self.step.index]

@@ -138,7 +138,7 @@ class Difference(NamedTuple):
 
     @property
     def ignored_as(self) -> FieldPath:
-        """The field, or else the name of the rule. An entry of ``--ignore`` has one of them after the object."""
+        """The path by which ``--ignore OBJECT:PATH`` matches the difference: its field, or else its rule's name."""
         return self.path or ROOT / self.rule.value
 
     @property
@@ -268,13 +268,13 @@ def _excerpt(value: str | None, start: int) -> str:
     return text
 
 
-def recreated(actual: State, baseline: State, previous: State) -> Iterator[Difference]:
-    """Yield the objects that exist although they have been deleted more often than in a ``baseline`` that has them.
+def recreated(actual: State, other: State, previous: State) -> Iterator[Difference]:
+    """Yield the objects that are in the ``actual`` and the ``other`` state, but were deleted more often in the first.
 
     Of objects with random names, one from the ``previous`` state of the run must have given way to a new one.
     """
-    for key in sorted(actual.deletions - baseline.deletions):
-        if key not in actual.objects or key not in baseline.objects:
+    for key in sorted(actual.deletions - other.deletions):
+        if key not in actual.objects or key not in other.objects:
             continue
         old = set(map(uid_of, previous.objects.get(key, ())))
         new = set(map(uid_of, actual.objects[key]))

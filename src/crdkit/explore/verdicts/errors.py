@@ -41,12 +41,22 @@ def _is_due_to_input(difference: Difference, comparison: Comparison) -> bool:
     """Return whether the server has rejected a write for what crdkit or the scenario has given the operator."""
     trace = comparison.trace
     if comparison.step.phase is Phase.SCENARIO:  # A later step may supply what is lacking, such as a ServiceAccount.
-        later = [request for step in trace.steps[comparison.position + 1 :] for request in step.requests]
-        return any(request.is_create and request.key == difference.key for request in later)
+        return _succeeds_later(difference, comparison)
     if isinstance(trace.history, ExistingObject | Neighbor):  # The copy of a sample has its node port too.
         return _has_invalid_write(difference, [comparison.step], comparison.actual)
     # An edit can be invalid, as ``1Gi-edited`` is for a quantity that the CRD calls a string.
     return comparison.step.phase is Phase.EDIT and _has_invalid_write(difference, trace.fresh, comparison.expected)
+
+
+def _succeeds_later(difference: Difference, comparison: Comparison) -> bool:
+    """Return whether a later step creates the object of a rejected write, or allows a write that was forbidden."""
+    forbidden = {request.target for request in comparison.step.requests if request.code == 403}
+    for step in comparison.trace.steps[comparison.position + 1 :]:
+        for request in step.requests:
+            is_success = request.is_create or (request.changed and request.target in forbidden)
+            if is_success and difference.key and request.may_concern(difference.key):
+                return True
+    return False
 
 
 def _has_invalid_write(difference: Difference, steps: Sequence[StepTrace], state: State) -> bool:

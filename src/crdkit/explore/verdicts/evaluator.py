@@ -220,7 +220,7 @@ class Evaluator:
         """Return why an observation is not confirmed, or None if it is."""
         difference = observation.difference
         sightings = self.sightings[observation.identity]
-        # After a broken reference, no run is made that could wait. It has given a failed request some time itself.
+        # No further run follows a broken reference, but the reference has itself waited for a failed request.
         is_settled_request = self.reference.is_broken and difference.rule in _FAILED_REQUESTS
         if observation.wait_key not in self.lasting and not is_settled_request:
             return Doubt.NO_WAIT

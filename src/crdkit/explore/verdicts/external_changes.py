@@ -39,9 +39,12 @@ class ExternalChangeComparison(Comparison):
     def _by_rule_of(self, history: histories.History) -> Iterator[Difference]:
         match history:
             case histories.ManualChange():
-                yield from self._unrepaired(history) or self.object_differences()
+                unrepaired = self._unrepaired(history)
+                yield from unrepaired
+                yield from self.losses_in(self.object_differences()) if unrepaired else self.object_differences()
             case histories.Addition():
                 yield from self._removed_additions(history)
+                yield from self.losses_in(self.object_differences())
                 yield from self._fights()
             case histories.Injection():
                 yield from self._lacking_objects()
@@ -101,10 +104,10 @@ class ExternalChangeComparison(Comparison):
     def _deleted_orphans(self, history: histories.CascadingDeletion) -> Iterator[Difference]:
         """Yield the children that are gone although the user has asked to keep them."""
         for key in sorted(self.previous.keys - self.actual.keys - history.samples):
-            verbs = {request.target.verb for request in _writes([self.step]) if keys.fits(request.key, key)}
+            verbs = {request.target.verb for request in _writes([self.step]) if request.may_concern(key)}
             if not self.previous.owners(self.previous.first(key)):
                 continue
-            if "delete" in verbs:
+            if verbs & {"delete", "deletecollection"}:
                 yield Difference(Rule.NOT_ORPHANED, key, "is deleted by the operator")
             elif verbs:
                 yield Difference(

@@ -36,9 +36,10 @@ def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Diff
     found += activity.terminating_objects(state)
     found += activity.unfinished_handlers(state, states.before(position))
     found += invariants.violations(states.trace.steps[: position + 1], states.steps[: position + 1])
-    deleted = {request.key for request in step.requests if request.target.verb == "delete" and request.changed}
-    replaced = recreated(state, states.before(position), states.before(position))
-    found += [difference for difference in replaced if difference.is_about(*WITH_DATA) and difference.key in deleted]
+    deletes = [request for request in step.requests if request.target.verb.startswith("delete") and request.changed]
+    for replaced in recreated(state, states.before(position), states.before(position)):
+        if replaced.key and replaced.is_about(*WITH_DATA) and any(own.may_concern(replaced.key) for own in deletes):
+            found.append(replaced)
     found += _repeated_errors(step, ignore)
     return found
 

@@ -21,7 +21,6 @@ from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.state import State
 from crdkit.simulation.objects import is_deleted, labels_of, name_of, namespace_of, selects, uid_of
 
-RULES: Final = (Rule.LEFTOVER, Rule.OVERLAPPING_SELECTOR, Rule.STALE_PODS)
 _DISRUPTION_BUDGET: Final = GroupKind("policy", "PodDisruptionBudget")
 _ALL_KEYS: Final = ""
 _COMMON_NAMES: Final = ("cluster", "default")

@@ -36,8 +36,9 @@ class Policy(NamedTuple):
     disabled: frozenset[str] = frozenset()
     """The names of the exemptions that are turned off."""
     given: frozenset[str] = frozenset()
+    """The scalars that the user has set in the scenario, as JSON."""
     installed: frozenset[ObjectKey] = frozenset()
-    """These two are as in `Exploration`."""
+    """The objects in the manifests of the releases, each with an empty namespace."""
 
 
 @record(eq=False)
@@ -80,7 +81,7 @@ class Observation:
 
     @property
     def wait_key(self) -> object:
-        """The properties that observations must share for the wait of one run to stand for the others."""
+        """A key for similar observations. If one has outlasted the recovery timeout, no run waits for another."""
         scope = self.scope if self.difference.error or self.is_in_fresh_install else self.trace.history.check
         return scope, self.step.index, self.difference.key, self.difference.symptom
 
@@ -111,12 +112,17 @@ class Verdict:
                 self.exempted.append((exemption.name, difference))
             else:
                 remaining.append(difference._replace(error=error_of(difference, comparison)))
-        known = {(other.difference.place, other.difference.error) for other in self.observations}
+        earlier = [observation.difference for observation in self.observations]
+        # If a fresh install has another value in a field by now, the field differs anew.
+        repeated = {(other.place, other.error, other.expected) for other in earlier}
+        known = set()
         for difference in sorted(
             merged_items(remaining, comparison.expected, comparison.actual), key=lambda own: own.rank
         ):
-            if (difference.place, difference.error) not in known:
-                known.add((difference.place, difference.error))
+            identity = (difference.place, difference.error)
+            is_new = identity not in known and (*identity, difference.expected) not in repeated
+            known.add(identity)
+            if is_new:
                 self.observations.append(Observation(self.trace, comparison.step, difference))
 
 

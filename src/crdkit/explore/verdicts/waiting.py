@@ -79,7 +79,8 @@ class Waiting:
         pending = {observation.wait_key for observation in observations if observation.difference.can_go_away}
         self._passing |= self._pending.get((history.id, len(trace.steps)), set()) - pending
         if not pending:
-            return not (_may_repeat_write(trace, step) or _may_repeat_rejection(step))
+            steps = [step, *trace.fresh[-1:]] if step.phase is Phase.EDIT else [step]
+            return not (_may_repeat_write(trace, step) or any(map(_may_repeat_rejection, steps)))
         if not _is_stalled(step):
             return False
         if not all(observation.difference.error for observation in observations):
