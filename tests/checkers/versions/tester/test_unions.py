@@ -18,7 +18,9 @@ each_selector = pytest.mark.parametrize("selector", SELECTORS.values(), ids=SELE
 
 
 def source(selector, name="type", required=True):
-    return struct({name: selector, "directory": string(), **MEMBERS}, required=[name] if required else [])
+    return struct(
+        {name: selector, "directory": string(), "limits": SIZE, **MEMBERS}, required=[name] if required else []
+    )
 
 
 def keep_selected(spec, name="type"):
@@ -83,10 +85,42 @@ def test_a_selected_member_that_is_absent_must_not_crash(selector, samples):
 
 
 @each_selector
-def test_a_common_field_must_survive_in_every_branch(selector):
-    report = check(selector, lambda spec: spec.get("type") == "Git" and spec.pop("directory", 0))
-    assert found(report) == {("value-lost", "spec.directory")}
-    assert report.errors[0].example["spec"].keys() == {"type", "git", "directory"}
+@pytest.mark.parametrize("samples", [[], SAMPLES], ids=["alone", "with samples"])
+@pytest.mark.parametrize(("name", "field"), [("directory", "spec.directory"), ("limits", "spec.limits.size")])
+def test_a_common_field_must_survive_in_every_branch(selector, samples, name, field):
+    def keep_only_for_oci(spec):
+        if spec.get("type") != "OCI":
+            spec.pop(name, None)
+
+    report = check(selector, keep_only_for_oci, objects=samples)
+    assert found(report) == {("value-lost", field)}
+    assert report.errors[0].example["spec"].keys() == {"type", "git", name}
+
+
+def test_a_member_without_its_optional_selector_must_not_crash():
+    schema = source(SELECTORS["an enum"], required=False)
+    case = Case((schema, schema), by_spec(lambda spec: ("git" in spec and spec["type"], keep_selected(spec))))
+    assert found(case.check()) == {("conversion-fails", "spec.type")}
+
+
+def test_a_selector_must_survive_without_an_optional_member():
+    def reset_type(spec):
+        if spec.get("type") == "OCI" and "ociArtifact" not in spec:
+            spec["type"] = "Git"
+
+    assert found(check(SELECTORS["an enum"], reset_type)) == {("value-changed", "spec.type")}
+
+
+def test_a_value_can_be_the_end_of_a_name():
+    members = {"Utilization": "averageUtilization", "Value": "value", "AverageValue": "averageValue"}
+
+    def keep_member(spec):
+        for value, member in members.items():
+            if spec.get("type") != value:
+                spec.pop(member, None)
+
+    schema = struct({"type": string(enum=list(members))} | dict.fromkeys(members.values(), integer()))
+    assert Case((schema, schema), by_spec(keep_member)).check().findings == []
 
 
 @each_selector
@@ -139,6 +173,7 @@ def test_a_loss_that_needs_a_union_without_members_is_a_warning():
     schema = struct(MEMBERS | {"directory": string()})
     report = Case((schema, schema), by_spec(prefer_git, need_member)).check()
     assert found(report) == {("invalid-union", "spec.ociArtifact"), ("invalid-union", "spec.directory")}
+    assert "affected in all unions: spec.directory, spec.ociArtifact [invalid-union]" in str(report)
 
 
 @pytest.mark.parametrize(

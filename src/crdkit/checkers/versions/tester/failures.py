@@ -274,7 +274,7 @@ class Diagnosis:
         return True
 
     def _choices(self, element: Element) -> list[Json]:
-        """Return the values of an enum or a Boolean, or the ordinary ones in place of a value that is not made up."""
+        """Return the other values on which a failure may depend: those of an enum, a Boolean or a union's selector."""
         if isinstance(element.value, str) and self._generator.is_from_sample(element):
             return self._generator.usable(element.node)
         return element.node.finite_values

@@ -160,7 +160,10 @@ def _is_in_lost_section(test: RoundTripTest, problem: Problem) -> bool:
 
 
 def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
-    """Return the outermost field around ``field`` in which every exercised subfield loses values, below the top."""
+    """Return the outermost section around ``field`` in which every exercised subfield loses values.
+
+    The spec and the status are objects of their own, and never such a section.
+    """
     lost = {other for rule, other, _ in test.proofs if rule in (*_GONE, Rule.ZERO_VALUE_LOST)}
     changed = {other for rule, other, _ in test.proofs if rule is Rule.VALUE_CHANGED}
     while field[:-2]:

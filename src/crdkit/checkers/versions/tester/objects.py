@@ -251,13 +251,16 @@ class ObjectGenerator:
         self._values[node] = values
         self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
 
-    def select(self, node: Node, selections: list[str], *, is_complete: bool) -> None:
-        """Treat the values of a union's selector as a sample's. If they are complete, a made-up word is unusual."""
+    def add_selector_values(self, node: Node, selections: list[str], *, are_all: bool) -> None:
+        """Give a union's selector some values that do not count as made up.
+
+        If they ``are_all`` that the conversion knows, they replace the made-up words, one of which stays as unusual.
+        """
         if node.schema.enum:
             return
         values = self.values(node)
         self._sample_values[node] += [value for value in selections if value not in self._sample_values[node]]
-        if is_complete:
+        if are_all:
             self.use(node, Values(list(selections), [], values.ordinary[:1]))
         else:
             self.use(node, values._replace(boundary=values.boundary + selections))
@@ -372,10 +375,16 @@ class ObjectGenerator:
         return self._unions.repair(obj, self._random, self.paths[node]) if isinstance(obj, dict) else None
 
     def selections(self, union: Union) -> Iterator[Callable[[], JsonObject | None]]:
-        """Yield functions that generate a small object for each value of a selector, with each member and with none."""
+        """Yield functions that generate small objects with each value of a selector, each member, and each pair."""
         for value, members in union.selects.items():
-            for member in (*members, ""):
+            yield partial(self._selecting, union, value, "")
+            for member in members:
                 yield partial(self._selecting, union, value, member)
+                yield partial(self._without_selector, union, value, member)
+
+    def _without_selector(self, union: Union, value: str, member: str) -> JsonObject | None:
+        obj = self._selecting(union, value, member)
+        return obj and paths.replace(obj, self.paths[union.node] / union.selector, ABSENT)
 
     def _selecting(self, union: Union, value: str, member: str) -> JsonObject | None:
         node = union.node

@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Severity, field_text, format_details
-from crdkit.checkers.versions.tester.problems import Step
+from crdkit.checkers.versions.tester.problems import Rule, Step
 
 
 @record
@@ -122,7 +122,16 @@ def _with_others(first: ConversionFinding, others: list[ConversionFinding]) -> C
     merged = replace(first, also=tuple(filter(None, labels.values())), covers=tuple(sorted(covers)))
     if affected := _summary_of_object(first, others):
         merged = replace(merged, message=first.message + affected, repeated=("also",) if len(heads) == 1 else ())
+    elif first.rule == Rule.INVALID_UNION.id and others:
+        # Any of these may be a bug, so a text report must name them all.
+        names = sorted({_short_name(other.section) for other in (first, *others)})
+        merged = replace(merged, message=f"{first.message}; affected in all unions: {', '.join(names)}")
     return merged
+
+
+def _short_name(field: FieldPath) -> str:
+    """Return the name of a field after that of its object, such as ``source.url``."""
+    return ".".join([step for step in field if isinstance(step, str)][-2:])
 
 
 def _summary_of_object(first: ConversionFinding, others: list[ConversionFinding]) -> str:

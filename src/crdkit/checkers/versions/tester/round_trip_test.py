@@ -256,8 +256,8 @@ class RoundTripTest:
             await self._explain(obj, conversions.failure, is_generated=is_generated)
             return False
         self.converted += 1
-        if self.round_trip.unions.missing_members(obj):
-            return True  # Such an object must not fail, but it has no meaning that could be lost.
+        if self.round_trip.unions.is_incomplete(obj):
+            return True  # It only matters that such an object does not fail.
         differences = self.round_trip.differences(obj, conversions)
         self.equivalent.update(other.field for other in differences if other.outcome is Outcome.EQUIVALENT)
         self._note_filled(conversions)
@@ -318,7 +318,7 @@ class RoundTripTest:
 
     async def _problems_like(self, problem: Problem, obj: JsonObject) -> dict[Key, Problem] | None:
         """Repeat the check that has found a problem with another object. Return None if that cannot be converted."""
-        if not self.round_trip.accepts(obj) or self.round_trip.unions.missing_members(obj):
+        if not self.round_trip.accepts(obj) or self.round_trip.unions.is_incomplete(obj):
             return None
         conversions = await self.round_trip.run(obj)
         if conversions.failure:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from typing import Final
+from typing import Final, TypeAlias
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
@@ -26,6 +26,9 @@ _QUOTED_WORD: Final = re.compile(r"""[`'"]([A-Za-z][\w-]*)[`'"]""")
 _WORD: Final = re.compile(r"[A-Za-z][\w-]*")
 _MIN_ABBREVIATION: Final = 2
 _MAX_OTHER_VALUES: Final = 3
+
+_Selects: TypeAlias = dict[str, list[str]]
+"""The fields that each value of a selector names."""
 
 
 class UnionSearch:
@@ -66,7 +69,7 @@ class UnionSearch:
     def _looks_like_selector(self, node: Node, name: str) -> bool:
         """Return whether a string has the usual name of a selector, or a value that names a field beside it."""
         values = self._named_values(node, name)
-        return _is_type(name) or any(_names(value, member) for value in values for member in _optional(node))
+        return _is_type(name) or any(_named_by(value, _optional(node)) for value in values)
 
     async def _may_select(self, node: Node, selector: str, lost: list[str]) -> bool:
         """Return whether a string looks like a selector, or has a value that brings back a ``lost`` section."""
@@ -78,52 +81,75 @@ class UnionSearch:
         return False
 
     async def _add(self, node: Node, selector: str) -> bool:
-        """Find out which members each value of a string selects. Return whether any does."""
-        named = self._named_values(node, selector)
+        """Find out which members each value of a string selects. Return whether the string is a selector."""
         optional = [name for name in _optional(node) if name != selector]
-        spare = [value for value in named if not any(_names(value, member) for member in optional)]
-        selects: dict[str, list[str]] = {value: [] for value in named}
+        selects = {value: _named_by(value, optional) for value in self._named_values(node, selector)}
+        candidates = dict(selects)
         is_restrictive = False
         for member in optional:
-            values = [value for value in named if _names(value, member)]
-            is_section = bool(node.properties[member].properties)
-            if not values and (node.properties[selector].schema.enum or not (is_section or _is_type(selector))):
+            if not await self._is_dropped(node, selector, member, candidates):
                 continue
-            if await self._is_dropped(node, selector, member, [value for value in named if value not in values]):
-                candidates = values + spare if values or is_section else []
-                working = [value for value in candidates if await self._keeps(node, {selector: value}, member)]
-                working = working or await self._guess(node, selector, member)
-                is_restrictive = is_restrictive or bool(working)
-                values = self._without_field_name(values, member, working) + working
-            elif not values and is_section and _is_type(selector) and not named:
-                selects.setdefault(_capitalized(member), [])
-            for value in dict.fromkeys(values):
-                selects.setdefault(value, []).append(member)
-        if not any(selects.values()) and (named or not selects):
+            values = await self._selecting_values(node, selector, member, candidates)
+            is_restrictive = is_restrictive or bool(values)
+            if values and member not in values:  # A description may quote the name of the field, which is no value.
+                selects.pop(member, None)
+            for value in values:
+                selects[value] = list(dict.fromkeys([*selects.get(value, ()), member]))
+        if not selects and _is_type(selector):  # The conversion may still have a branch for each section.
+            selects = {_capitalized(name): [name] for name in optional if node.properties[name].properties}
+        if not any(selects.values()):
             return False
-        union = self._with_samples(Union(node, selector, selects))
+        union = self._with_samples(Union(node, selector, selects, self._needed(node, selector)))
         self.suggested.append(union)
-        self._generator.select(node.properties[selector], list(selects), is_complete=is_restrictive)
+        self._generator.add_selector_values(node.properties[selector], list(selects), are_all=is_restrictive)
         if is_restrictive:
             self._round_trip.unions.add(union)
         return True
 
-    def _without_field_name(self, values: list[str], member: str, working: list[str]) -> list[str]:
-        """Return the values that name a member, without its own name if a description only refers to the field."""
-        return [value for value in values if value != member or not working]
+    async def _is_dropped(self, node: Node, selector: str, member: str, named: _Selects) -> bool:
+        """Return whether a field is lost with a value of the selector that does not name it."""
+        field = node.properties[selector]
+        values = [value for value, members in named.items() if member not in members]
+        is_named = len(values) < len(named)
+        if not (is_named or node.properties[member].properties or (_is_type(selector) and not field.schema.enum)):
+            return False
+        values = values[:_MAX_OTHER_VALUES]
+        if not field.schema.enum:
+            values += self._generator.usable(field)[:1]
+        for value in values:
+            if not await self._keeps(node, {selector: value}, member):
+                return True
+        return False
+
+    async def _selecting_values(self, node: Node, selector: str, member: str, named: _Selects) -> list[str]:
+        """Return the values of a selector that select a field. There are none for a field that all branches share."""
+        own = [value for value, members in named.items() if member in members]
+        spare = [value for value, members in named.items() if not members]
+        values = await self._keeping(node, selector, member, own) or await self._guess(node, selector, member)
+        if values:
+            return values + await self._keeping(node, selector, member, spare)
+        # A sample can show which value selects a section. One that comes back beside another member is shared, though.
+        written = self._sample_values(selector)
+        foreign = [value for value in (*named, *written) if _named_by(value, _optional(node))]
+        if not node.properties[member].properties or await self._keeping(node, selector, member, foreign):
+            return []
+        return await self._keeping(node, selector, member, written)
+
+    def _needed(self, node: Node, selector: str) -> frozenset[str]:
+        """Return the members that have required fields, or all if the other version has no selector of its own."""
+        if self._round_trip.other.root.find(self._generator.paths[node] / selector) is None:
+            return frozenset(node.properties)
+        return frozenset(name for name, child in node.properties.items() if child.required)
 
     def _with_samples(self, union: Union) -> Union:
-        """Return a union that allows what the samples have, and that knows which members are needed."""
-        properties = union.node.properties
-        needed = {name for name in union.members if properties[name].required or not properties[name].properties}
-        union = union._replace(needed=frozenset(needed))
+        """Return a union that allows what the samples have."""
         for element in self._written:
             if element.node is not union.node:
                 continue
-            value = union.value_in(element.value)
-            unselected = union.unselected(element.value)
-            if value in union.selects:
-                union.selects[value].extend(sorted(unselected))
+            if union.lacks_selector(element.value):
+                union = union._replace(needs_selector=False)
+            elif union.value_in(element.value) in union.selects:
+                union.selects[union.value_in(element.value)] += sorted(union.unselected(element.value))
             union = union._replace(needed=union.needed - {union.missing(element.value)})
         return union
 
@@ -139,34 +165,27 @@ class UnionSearch:
     def _description(self, node: Node) -> str:
         return description_of(self._round_trip.source.version, self._generator.paths[node])
 
-    async def _guess(self, node: Node, selector: str, member: str) -> list[str]:
-        """Return a list with a value that selects a member, or an empty list.
+    def _sample_values(self, selector: str) -> list[str]:
+        """Return the strings that the samples of any version have in fields with the name of a selector."""
+        values = (value for path, value in self._sample_scalars if path[-1] == selector and isinstance(value, str))
+        return list(dict.fromkeys(values))
 
-        The guesses are the selector's values in samples of any version, and spellings of the member's name.
-        """
-        field = node.properties[selector]
+    async def _guess(self, node: Node, selector: str, member: str) -> list[str]:
+        """Return a list with a spelling of a member's name that selects the member, or an empty list."""
+        words = [*self._sample_values(selector), *_WORD.findall(self._description(node.properties[selector]))]
+        guesses = [word for word in words if _named_by(word, [member])]
         first_word = re.split(r"(?=[A-Z])", member)[0] or member
-        guesses = [value for path, value in self._sample_scalars if path[-1] == selector]
-        guesses += [word for word in _WORD.findall(self._description(field)) if _names(word, member)]
         for name in (member, first_word):
             guesses += [_capitalized(name), name, name.upper(), name.lower()]
         for guess in dict.fromkeys(guesses):
-            if field.accepts(guess) and await self._keeps(node, {selector: guess}, member):
+            if await self._keeping(node, selector, member, [guess]):
                 return [guess]
         return []
 
-    async def _is_dropped(self, node: Node, selector: str, member: str, others: list[str]) -> bool:
-        """Return whether a member is lost with a made-up value of the selector, or with one of the ``others``."""
-        field = node.properties[selector]
-        values = others[:_MAX_OTHER_VALUES]
-        if not field.schema.enum:
-            # A field that no named value refers to may be common to all members. Its loss with one of them is a bug.
-            is_named = len(others) < len(self._named_values(node, selector))
-            values = self._generator.usable(field)[:1] + (values if is_named else [])
-        for value in values:
-            if not await self._keeps(node, {selector: value}, member):
-                return True
-        return False
+    async def _keeping(self, node: Node, selector: str, member: str, values: list[str]) -> list[str]:
+        """Return those of some values of a selector with which a member comes back."""
+        valid = filter(node.properties[selector].accepts, dict.fromkeys(values))
+        return [value for value in valid if await self._keeps(node, {selector: value}, member)]
 
     async def _keeps(self, node: Node, selection: JsonObject, member: str) -> bool:
         """Return whether a member of an object comes back, and also the selector in ``selection``, if there is one."""
@@ -205,15 +224,22 @@ class UnionSearch:
             return None
         for member, rival in self._neighbors(example, problem):
             if await self._displaces(example, rival, member, problem):
-                parent = self._generator.root.find(member.field.parent)
-                assert parent is not None
-                names = [str(member.path[-1]), str(rival.path[-1])]
-                union = Union(parent, "", {name: [name] for name in names})
-                self._without_selector.append(union)
-                self._round_trip.unions.add(union)
+                self._join(member.field.parent, [str(member.path[-1]), str(rival.path[-1])])
                 message = f"lost in {self._round_trip.name} if {rival.field} is set too"
                 return problem._replace(rule=Rule.INVALID_UNION, field=member.field, message=message)
         return None
+
+    def _join(self, field: FieldPath, names: list[str]) -> None:
+        """Make some fields of the object at ``field`` members of one union, which may have one of them already."""
+        node = self._generator.root.find(field)
+        assert node is not None
+        known = (union for union in self._without_selector if union.node is node and union.members.intersection(names))
+        union = next(known, None)
+        if union is None:
+            union = Union(node, "", {})
+            self._without_selector.append(union)
+            self._round_trip.unions.add(union)
+        union.selects.update({name: [name] for name in names})
 
     async def find_absent_member(self, problem: Problem, example: JsonObject) -> Problem | None:
         """Return the warning for a loss that needs a union without any member, or None for another problem.
@@ -299,11 +325,19 @@ def _capitalized(name: str) -> str:
     return name[:1].upper() + name[1:]
 
 
-def _names(value: str, member: str) -> bool:
-    """Return whether a value is the name of a member or the start of it, as ``OCI`` is of ``ociArtifact``."""
+def _named_by(value: str, fields: list[str]) -> list[str]:
+    """Return the field that has a value as its name, or else those whose names start or end with the value.
+
+    ``OCI`` names Shipwright's ``ociArtifact``, and ``Utilization`` a HorizontalPodAutoscaler's ``averageUtilization``.
+    """
     letters = re.sub(r"[^a-z0-9]", "", value.lower())
-    rest = member[len(letters) :]
-    return len(letters) >= _MIN_ABBREVIATION and member.lower().startswith(letters) and not rest[:1].islower()
+    if len(letters) < _MIN_ABBREVIATION:
+        return []
+    size = len(letters)
+    equal = [name for name in fields if name.lower() == letters]
+    starting = [name for name in fields if name.lower().startswith(letters) and not name[size : size + 1].islower()]
+    ending = [name for name in fields if name.lower().endswith(letters) and name[-size].isupper()]
+    return equal or starting or ending
 
 
 def _has_any_of(returned: Json, content: Json) -> bool:

@@ -21,9 +21,10 @@ from crdkit.checkers.versions.tester.elements import Element, root_element
 
 
 class Union(NamedTuple):
-    """The members of the object ``node`` that each value of its field ``selector`` ``selects``.
+    """A union in the object with the schema ``node``, whose field ``selector`` says which member is set.
 
-    A union without a selector has "" there, and the name of each member selects that member.
+    ``selects`` has the members for each value of the selector, as in ``{"Git": ["git"]}``. A union without a selector
+    has "" as ``selector``, and the names of its members as the values.
     """
 
     node: Node
@@ -31,6 +32,8 @@ class Union(NamedTuple):
     selects: dict[str, list[str]]
     needed: frozenset[str] = frozenset()
     """The members without which their value of the selector means nothing, as ``type: Git`` needs a URL."""
+    needs_selector: bool = True
+    """Whether a member means nothing if the selector is absent."""
 
     @property
     def members(self) -> set[str]:
@@ -46,6 +49,12 @@ class Union(NamedTuple):
     def unselected(self, fields: JsonObject) -> set[str]:
         """Return the members that an object sets although it does not select them."""
         return (self.members & fields.keys()) - set(self.selects.get(self.value_in(fields), ()))
+
+    def lacks_selector(self, fields: JsonObject) -> bool:
+        """Return whether an object sets one member, and has neither a value nor a default in the selector."""
+        if not self.selector or self.selector in fields or self.node.properties[self.selector].schema.has_default:
+            return False
+        return len(self.members & fields.keys()) == 1
 
     def missing(self, fields: JsonObject) -> str:
         """Return the needed member that an object selects but does not set, or "" if there is none."""
@@ -81,8 +90,16 @@ class Unions:
         self._unions[union.node].append(union)
 
     def allow(self, obj: JsonObject) -> bool:
-        """Return whether a custom resource sets only members that it selects."""
-        return not any(union.unselected(element.value) for element, union in self._in(obj))
+        """Return whether a custom resource sets no member that contradicts its selector or another member."""
+        pairs = self._in(obj)
+        return all(union.lacks_selector(part.value) or not union.unselected(part.value) for part, union in pairs)
+
+    def is_incomplete(self, obj: JsonObject) -> bool:
+        """Return whether a custom resource lacks a needed member or selector, and so has no meaning to lose."""
+        for element, union in self._in(obj):
+            if union.missing(element.value) or (union.needs_selector and union.lacks_selector(element.value)):
+                return True
+        return False
 
     def missing_members(self, obj: JsonObject) -> list[Element]:
         """Return the needed members that a custom resource selects but does not set."""
