@@ -109,7 +109,7 @@ class ProgressBar(Progress):
             return
         if not self._is_terminal:
             self._next_refresh = now + LOG_SECONDS
-            count = f"{self._done} of {self._total}" if self._total else self._done
+            count = f"{min(self._done, self._total)} of {self._total}" if self._total else self._done
             warn(f"crdkit: {self._description}: {count} after {now - self._started:.0f} s")
             return
         self._next_refresh = now + _REFRESH_SECONDS

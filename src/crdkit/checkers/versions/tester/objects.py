@@ -388,7 +388,8 @@ class ObjectGenerator:
 
     def _selecting(self, union: Union, value: str, member: str) -> JsonObject | None:
         node = union.node
-        fields = {name: item for name, item in self.shallow(node).items() if name not in union.members}
+        omitted = {name for name in union.members if not self.avoids(node.properties[name], ABSENT)}
+        fields = {name: item for name, item in self.shallow(node).items() if name not in omitted}
         fields[union.selector] = value
         if member:
             fields[member] = self.shallow(node.properties[member])

@@ -63,6 +63,12 @@ class Union(NamedTuple):
             return selected[0]
         return ""
 
+    def is_incomplete(self, fields: JsonObject) -> bool:
+        """Return whether an object lacks a needed member or a needed selector, or has a made-up selector."""
+        if fields.get(self.selector) and self.value_in(fields) not in self.selects:
+            return True
+        return bool(self.missing(fields)) or (self.needs_selector and self.lacks_selector(fields))
+
     def repair(self, fields: JsonObject, wanted: Step, random: Random) -> JsonObject:
         """Return a copy of an object without `unselected` members. The field ``wanted`` is kept."""
         present = [name for name in fields if name in self.members]
@@ -95,11 +101,8 @@ class Unions:
         return all(union.lacks_selector(part.value) or not union.unselected(part.value) for part, union in pairs)
 
     def is_incomplete(self, obj: JsonObject) -> bool:
-        """Return whether a custom resource lacks a needed member or selector, and so has no meaning to lose."""
-        for element, union in self._in(obj):
-            if union.missing(element.value) or (union.needs_selector and union.lacks_selector(element.value)):
-                return True
-        return False
+        """Return whether a custom resource has an incomplete union, and so no meaning to lose."""
+        return any(union.is_incomplete(element.value) for element, union in self._in(obj))
 
     def missing_members(self, obj: JsonObject) -> list[Element]:
         """Return the needed members that a custom resource selects but does not set."""
