@@ -427,3 +427,10 @@ def test_paths_in_the_settings_of_a_plugin_are_relative_to_the_kustomization() -
     write({"kustomization.yaml": {"resources": ["a.yaml"], "transformers": ["t/t.yaml"]}, "a.yaml": config_map("a")})
     write({"t/t.yaml": obj("PatchTransformer", "t", "builtin") | {"path": "p.yaml"}, "p.yaml": config_map("a", b="c")})
     assert [document.value["data"] for document in objects()] == [{"b": "c"}]
+
+
+@needs_kustomize
+def test_no_option_is_suggested_for_a_missing_file() -> None:
+    write({"kustomization.yaml": {"resources": ["vendor/base"]}})
+    (message,) = errors(".")
+    assert ("vendor/base" in message, "--kustomize-option" in message) == (True, False)

@@ -110,12 +110,14 @@ class _Run:
                 with suppress(programs.ProgramError):  # The first failure is reported.
                     objects = self._objects([*known_apis, *possible_apis])
                     return Output(objects, [Unchecked(Reason.NEEDS_CLUSTER, "its APIs", str(error))])
-            if self._layout.omitted and not self._has_faulty_files():
+            if self._has_faulty_files():
+                raise DocumentError(str(error), 1) from error
+            if self._layout.omitted:
                 raise NotChecked(*self._layout.omitted[0]._replace(message=str(error))) from error
             raise DocumentError(f"{error}{_OPTIONS_ADVICE}", 1) from error
 
     def _has_faulty_files(self) -> bool:
-        """Return whether a local file is missing or malformed, which no omitted object can explain."""
+        """Return whether a local file is missing or malformed, which no omitted object or option can explain."""
         inputs = (item for path in self._sources.resources for item in self._tree.read(path))
         return bool(self._sources.missing) or any(isinstance(item.document, DocumentError) for item in inputs)
 
