@@ -319,3 +319,8 @@ def test_the_advice_for_a_partial_clone_works() -> None:
             load(forged("1" * 40, "lib"))
         git(f"checkout -q {first}", f"{SUBMODULE} update --init --recursive")
         assert names(f"{first}:lib") == ["first"]
+
+
+def test_a_submodule_with_a_path_that_no_checkout_can_have_is_unchecked() -> None:
+    commit_id = with_library({"a.yaml": config_map("lib")})
+    assert len(load(forged("1" * len(commit_id), *["a" * 200] * 21), is_base=True).unrendered) == 1

@@ -23,6 +23,8 @@ from crdkit.checkers.manifests.git_repository import MAX_OUTPUT_BYTES, NOT_FOUND
 _MAX_SUBMODULES: Final = 1000
 _MAX_FILES: Final = 1_000_000
 _MAX_PATH_BYTES: Final = 64 << 20
+_MAX_DIRECTORY_BYTES: Final = 4000
+"""A revision can name a longer path, but no checkout has one, and resolving it needs quadratic memory."""
 _MAX_GIT_FILE_BYTES: Final = 4 << 20
 _UPDATE: Final = "'git submodule update --init --recursive'"
 _CHECK_OUT: Final = f"check out that revision once, and run {_UPDATE} there"
@@ -107,8 +109,10 @@ class Submodules(GitRepository):
 
     def _is_plain_directory(self, directory: Path) -> bool:
         """Return whether a path is a directory below the root, and has no link or ``..`` in it."""
+        if len(bytes(directory)) > _MAX_DIRECTORY_BYTES:
+            return False
         is_inside = files.Checkout(self.root, is_repository=True).contains(directory) and directory != self.root
-        return is_inside and files.real(directory) == directory and directory.is_dir()
+        return is_inside and files.real(directory) == directory and os.path.isdir(directory)  # noqa: PTH112
 
     def _advice(self, submodule: Entry) -> str:
         """Return what would make the commit of a submodule available."""

@@ -432,5 +432,5 @@ def test_paths_in_the_settings_of_a_plugin_are_relative_to_the_kustomization() -
 @needs_kustomize
 def test_no_option_is_suggested_for_a_missing_file() -> None:
     write({"kustomization.yaml": {"resources": ["vendor/base"]}})
-    (message,) = errors(".")
+    (message,) = errors(load()).values()
     assert ("vendor/base" in message, "--kustomize-option" in message) == (True, False)
