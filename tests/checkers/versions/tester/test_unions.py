@@ -140,6 +140,11 @@ def test_an_unselected_member_in_a_sample_is_lost():
     assert found(check(string(), objects=[sample]), "error") == {("value-lost", "spec.ociArtifact.size")}
 
 
+def test_a_sample_must_survive_with_its_own_spelling_of_the_selector():
+    report = check(string(), objects=[widget({"type": "git", "git": {"url": "u"}})])
+    assert ("value-lost", "spec.git.url") in found(report, "error")
+
+
 def prefer_git(spec):
     if "git" in spec:
         spec.pop("ociArtifact", None)

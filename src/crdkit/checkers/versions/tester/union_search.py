@@ -91,7 +91,8 @@ class UnionSearch:
                 continue
             values = await self._selecting_values(node, selector, member, candidates)
             is_restrictive = is_restrictive or bool(values)
-            if values and member not in values:  # A description may quote the name of the field, which is no value.
+            # A description may quote the name of the field, which is no value.
+            if values and member not in (*values, *self._sample_values(selector)):
                 selects.pop(member, None)
             for value in values:
                 selects[value] = list(dict.fromkeys([*selects.get(value, ()), member]))
