@@ -57,7 +57,7 @@ def test_a_stand_in_for_helm_cannot_read_write_or_connect(
         "open('/proc/{pid}/environ').read()",
         "open('/proc/self/environ').read()",
         "open('{outside}/new', 'w')",
-        "open('in-workspace', 'w')",
+        "open('{workspace}/new', 'w')",
         "os.unlink('{outside}/token')",
         "os.truncate('{outside}/token', 0)",
         "os.chmod('{outside}/token', 0o777)",
@@ -72,13 +72,15 @@ def test_a_stand_in_for_helm_cannot_read_write_or_connect(
     ],
 )
 def test_the_kernel_rejects(code: str, tmp_path: Path) -> None:
-    assert outcome(code.format(outside=tmp_path, pid=os.getpid()), Path.cwd()) == "PermissionError"
+    code = code.format(outside=tmp_path, workspace=Path.cwd(), pid=os.getpid())
+    assert outcome(code, Path.cwd()) == "PermissionError"
     assert (tmp_path / "token").read_text() == "s3cret"
 
 
 def test_the_workspace_is_readable_and_the_temporary_directory_is_writable() -> None:
     write({"a": "text"})
-    assert outcome("open(os.environ['HOME'] + '/b', 'w').write(open('a').read())", Path.cwd()) == "ok"
+    code = f"open(os.environ['HOME'] + '/b', 'w').write(open('{Path.cwd()}/a').read())"
+    assert outcome(code, Path.cwd()) == "ok"
 
 
 def test_memory_is_bounded() -> None:
