@@ -208,8 +208,8 @@ def _head(git_directory: Path) -> str:
     if not head.startswith("ref: "):
         return head
     branch = head.removeprefix("ref: ")
-    packed = re.search(rf"^(\w++) {re.escape(branch)}$", _read(git_directory / "packed-refs"), re.MULTILINE)
-    return _read(git_directory / branch) or (packed[1] if packed else "")
+    packed = (line.partition(" ") for line in _read(git_directory / "packed-refs").splitlines())
+    return _read(git_directory / branch) or next((object_id for object_id, _, name in packed if name == branch), "")
 
 
 def _object_directories(directory: Path) -> Iterator[Path]:

@@ -19,10 +19,11 @@ _FILES: Final = (
     *(".config/mise.toml", ".config/mise/config.toml", TOOL_VERSIONS),
 )
 """The files of one directory, in decreasing precedence."""
+_BACKENDS: Final = ("aqua", "github", "ubi")
 _PROJECTS: Final = {
-    "helm": "helm/helm",
-    "kustomize": "kubernetes-sigs/kustomize",
-    "kubectl": "kubernetes(?:/kubernetes)?/kubectl",
+    "helm": ("helm/helm",),
+    "kustomize": ("kubernetes-sigs/kustomize",),
+    "kubectl": ("kubernetes/kubectl", "kubernetes/kubernetes/kubectl"),
 }
 _LATEST: Final = "latest"
 _VERSION: Final = re.compile(rf"{_LATEST}|v?[0-9]++(?:[.+-]\w++){{0,8}}", re.ASCII)
@@ -50,17 +51,17 @@ class Pin(NamedTuple):
         """
         if self.version == _LATEST:
             return bool(number) and not is_default
-        pinned = re.escape(self.version.removeprefix("v"))
-        return bool(pinned and re.match(rf"{pinned}\b", number))
+        pinned = self.version.removeprefix("v")
+        return bool(pinned) and number.startswith(pinned) and not number.removeprefix(pinned)[:1].isalnum()
 
 
 def find(name: str, directory: Path) -> Pin | None:
     """Return the pin of a program in the nearest file in or above a directory that has one."""
-    safe_tool = re.compile(rf"{name}|(?:aqua|github|ubi):{_PROJECTS[name]}")
+    safe_tools = {name, *(f"{backend}:{project}" for backend in _BACKENDS for project in _PROJECTS[name])}
     for parent in (directory, *directory.parents):
         for file in (parent / file_name for file_name in _FILES):
             for tool, version in _versions(file).items():
-                if safe_tool.fullmatch(tool) and _VERSION.fullmatch(version):
+                if tool in safe_tools and _VERSION.fullmatch(version):
                     return Pin(file, tool, version)
                 if re.split("[:/]", tool.partition("[")[0])[-1] in (name, f"asdf-{name}"):
                     return Pin(file)
