@@ -28,7 +28,7 @@ class Copy(NamedTuple):
     missing: dict[PurePosixPath, str]
     """The submodules that the paths may need and that cannot be read, each with the reason."""
     missing_if_build_fails: dict[PurePosixPath, str]
-    """The same for submodules that only a kustomization or a chart could refer to, whose build would then fail."""
+    """The unreadable submodules that only a kustomization or a chart could refer to, each with the reason."""
 
 
 def is_revision_path(source: str) -> bool:

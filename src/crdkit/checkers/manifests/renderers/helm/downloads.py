@@ -90,7 +90,7 @@ class _Download:
         self._is_oci = reference.repository.startswith("oci://")
         self._flags: list[str] = []
         self._chart = reference.place if self._is_oci else ""
-        """What Helm calls the chart. In a Helm repository, that is known once the index is downloaded."""
+        """The name of the chart in Helm commands. For a Helm repository, it is set after the index is downloaded."""
         self._environment = variables.for_download() | {
             "HELM_PLUGINS": str(temporary / "none"),  # A URL in the repository's index could make Helm run a plugin.
             "HELM_REPOSITORY_CACHE": str(temporary / "indexes"),
