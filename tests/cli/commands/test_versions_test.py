@@ -227,6 +227,25 @@ def test_a_crash_of_a_webhook_is_named(status, remark):
     assert remark in finding["result"]
 
 
+class Failure(Exception):
+    """An error that the test's webhook returns with exactly its message."""
+
+    def __repr__(self):
+        return str(self)
+
+
+@pytest.mark.parametrize(("error", "is_crash"), [("internal error occurred during conversion", True), ("no", False)])
+def test_a_panic_that_controller_runtime_recovers_from_is_a_crash(error, is_crash):
+    def fail_without_size(spec):
+        if "size" not in spec:
+            raise Failure(error)
+
+    with conversion_webhook(by_spec(fail_without_size)) as conversion:
+        write("hook.json", crd_with(SIZE, SIZE, conversion=conversion))
+        finding = json.loads(run("versions test hook.json --allow-remote -o json").stdout)["findings"][0]
+    assert (finding["field"], finding["message"].startswith("crash: ")) == ("spec.size", is_crash)
+
+
 def test_a_long_run_shows_its_progress_in_a_log(monkeypatch):
     assert "Testing conversions" not in run("versions test good.json").stderr
     monkeypatch.setattr(reporting, "LOG_SECONDS", 0)

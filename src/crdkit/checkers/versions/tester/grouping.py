@@ -166,7 +166,7 @@ def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
     """
     lost = {other for rule, other, _ in test.proofs if rule in (*_GONE, Rule.ZERO_VALUE_LOST)}
     changed = {other for rule, other, _ in test.proofs if rule is Rule.VALUE_CHANGED}
-    while field[:-2]:
+    while field and len(field.parent) > 1:
         inside = [other for other in test.generator.exercised if other.is_within(field.parent)]
         if not inside or not all(other in changed or any(map(other.is_within, lost)) for other in inside):
             break

@@ -254,7 +254,8 @@ class ObjectGenerator:
     def add_selector_values(self, node: Node, selections: list[str], *, are_all: bool) -> None:
         """Give a union's selector some values that do not count as made up.
 
-        If they ``are_all`` that the conversion knows, they replace the made-up words, one of which stays as unusual.
+        With ``are_all``, the conversion knows no other value. The made-up words are then replaced, apart from one that
+        is tried as an unusual value.
         """
         if node.schema.enum:
             return
@@ -375,7 +376,7 @@ class ObjectGenerator:
         return self._unions.repair(obj, self._random, self.paths[node]) if isinstance(obj, dict) else None
 
     def selections(self, union: Union) -> Iterator[Callable[[], JsonObject | None]]:
-        """Yield functions that generate small objects with each value of a selector, each member, and each pair."""
+        """Yield functions that generate small objects with each selector value and each member, alone and paired."""
         for value, members in union.selects.items():
             yield partial(self._selecting, union, value, "")
             for member in members:
