@@ -17,9 +17,9 @@ from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 from crdkit.checkers.report.formats import finding_json
+from crdkit.checkers.responses.crds import check_crds
+from crdkit.checkers.responses.results import parse_finding
 from crdkit.checkers.rules import costs
-from crdkit.checkers.validate.crds import check_crds
-from crdkit.checkers.validate.results import parse_finding
 
 _CRD: Final = Subject("crd", 0)
 _ALL_RULES: Final = frozenset(rule.id for rule in linter.RULES)

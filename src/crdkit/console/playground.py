@@ -15,7 +15,7 @@ from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 from crdkit.checkers.report.formats import finding_json
-from crdkit.checkers.validate.results import parse_finding, result_findings
+from crdkit.checkers.responses.results import parse_finding, result_findings
 from crdkit.console.analysis import parse_one
 
 # The front end shows a finding in the editor that its file names.

@@ -14,11 +14,11 @@ from crdkit.apiserver.http import sockets
 from crdkit.apiserver.http.listener import Listener
 from crdkit.apiserver.run import Address, Server
 from crdkit.apiserver.settings import LOOPBACK
-from crdkit.checkers.applier import Applier
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Report
+from crdkit.checkers.validate.applier import Applier
 from crdkit.console import problems
 from crdkit.console.gateway import Gateway
 from crdkit.console.watched_files import WatchedFiles

@@ -13,6 +13,11 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, Json
 
 
+def is_set_of_objects(schema: Structural) -> bool:
+    """Return whether a list is a set of objects or of lists. A CRD may have one, but server-side apply rejects it."""
+    return schema.list_type == "set" and schema.items is not None and schema.items.type in ("object", "array")
+
+
 class UniqueLists:
     """Finds duplicate items in the lists that a schema marks as ``x-kubernetes-list-type`` ``set`` or ``map``."""
 

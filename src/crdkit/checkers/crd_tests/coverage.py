@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.findings import Finding, Severity, field_text
-from crdkit.checkers.validate.crds import ValidCRD
+from crdkit.checkers.responses.crds import ValidCRD
 
 
 @record

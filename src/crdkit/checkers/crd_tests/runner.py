@@ -22,8 +22,8 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, Input, 
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject, field_text
 from crdkit.checkers.report.formats import counted
-from crdkit.checkers.validate.crds import ValidCRD, check_crds
-from crdkit.checkers.validate.results import parse_finding
+from crdkit.checkers.responses.crds import ValidCRD, check_crds
+from crdkit.checkers.responses.results import parse_finding
 
 
 class Runner:

@@ -10,7 +10,7 @@ from typing import Final
 from crdkit.apimachinery.meta.paths import SPEC, FieldPath, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.checkers.diff.expressions.terms import Term
+from crdkit.checkers.cel_terms import Term
 from crdkit.checkers.samples.hints import Hints
 
 _VERSIONS: Final = SPEC / "versions"

@@ -16,7 +16,7 @@ from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import loading, sources
 from crdkit.checkers.manifests.documents import Document, NoInput, parse, parsed
-from crdkit.checkers.versions.migration.managed_fields import entry_versions
+from crdkit.checkers.manifests.identity import entry_versions
 
 
 @record

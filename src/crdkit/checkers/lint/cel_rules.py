@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.checkers.diff.expressions.terms import IMMUTABLE, LOOPS, Term, parse_term, substitute, subterms
+from crdkit.checkers.cel_terms import IMMUTABLE, LOOPS, Term, parse_term, substitute, subterms
 from crdkit.checkers.lint.rules import Node, Rules, Violation
 
 _CONDITIONALS: Final = ("_||_", "_?_:_", "!_")

@@ -11,8 +11,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.comparison import Outcome, compare
-from crdkit.checkers.diff.expressions.terms import (
+from crdkit.checkers.cel_terms import (
     EQUALITY,
     OLD_SELF,
     SELF,
@@ -22,6 +21,7 @@ from crdkit.checkers.diff.expressions.terms import (
     substitute,
     subterms,
 )
+from crdkit.checkers.comparison import Outcome, compare
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.lint.rules import Node, Rules, Violation, root
 from crdkit.checkers.report.findings import field_label

@@ -24,7 +24,7 @@ from crdkit.checkers.lint.crd_rules import CRDInInput
 from crdkit.checkers.lint.rules import Rule, Violation, root
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.report.findings import Finding, Report, Severity, field_text
-from crdkit.checkers.validate.crds import ValidCRD, check_crds
+from crdkit.checkers.responses.crds import ValidCRD, check_crds
 
 _VERSION_RULES: Final = (*version_rules.RULES, *client_rules.RULES, *unsatisfiable.RULES)
 _NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apiextensions.schema import structural
+from crdkit.apiextensions.schema.list_types import is_set_of_objects
 from crdkit.apimachinery.meta.paths import METADATA, ROOT
-from crdkit.checkers.diff.schema.schemas import is_set_of_objects
 from crdkit.checkers.lint.rules import Node, Rules, Violation
 from crdkit.checkers.report.findings import Severity, field_label
 from crdkit.checkers.report.formats import abbreviate

@@ -91,3 +91,9 @@ def needs_operator(manifest: JsonObject, kube: KubeVersion) -> bool:
     if group in ("cert-manager.io", "kopf.dev"):
         return False
     return all(kind.group != group for kind in all_kinds(kube))
+
+
+def entry_versions(obj: JsonObject) -> set[str]:
+    """Return the versions, such as ``v1``, that the entries of an object's managedFields name."""
+    entries = items_at(obj, "metadata", "managedFields")
+    return {str(entry.get("apiVersion")).rpartition("/")[2] for entry in entries if isinstance(entry, dict)}

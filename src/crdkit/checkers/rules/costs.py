@@ -20,7 +20,7 @@ from crdkit.apimachinery.meta.values import deep_copy, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.cel.limits import PER_CALL_LIMIT
-from crdkit.checkers.diff.expressions.terms import parse_term
+from crdkit.checkers.cel_terms import parse_term
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.report import escaping

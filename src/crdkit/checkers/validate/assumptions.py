@@ -18,7 +18,7 @@ from crdkit.checkers.manifests.origin import Assumption
 from crdkit.checkers.manifests.renderers import other_tools
 from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.checkers.validate import results
+from crdkit.checkers.responses import results
 from crdkit.checkers.validate.plan import Step
 
 _ONLY_VALUES_MISSING: Final = (Reason.NEEDS_CLUSTER, Reason.NEEDS_VALUES, Reason.NOT_IN_INPUT)

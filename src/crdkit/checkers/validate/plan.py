@@ -27,9 +27,9 @@ from crdkit.checkers.manifests.identity import (
 )
 from crdkit.checkers.manifests.origin import Overlay, Tool
 from crdkit.checkers.report.findings import Finding, Severity, Subject
+from crdkit.checkers.responses.results import parse_finding
 from crdkit.checkers.validate.crd_sources import json_schemas
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
-from crdkit.checkers.validate.results import parse_finding
 
 
 class Stage(enum.IntEnum):

@@ -35,7 +35,8 @@ from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kin
 from crdkit.checkers.manifests.origin import Assumption, Tool
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.checkers.validate import assumptions, delivery, gate_hints, pods, results, unknown_kinds, updates
+from crdkit.checkers.responses import results, unknown_kinds
+from crdkit.checkers.validate import assumptions, delivery, gate_hints, pods, updates
 from crdkit.checkers.validate.crd_sources import crd_cache, json_schemas
 from crdkit.checkers.validate.plan import Plan, Role, Step
 from crdkit.checkers.validate.unknown_values import guesses, placeholders

@@ -12,7 +12,6 @@ import click
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver import process
 from crdkit.apiserver.run import Address, Server
-from crdkit.checkers.applier import Applier
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.identity import is_installed, needs_operator
@@ -20,6 +19,7 @@ from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.unchecked import Reason
+from crdkit.checkers.validate.applier import Applier
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import ServerFlags, temporary_server_options
 from crdkit.simulation.supervision.command import run_in_foreground

@@ -6,8 +6,8 @@ import pytest
 
 from crdkit.apiextensions.schema.structural import build
 from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.checkers.cel_terms import parse_term
 from crdkit.checkers.diff.expressions import implication
-from crdkit.checkers.diff.expressions.terms import parse_term
 from crdkit.checkers.samples.nodes import Node
 from tests.support.checkers.widgets import (
     INT_OR_STRING,

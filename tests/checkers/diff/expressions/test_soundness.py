@@ -10,9 +10,9 @@ import pytest
 from crdkit.apiextensions.schema.patterns import compile_pattern
 from crdkit.apiextensions.schema.structural import build
 from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.checkers.cel_terms import parse_term
 from crdkit.checkers.diff.expressions.implication import is_implied
 from crdkit.checkers.diff.expressions.patterns import check_inclusion
-from crdkit.checkers.diff.expressions.terms import parse_term
 from crdkit.checkers.samples.nodes import Node
 from tests.support.checkers.widgets import PRESERVE, array, boolean, integer, string, struct
 

@@ -14,8 +14,7 @@ from itertools import permutations, product
 from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import regexp
-from crdkit.checkers.diff.expressions.patterns import check_inclusion
-from crdkit.checkers.diff.expressions.terms import (
+from crdkit.checkers.cel_terms import (
     COMPARISONS,
     EQUALITY,
     LOOPS,
@@ -27,6 +26,7 @@ from crdkit.checkers.diff.expressions.terms import (
     substitute,
     subterms,
 )
+from crdkit.checkers.diff.expressions.patterns import check_inclusion
 from crdkit.checkers.samples.nodes import Node
 
 _MAX_CASES: Final = 4000

@@ -13,7 +13,7 @@ from typing import Final, TypeAlias
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import ABSENT, Json
-from crdkit.checkers.diff.expressions.terms import COMPARISONS, OLD_SELF, SELF, Term, selection, subterms
+from crdkit.checkers.cel_terms import COMPARISONS, OLD_SELF, SELF, Term, selection, subterms
 from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import Node

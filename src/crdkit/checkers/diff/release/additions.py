@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apiextensions.schema.field_paths import scale_field
+from crdkit.apiextensions.schema.list_types import is_set_of_objects
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ROOT, FieldPath
 from crdkit.checkers.diff.changes import Aspect, Change, Proof, Verdict, version_path
 from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.release.versions import SCALE, STATUS_SUBRESOURCE, is_in_use, storage_sampler
-from crdkit.checkers.diff.schema.schemas import is_set_of_objects
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler

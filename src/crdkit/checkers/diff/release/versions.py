@@ -6,12 +6,13 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apiextensions.schema.field_paths import scale_field
+from crdkit.apiextensions.schema.list_types import is_set_of_objects
 from crdkit.apimachinery.meta.paths import ROOT, STATUS, FieldPath
 from crdkit.checkers.diff.changes import Aspect, Change, Difference, Probe, Proof, Verdict, compatible_if, version_path
 from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.proofs.writes import prove
 from crdkit.checkers.diff.schema.embedded_types import followed_type
-from crdkit.checkers.diff.schema.schemas import compare_schemas, is_set_of_objects
+from crdkit.checkers.diff.schema.schemas import compare_schemas
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.samples.sampler import Sampler
 

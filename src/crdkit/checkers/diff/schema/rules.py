@@ -9,9 +9,7 @@ from typing import NamedTuple
 
 from crdkit.apimachinery.meta.paths import FieldPath, Wildcard
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_if
-from crdkit.checkers.diff.expressions.implication import is_implied
-from crdkit.checkers.diff.expressions.terms import (
+from crdkit.checkers.cel_terms import (
     EQUALITY,
     IMMUTABLE,
     OLD_SELF,
@@ -22,6 +20,8 @@ from crdkit.checkers.diff.expressions.terms import (
     selection,
     subterms,
 )
+from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_if
+from crdkit.checkers.diff.expressions.implication import is_implied
 from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import Node
 

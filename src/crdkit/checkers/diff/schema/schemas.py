@@ -6,13 +6,14 @@ from collections.abc import Callable, Iterator
 from dataclasses import field, replace
 from typing import Final
 
+from crdkit.apiextensions.schema.list_types import is_set_of_objects
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, STATUS, FieldPath, Step, Wildcard
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import deep_equal
+from crdkit.checkers.cel_terms import OLD_SELF, SELF, Term, parse_term
 from crdkit.checkers.diff.changes import Aspect, Difference, Probe, Verdict, compatible_if
-from crdkit.checkers.diff.expressions.terms import OLD_SELF, SELF, Term, parse_term
 from crdkit.checkers.diff.schema.constraints import Constraints, describe, show
 from crdkit.checkers.diff.schema.rules import compare_rules
 from crdkit.checkers.samples.hints import Hints
@@ -32,11 +33,6 @@ def compare_schemas(old: Node, new: Node) -> list[Difference]:
 def _with_type(root: Node) -> Node:
     """Return a root schema with a type. A resource is an object, even if its schema does not say so."""
     return root.replace(type="object") if root.schema.embedded_resource and not root.schema.type else root
-
-
-def is_set_of_objects(schema: Structural) -> bool:
-    """Return whether a list is a set of objects or of lists. A CRD may have one, but server-side apply rejects it."""
-    return schema.list_type == "set" and schema.items is not None and schema.items.type in ("object", "array")
 
 
 def type_name(schema: Structural) -> str:

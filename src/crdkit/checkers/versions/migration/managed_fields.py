@@ -17,14 +17,6 @@ from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
 from crdkit.checkers.comparison import is_empty_or_zero
 
 
-def entry_versions(obj: JsonObject) -> set[str]:
-    """Return the versions, such as ``v1``, that an object's managedFields name."""
-    listed = obj["metadata"].get("managedFields")
-    if not isinstance(listed, list):
-        return set()
-    return {version_name(str(entry.get("apiVersion"))) for entry in listed if isinstance(entry, dict)}
-
-
 def version_name(api_version: str) -> str:
     """Return ``v1`` for ``example.com/v1``."""
     return api_version.rpartition("/")[2]

@@ -25,10 +25,10 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
+from crdkit.checkers.manifests.identity import entry_versions
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter, uses_webhook
 from crdkit.checkers.versions.migration.lost_values import Problem, find_changed_values, with_defaults, write_dry_run
-from crdkit.checkers.versions.migration.managed_fields import entry_versions
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, apply_configuration
 
 T = TypeVar("T")

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.applier import Applier
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.remote.kubeconfig import load_context
+from crdkit.checkers.validate.applier import Applier
 from crdkit.testing import Server
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
 from tests.support.checkers.manifests import ADMISSION, placed

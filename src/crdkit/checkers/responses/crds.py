@@ -16,8 +16,8 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.report.findings import Report, Subject
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.checkers.validate.results import parse_finding, result_findings
-from crdkit.checkers.validate.unknown_kinds import not_served
+from crdkit.checkers.responses.results import parse_finding, result_findings
+from crdkit.checkers.responses.unknown_kinds import not_served
 
 
 class ValidCRD(NamedTuple):
