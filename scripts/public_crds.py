@@ -16,7 +16,7 @@ from typing import Any
 from crdkit.apiextensions.crd import decoding
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.checkers.dry_run.crd import CRD, validate_crd
+from crdkit.checkers.dry_run.crd import InternalCRD, validate_crd
 from crdkit.checkers.dry_run.result import ValidationResult
 from tests.support.shared_data import SHARED
 
@@ -46,7 +46,7 @@ def recorded(kube: KubeVersion = DEFAULT) -> dict[str, Any]:
 
 
 def compare(project: str, record: dict[str, Any], kube: KubeVersion, tally: Tally) -> Iterator[Difference]:
-    crds: dict[tuple[str, str], CRD] = {}
+    crds: dict[tuple[str, str], InternalCRD] = {}
     for name, expected in record["definitions"].items():
         result = validate_crd(yaml.decode((DIRECTORY / project / "crds" / name).read_bytes())[0], kube)
         tally.crds += 1
@@ -55,7 +55,7 @@ def compare(project: str, record: dict[str, Any], kube: KubeVersion, tally: Tall
             spec = _digest(decoding.normalize(result.object, kube=kube)["spec"])
             if spec != expected.get("spec"):
                 yield Difference(f"{project}/{name}: stored spec", expected.get("spec"), spec)
-            loaded = CRD.from_result(result, kube)
+            loaded = InternalCRD.from_result(result, kube)
             crds[loaded.group, loaded.kind] = loaded
     for name, expected in record["objects"].items():
         if expected["code"] == 0:
@@ -109,9 +109,9 @@ def _summarize_recording(expected: dict[str, Any]) -> dict[str, Any]:
 
 def _summarize_result(result: ValidationResult) -> dict[str, Any]:
     causes = [
-        f"{error.path}: {error.message} ({error.reason})"
+        f"{error.field}: {error.message} ({error.reason})"
         for error in result.errors
-        if error.path and result.code != 404
+        if error.field and result.code != 404
     ]
     return {
         "code": result.code,

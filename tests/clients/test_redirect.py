@@ -111,7 +111,7 @@ def test_only_other_tests_reach_the_other_cluster(apiserver: Server, tmp_path: P
     (tmp_path / "test_it.py").write_text(source)
     process = run_pytest(tmp_path, KUBECTL=str(KUBECTL), KUBERNETES_SERVICE_HOST="192.0.2.1")
     assert process.returncode == 0, process.stdout
-    assert [request.info.resource for request in apiserver.requests()] == ["nodes"]
+    assert [request.resource for request in apiserver.requests()] == ["nodes"]
 
 
 @pytest.mark.slow

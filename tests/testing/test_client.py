@@ -21,7 +21,7 @@ from tests.support.testing.kites import CRD, KITES, kite
     ],
 )
 def test_resolves_names_like_kubectl(server: Server, name: str, api_version: str) -> None:
-    assert server.resolve(name).api_version == api_version
+    assert server._resolve(name).api_version == api_version
 
 
 def test_unknown_and_ambiguous_kinds_fail_at_once(server: Server) -> None:

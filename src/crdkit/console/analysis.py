@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.dry_run.crd import CRD, is_crd
+from crdkit.checkers.dry_run.crd import InternalCRD, is_crd
 from crdkit.checkers.lint import linter
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input
@@ -29,11 +29,11 @@ _ALL_RULES: Final = frozenset(rule.id for rule in linter.RULES)
 class Analysis:
     """The findings and rule costs of a CRD. ``crd`` is None if the server would reject it."""
 
-    crd: CRD | None
+    crd: InternalCRD | None
     findings: list[Finding]
     version_costs: list[costs.VersionCosts]
 
-    def require_crd(self) -> CRD:
+    def require_crd(self) -> InternalCRD:
         """Return the CRD. Raises `ValueError` if it is invalid."""
         if self.crd is None:
             raise ValueError(f"the CRD is invalid: {self.findings[0].text}")
@@ -77,7 +77,7 @@ def analyze(source: str, kube: KubeVersion) -> Analysis:
     inputs = [Input(_CRD.file, document)]
     report, valid = check_crds(inputs, kube)
     linter.add_rule_findings(report, valid, _ALL_RULES)
-    crd = CRD(valid[0].stored, []) if valid else None
+    crd = InternalCRD(valid[0].stored, []) if valid else None
     return Analysis(crd, report.ordered(), costs.estimate_costs(inputs, kube).versions)
 
 

@@ -9,7 +9,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, STATUS, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.checkers.comparison import compare, removed_fields
-from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
+from crdkit.checkers.dry_run.crd import InternalCRD, NeedsWebhook
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document, DocumentError
@@ -23,7 +23,7 @@ _OBJECT: Final = Subject("object", 0)
 _OLD_OBJECT: Final = Subject("oldObject", 0)
 
 
-def dry_run(crd: CRD, source: str, old_source: str, subresource: str, *, strict: bool) -> JsonObject:
+def dry_run(crd: InternalCRD, source: str, old_source: str, subresource: str, *, strict: bool) -> JsonObject:
     """Dry-run a write of the custom resource in the YAML ``source``, and return the outcome for the web console.
 
     The write is a create if ``old_source`` is blank. Otherwise it updates that object, or its ``subresource``. With
@@ -47,7 +47,7 @@ def dry_run(crd: CRD, source: str, old_source: str, subresource: str, *, strict:
     return _outcome(findings) | (_mutations(crd, document, result, subresource) if was_decoded else {})
 
 
-def _write(crd: CRD, document: Document, old: Document | None, subresource: str) -> ValidationResult:
+def _write(crd: InternalCRD, document: Document, old: Document | None, subresource: str) -> ValidationResult:
     """Dry-run creating the custom resource in ``document``, or updating ``old`` to it, and return the result.
 
     Raises `ValueError` if the write cannot be tried, for example because it needs a conversion webhook.
@@ -62,7 +62,7 @@ def _write(crd: CRD, document: Document, old: Document | None, subresource: str)
         raise ValueError(f"{error}, which the playground does not call") from error
 
 
-def _ignored_changes(crd: CRD, document: Document, old: Document, subresource: str) -> Iterator[Finding]:
+def _ignored_changes(crd: InternalCRD, document: Document, old: Document, subresource: str) -> Iterator[Finding]:
     """Warn about the changes that an update ignores because the CRD has a status subresource.
 
     An ordinary update ignores ``status``, and an update of /status ignores fields such as ``spec``.
@@ -87,7 +87,7 @@ def _outcome(findings: Sequence[Finding]) -> JsonObject:
     }
 
 
-def _mutations(crd: CRD, document: Document, result: ValidationResult, subresource: str) -> JsonObject:
+def _mutations(crd: InternalCRD, document: Document, result: ValidationResult, subresource: str) -> JsonObject:
     """Return the custom resource after a dry run, with lists of the fields that were defaulted and pruned.
 
     ``document`` is what the user submitted. The lists are computed even if the object failed validation.

@@ -22,32 +22,55 @@ from crdkit.testing.errors import (
 )
 
 if TYPE_CHECKING:
-    from crdkit.apiserver.auth.user import User
-    from crdkit.testing.server import Server
-    from crdkit.testing.simulation import ExecRequest
-    from crdkit.testing.webhooks import AdmissionRequest
+    from crdkit.testing.backend import Response
+    from crdkit.testing.client import Match
+    from crdkit.testing.faults import Fault, Faults
+    from crdkit.testing.recording import RecordedRequest
+    from crdkit.testing.server import AsyncMethods, Server, User
+    from crdkit.testing.simulation import ExecRequest, PodMatch, Simulation
+    from crdkit.testing.webhooks import AdmissionRequest, WebhookEndpoint, Webhooks
 
 __all__ = [
     "AdmissionRequest",
+    "AsyncMethods",
     "Cause",
     "Denied",
     "ExecRequest",
+    "Fault",
+    "Faults",
     "ManifestError",
+    "Match",
     "NotReady",
+    "PodMatch",
+    "RecordedRequest",
     "Rejected",
+    "Response",
     "Server",
+    "Simulation",
     "SimulationWarning",
     "UnusedFaultWarning",
     "User",
     "WaitTimeout",
+    "WebhookEndpoint",
+    "Webhooks",
     "WrongCluster",
 ]
 
 _MODULES: Final = {
     "AdmissionRequest": "crdkit.testing.webhooks",
+    "AsyncMethods": "crdkit.testing.server",
     "ExecRequest": "crdkit.testing.simulation",
+    "Fault": "crdkit.testing.faults",
+    "Faults": "crdkit.testing.faults",
+    "Match": "crdkit.testing.client",
+    "PodMatch": "crdkit.testing.simulation",
+    "RecordedRequest": "crdkit.testing.recording",
+    "Response": "crdkit.testing.backend",
     "Server": "crdkit.testing.server",
-    "User": "crdkit.apiserver.auth.user",
+    "Simulation": "crdkit.testing.simulation",
+    "User": "crdkit.testing.server",
+    "WebhookEndpoint": "crdkit.testing.webhooks",
+    "Webhooks": "crdkit.testing.webhooks",
 }
 
 

@@ -157,7 +157,7 @@ class Client:
         is a field selector such as ``status.phase=Running``. Raises `Rejected` for an unknown kind or an invalid
         selector.
         """
-        mapping = self.resolve(kind)
+        mapping = self._resolve(kind)
         selector = labels if isinstance(labels, str) else ",".join(f"{key}={value}" for key, value in labels.items())
         query = urlencode({"labelSelector": selector, "fieldSelector": fields})
         items = _checked(self.request("GET", f"{mapping.path(namespace)}?{query}"))["items"]
@@ -237,7 +237,7 @@ class Client:
                 return
         raise WaitTimeout(f"timed out waiting for the deletion of {kind} {name}\n{self._describe(obj, name)}")
 
-    def resolve(self, kind: str) -> RESTMapping:
+    def _resolve(self, kind: str) -> RESTMapping:
         """Look up a name that kubectl accepts, such as ``deploy``, and return its API group, version and resource.
 
         Raises `Rejected` if the name is unknown or ambiguous.
@@ -250,14 +250,14 @@ class Client:
     def _matcher(self, match: Match) -> RequestMatcher:
         criteria: dict[str, Any] = dict(match)
         if "kind" in criteria:
-            mapping = self.resolve(criteria.pop("kind"))
+            mapping = self._resolve(criteria.pop("kind"))
             criteria |= {"group": mapping.group, "resource": mapping.resource.plural}
         return RequestMatcher(**criteria)
 
     def _object_path(self, kind: str, namespace: str, name: str, subresource: str = "") -> str:
         if not name:  # The path would be that of the whole collection.
             raise ValueError("name must not be empty")
-        return self.resolve(kind).path(namespace or "default", name, subresource)
+        return self._resolve(kind).path(namespace or "default", name, subresource)
 
     def _find(self, path: str) -> JsonObject | None:
         response = self.request("GET", path)

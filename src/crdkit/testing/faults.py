@@ -3,12 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Unpack
+from typing import Any, Unpack
 
-from crdkit.apiserver.test_hooks.faults import Fault
+from crdkit.apimachinery.meta.records import record
+from crdkit.apiserver.test_hooks import faults
 from crdkit.apiserver.test_hooks.matching import RequestMatcher
 from crdkit.testing.backend import Backend
 from crdkit.testing.client import Match
+
+
+@record
+class Fault:
+    """An injected fault, as the methods of `Faults` return it. ``str()`` names its effect and its requests."""
+
+    _injected: faults.Fault
+
+    @property
+    def hits(self) -> int:
+        """The number of requests that the fault has affected so far."""
+        return self._injected.hits
+
+    def __str__(self) -> str:
+        criteria = vars(self._injected.matcher).items()
+        return f"{self._injected} for {', '.join(f'{name}={value}' for name, value in criteria if value)}"
 
 
 class Faults:
@@ -22,13 +39,16 @@ class Faults:
     def __init__(self, backend: Backend, matcher: Callable[[Match], RequestMatcher]) -> None:
         self._call, self._injector, self._matcher = backend.call, backend.injector, matcher
 
+    def _inject(self, match: Match, times: int | None, **effect: Any) -> Fault:
+        return Fault(self._call(self._injector.add, faults.Fault(self._matcher(match), times, **effect)))
+
     def fail(self, code: int, *, times: int | None = 1, nth: int = 1, **match: Unpack[Match]) -> Fault:
         """Fail the next ``times`` matching requests (None for all) with an HTTP error, without handling them.
 
         ``code`` is 401, 403, 404, 409, 410, 429, 500, 503 or 504; any other raises `ValueError`. The ``hits`` of the
         returned fault counts the requests affected.
         """
-        return self._call(self._injector.add, Fault(self._matcher(match), times, code=code, nth=nth))
+        return self._inject(match, times, code=code, nth=nth)
 
     def delay(self, seconds: float, *, times: int | None = 1, nth: int = 1, **match: Unpack[Match]) -> Fault:
         """Hold the next ``times`` matching requests (None for all) for ``seconds`` before handling them.
@@ -36,7 +56,7 @@ class Faults:
         The ``hits`` of the returned fault counts the requests affected. Raises `ValueError` unless the delay is
         positive and at most an hour.
         """
-        return self._call(self._injector.add, Fault(self._matcher(match), times, delay=seconds, nth=nth))
+        return self._inject(match, times, delay=seconds, nth=nth)
 
     def drop_response(self, *, times: int | None = 1, nth: int = 1, **match: Unpack[Match]) -> Fault:
         """Let the next ``times`` matching requests (None for all) succeed, but disconnect instead of responding.
@@ -44,16 +64,14 @@ class Faults:
         The client then cannot know whether its change was stored. ``verb`` defaults to ``write``, and rejected
         requests are not affected. The ``hits`` of the returned fault counts the responses dropped.
         """
-        return self._call(
-            self._injector.add, Fault(self._matcher({"verb": "write", **match}), times, drop=True, nth=nth)
-        )
+        return self._inject({"verb": "write", **match}, times, drop=True, nth=nth)
 
     def delay_events(self, seconds: float, **match: Unpack[Match]) -> Fault:
         """Deliver the events of the matching watches, open or future, at least ``seconds`` late.
 
         An informer's cache then lags behind the operator's own writes, as it can on a real cluster.
         """
-        return self._call(self._injector.add, Fault(self._matcher({**match, "verb": "watch"}), None, lag=seconds))
+        return self._inject({**match, "verb": "watch"}, None, lag=seconds)
 
     def stale_list(self, resource_version: str, *, times: int | None = 1, **match: Unpack[Match]) -> Fault:
         """Serve the next ``times`` matching lists (None for all) as they were at an earlier ``resource_version``.
@@ -61,12 +79,11 @@ class Faults:
         Only lists with ``resourceVersion=0`` are affected, such as the first list of a Go informer, because a real
         cluster serves no others from an outdated cache.
         """
-        matcher = self._matcher({**match, "verb": "list"})
-        return self._call(self._injector.add, Fault(matcher, times, stale=resource_version))
+        return self._inject({**match, "verb": "list"}, times, stale=resource_version)
 
     def unused(self) -> list[Fault]:
         """Return the faults that have not affected any request. The ``apiserver`` fixture warns about them."""
-        return [fault for fault in self._injector.faults if not fault.hits]
+        return [Fault(fault) for fault in self._injector.faults if not fault.hits]
 
     def close_watches(self, **match: Unpack[Match]) -> int:
         """Close the matching open watches, as a server-side timeout would, and return how many there were.

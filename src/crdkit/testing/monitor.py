@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.test_hooks.faults import Fault
 from crdkit.apiserver.test_hooks.recorder import RecordedRequest
 from crdkit.simulation.kubelet.script import LogEntry
 from crdkit.simulation.supervision.restartable import Restartable
 from crdkit.testing.backend import Backend
+from crdkit.testing.kinds import RESTMapping
+from crdkit.testing.server import Server
 
 if TYPE_CHECKING:
     from crdkit.simulation.programs.kubelet import ProgramKubelet
@@ -34,8 +37,27 @@ class Observation(NamedTuple):
     """Whether a request other than a watch is being handled, or a built-in controller has work."""
 
 
+class MonitoredServer(Server):
+    """A test server with a simulated cluster, and with the internal methods that ``crdkit explore`` needs.
+
+    ``kube`` includes the feature gates and optional APIs. The other ``options`` are those of `Server`.
+    """
+
+    def __init__(self, kube: KubeVersion, **options: Any) -> None:
+        super().__init__(simulate=True, **options)
+        self._create_settings.keywords["kube"] = kube
+
+    def monitor(self) -> Monitor:
+        """Start following the objects and requests of the server, which must be running."""
+        return Monitor(self._backend)
+
+    def resolve(self, kind: str) -> RESTMapping:
+        """Return the API group, version and resource for a name that kubectl accepts. Raises `Rejected`."""
+        return self._resolve(kind)
+
+
 class Monitor:
-    """Follows a server that simulates a cluster. Create it with ``server.monitor()``, and call `poll` regularly."""
+    """Follows a server that simulates a cluster. Get it from a `MonitoredServer`, and call `poll` regularly."""
 
     def __init__(self, backend: Backend) -> None:
         assert backend.simulation is not None

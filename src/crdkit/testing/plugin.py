@@ -168,8 +168,7 @@ def apiserver(apiserver_session: Server, request: pytest.FixtureRequest) -> Serv
 
 def _warn_of_omissions(server: Server) -> None:
     for fault in server.faults.unused():
-        selected = ", ".join(f"{name}={value}" for name, value in vars(fault.matcher).items() if value)
-        warnings.warn(f"no request met the injected {fault} for {selected}", UnusedFaultWarning, stacklevel=1)
+        warnings.warn(f"no request met the injected {fault}", UnusedFaultWarning, stacklevel=1)
     if server.simulates:
         _warn_of_simulation([*server.simulation.gaps(), *server.simulation.last_output(running=False)])
 

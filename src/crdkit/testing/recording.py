@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import time
 from collections.abc import Sequence
-from typing import Final, Unpack
+from typing import Any, Final, Unpack
 
-from crdkit.apiserver.test_hooks.recorder import RecordedRequest
+from crdkit.apimachinery.meta.records import record
+from crdkit.apiserver.test_hooks import recorder
 from crdkit.apiserver.test_hooks.roles import minimal_roles
 from crdkit.testing import waiting
 from crdkit.testing.client import Client, Match
@@ -17,17 +18,80 @@ __tracebackhide__ = True  # pytest then points at the test's own line
 _SHOWN_REQUESTS: Final = 20
 
 
+@record(kw_only=True)
+class RecordedRequest:
+    """A request that a client has sent, and its outcome. The attributes that do not apply to it are empty."""
+
+    verb: str
+    """The verb as RBAC sees it, such as ``list`` or ``patch``."""
+    group: str
+    """The API group, which is empty for the core group."""
+    version: str
+    """The API version without the group, such as ``v1``."""
+    resource: str
+    """The plural name of the resource, such as ``deployments``."""
+    subresource: str
+    """The subresource, such as ``status``."""
+    namespace: str
+    """The namespace in the URL."""
+    user: str
+    """The name of the user who sent the request."""
+    code: int
+    """The HTTP status of the response."""
+    message: str
+    """The beginning of the error message, if the request failed."""
+    fault: str
+    """A description of the injected fault that affected the request."""
+    changed: bool
+    """Whether the request created, modified or deleted an object."""
+    _recorded: recorder.RecordedRequest
+
+    @property
+    def name(self) -> str:
+        """The name of the object. For a create, it is the name or generateName in the body."""
+        return self._recorded.target.name
+
+    @property
+    def body(self) -> Any:
+        """The object or patch that was sent, or None if the server read no body."""
+        return self._recorded.body
+
+    def __repr__(self) -> str:
+        return repr(self._recorded)
+
+
+def _public(request: recorder.RecordedRequest) -> RecordedRequest:
+    """Return the public form of the server's record of a request."""
+    info = request.info
+    return RecordedRequest(
+        verb=info.verb,
+        group=info.group,
+        version=info.version,
+        resource=info.resource,
+        subresource=info.subresource,
+        namespace=info.namespace,
+        user=request.user,
+        code=request.code,
+        message=request.message,
+        fault=request.fault,
+        changed=request.changed,
+        _recorded=request,
+    )
+
+
 class RecordingClient(Client):
     """The methods of `crdkit.testing.Server` that inspect the requests which an operator or other client has sent."""
 
     def requests(self, **match: Unpack[Match]) -> list[RecordedRequest]:
         """Return the requests that clients have sent since the last reset or `clear_requests`, oldest first.
 
-        Keyword arguments filter them, as in ``requests(verb="write", kind="Pod")``; see `Match`. Each result has a
-        ``user``, a response ``code``, the ``body`` that was sent, and ``info`` with its verb, resource, namespace
-        and name. Discovery, the built-in controllers and calls of this server's own methods are left out. Raises
-        `RuntimeError` if the recording has outgrown 32 MiB.
+        Keyword arguments filter them, as in ``requests(verb="write", kind="Pod")``; see `Match`. Discovery, the
+        built-in controllers and calls of this server's own methods are left out. Raises `RuntimeError` if the
+        recording has outgrown 32 MiB.
         """
+        return list(map(_public, self._recorded(match)))
+
+    def _recorded(self, match: Match) -> list[recorder.RecordedRequest]:
         return self._backend.call(self._backend.recorder.select, self._matcher(match))
 
     def clear_requests(self) -> None:
@@ -58,7 +122,7 @@ class RecordingClient(Client):
         criteria: Match = {"verb": "write", **match}
         for _ in waiting.attempts(quiet + (self.timeout if timeout is None else timeout)):
             writes = [
-                request for request in self.requests(**criteria) if "kind" in match or request.info.resource != "leases"
+                request for request in self._recorded(criteria) if "kind" in match or request.info.resource != "leases"
             ]
             if len(writes) != seen:
                 seen, last_write = len(writes), time.monotonic()
@@ -73,7 +137,7 @@ class RecordingClient(Client):
         becomes the roles' ``metadata.name``. With ``cluster_wide``, the ClusterRole covers all namespaces.
         Raises `LookupError` if no request was recorded.
         """
-        requests = self.requests() if user is None else self.requests(user=user)
+        requests = self._recorded({} if user is None else {"user": user})
         if not requests:
             raise LookupError(f"no requests were recorded for {user or 'any user'}")
         return minimal_roles(requests, name, cluster_wide=cluster_wide)
@@ -91,7 +155,7 @@ class RecordingClient(Client):
         return "\n".join([_section("requests", requests), _section("rejections", rejections), *hints])
 
 
-def _section(title: str, requests: Sequence[RecordedRequest]) -> str:
+def _section(title: str, requests: Sequence[recorder.RecordedRequest]) -> str:
     shown = requests[-_SHOWN_REQUESTS:]
     heading = f"Last {len(shown)} of {len(requests)} {title}:" if requests else f"No {title}."
     return "\n  ".join([heading, *map(repr, shown)])

@@ -15,10 +15,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, ParamSpec, Self, TypeVar
 
 from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apimachinery.scheme.runtime_config import configure
 from crdkit.apiserver import kubeconfig
-from crdkit.apiserver.auth.user import User
+from crdkit.apiserver.auth import user
 from crdkit.apiserver.directories import CERTIFICATES
 from crdkit.apiserver.http import certificates
 from crdkit.apiserver.http.tls import SERVICE_ADDRESS, GeneratedCertificate
@@ -37,11 +38,20 @@ from crdkit.testing.redirect import redirect_clients
 from crdkit.testing.webhooks import Webhooks
 
 if TYPE_CHECKING:
-    from crdkit.testing.monitor import Monitor
     from crdkit.testing.simulation import Simulation
 
 P = ParamSpec("P")
 T = TypeVar("T")
+
+
+@record
+class User:
+    """The user for whom a token in the ``tokens`` of a `Server` stands."""
+
+    name: str
+    """The name to which RBAC binds roles."""
+    groups: tuple[str, ...] = ()
+    """The user's groups. The server adds ``system:authenticated``."""
 
 
 class Server(RecordingClient):
@@ -54,9 +64,9 @@ class Server(RecordingClient):
             ...  # connect with server.kubeconfig, or with server.url and server.token
 
     ``tls=False`` serves plain HTTP, over which kubectl and client-go send no token. ``kube_version`` is the Kubernetes
-    version to emulate, and ``controllers`` enables controllers such as the garbage collector. With ``simulate``,
-    workloads get pods, which `simulation` controls. ``tokens`` maps additional bearer tokens to users, each a
-    `User` with a name and groups. ``port`` is the loopback port to listen on, and 0 selects a free one.
+    version to emulate, such as "1.34"; the default is that of ``crdkit serve``. ``controllers`` enables controllers
+    such as the garbage collector. With ``simulate``, workloads get pods, which `simulation` controls. ``tokens`` maps
+    additional bearer tokens to users. ``port`` is the loopback port to listen on, and 0 selects a free one.
     ``timeout`` is the default for waits, in seconds. ``skip_unresolved_webhooks`` skips, with a warning, the admission
     webhooks whose Service has no address, and ``enable_admission_plugins`` adds plugins to the defaults. Raises
     `ValueError` for an unsupported plugin. In place of a release that crdkit does not know, it emulates the nearest
@@ -99,7 +109,7 @@ class Server(RecordingClient):
         self,
         *,
         tls: bool = True,
-        kube_version: KubeVersion | str = DEFAULT,
+        kube_version: str | None = None,
         feature_gates: Mapping[str, bool] | None = None,
         runtime_config: Mapping[str, bool] | None = None,
         controllers: bool = True,
@@ -113,13 +123,14 @@ class Server(RecordingClient):
         port: int = 0,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
-        kube = KubeVersion.parse(kube_version)
+        kube = KubeVersion.parse(kube_version or DEFAULT)
         cluster = ClusterOptions(enable_admission_plugins=tuple(enable_admission_plugins))
         check_plugin_names(cluster)
         gates = _checked_mapping("feature_gates", feature_gates, bool)
         apis = _checked_mapping("runtime_config", runtime_config, bool)
         commands = _checked_mapping("exec", exec, str, PathLike, Sequence)
         routes = _checked_mapping("exec_allow", exec_allow, str)
+        users = _checked_mapping("tokens", tokens, User)
         if routes and not commands:
             raise ValueError("exec_allow needs exec")
         if exec and not tls:
@@ -134,7 +145,7 @@ class Server(RecordingClient):
             Settings,
             port=port,
             in_memory=True,
-            tokens=dict(tokens or {}),
+            tokens={token: user.User(owner.name, tuple(owner.groups)) for token, owner in users.items()},
             kube=configure(kube, gates, apis, warnings.warn),
             controllers=controllers,
             services=ServiceResolver(skip_unresolved=skip_unresolved_webhooks),
@@ -164,7 +175,7 @@ class Server(RecordingClient):
         )
         self.certificate_authority = certificate.ca_file
         self.faults = Faults(backend, self._matcher)
-        self.webhooks = Webhooks(self, backend.webhook_routes, directory / CERTIFICATES)
+        self.webhooks = Webhooks(self, self._resolve, backend.webhook_routes, directory / CERTIFICATES)
         return self
 
     def _start_backend(self, directory: Path, certificate: GeneratedCertificate) -> Backend:
@@ -184,12 +195,6 @@ class Server(RecordingClient):
         from crdkit.testing.simulation import Simulation  # noqa: PLC0415 (off by default)
 
         return Simulation(self._backend)
-
-    def monitor(self) -> Monitor:
-        """Start following the objects and requests of a simulated cluster, for a tool that drives an operator."""
-        from crdkit.testing.monitor import Monitor  # noqa: PLC0415 (rarely used)
-
-        return Monitor(self._backend)
 
     def stop(self) -> None:
         """Stop the server, discarding its objects, and remove its temporary files. Calling this again does nothing."""

@@ -23,6 +23,7 @@ from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.testing import waiting
 from crdkit.testing.client import Client
 from crdkit.testing.errors import Denied, WaitTimeout
+from crdkit.testing.kinds import RESTMapping
 from crdkit.testing.webhook_router import ReviewFunction, Route
 
 
@@ -87,8 +88,10 @@ class Webhooks:
     ``async``. An unexpected exception in one is logged and fails the request.
     """
 
-    def __init__(self, client: Client, routes: dict[str, Route], certificates: Path) -> None:
-        self._client, self._routes, self._certificates = client, routes, certificates
+    def __init__(
+        self, client: Client, resolve: Callable[[str], RESTMapping], routes: dict[str, Route], certificates: Path
+    ) -> None:
+        self._client, self._resolve, self._routes, self._certificates = client, resolve, routes, certificates
 
     def validate(
         self, kind: str, function: AdmissionFunction, *, operations: Sequence[str] = ("CREATE", "UPDATE")
@@ -118,7 +121,7 @@ class Webhooks:
         ``example.com/v2``, with its ``apiVersion`` field set accordingly. Raises `Rejected` if no CRD defines the
         kind.
         """
-        mapping = self._client.resolve(kind)
+        mapping = self._resolve(kind)
         host = self._add_route(partial(_convert, function))
         webhook = {"clientConfig": {"url": f"https://{host}"}, "conversionReviewVersions": ["v1"]}
         operation = {"op": "add", "path": "/spec/conversion", "value": {"strategy": "Webhook", "webhook": webhook}}
@@ -148,7 +151,7 @@ class Webhooks:
         return host
 
     def _add_admission(self, phase: str, kind: str, function: AdmissionFunction, operations: Sequence[str]) -> None:
-        mapping = self._client.resolve(kind)
+        mapping = self._resolve(kind)
         host = self._add_route(partial(_admit, function))
         rule = {"apiGroups": [mapping.group], "apiVersions": [mapping.version], "resources": [mapping.resource.plural]}
         webhook = {

@@ -18,7 +18,8 @@ NOT_TEXT = "must be a non-empty string; quote it if it contains a colon"
 
 
 def rejected(*messages):
-    errors = [ValidationError("", text, "", check=Check(has_run=text != RULES_NOT_CHECKED)) for text in messages]
+    checks = {RULES_NOT_CHECKED: Check(has_run=False), NO_KEY: Check(problem="no such key: a evaluating rule: ")}
+    errors = [ValidationError("", text, "", _check=checks.get(text, Check())) for text in messages]
     return ValidationResult(422, None, errors)
 
 

@@ -87,7 +87,7 @@ def test_valid_object_has_no_errors_and_is_not_modified(crontabs: crdkit.CRD) ->
 
 def test_errors_have_path_message_and_reason(crontabs: crdkit.CRD) -> None:
     errors = crontabs.validate(crontab(replicas="two", tags=["a", "a"]))
-    assert [(error.path, error.message, error.reason) for error in errors] == [
+    assert [(error.field, error.message, error.reason) for error in errors] == [
         (
             "spec.replicas",
             'Invalid value: "string": spec.replicas in body must be of type integer: "string"',
@@ -99,7 +99,7 @@ def test_errors_have_path_message_and_reason(crontabs: crdkit.CRD) -> None:
 
 def test_validates_metadata(crontabs: crdkit.CRD) -> None:
     errors = crontabs.validate({**crontab(), "metadata": {"labels": {"a": "b c"}}})
-    assert [error.path for error in errors] == ["metadata.name", "metadata.labels"]
+    assert [error.field for error in errors] == ["metadata.name", "metadata.labels"]
     assert errors[0].message == "Required value: name or generateName is required"
 
 
@@ -151,7 +151,7 @@ def test_rejection_has_the_server_message(crontabs: crdkit.CRD) -> None:
 def test_strict_validation_rejects_unknown_fields(crontabs: crdkit.CRD) -> None:
     result = crontabs.admit(crontab(unknown=1), field_validation="Strict")
     assert result.code == 400
-    assert [(error.path, error.message) for error in result.errors] == [
+    assert [(error.field, error.message) for error in result.errors] == [
         ("spec.unknown", 'unknown field "spec.unknown"')
     ]
     assert result.message == (
@@ -208,7 +208,7 @@ def test_a_deprecated_version_warns() -> None:
 def test_update_ratchets_unchanged_errors(crontabs: crdkit.CRD) -> None:
     old, new = crontab(replicas=0), crontab(replicas=0, schedule="* * *")
     assert crontabs.validate(new, old) == []
-    assert [error.path for error in crontabs.validate(crontab(replicas=-1), old)] == ["spec.replicas"]
+    assert [error.field for error in crontabs.validate(crontab(replicas=-1), old)] == ["spec.replicas"]
 
 
 def test_update_keeps_status_and_increments_generation(crontabs: crdkit.CRD) -> None:
@@ -258,7 +258,7 @@ def test_status_subresource_writes_only_status(crontabs: crdkit.CRD) -> None:
     assert result.object is not None
     assert (result.object["spec"]["schedule"], result.object["status"]) == ("* *", {"ready": 3})
     rejected = crontabs.admit(crontab(status={"ready": "x"}), crontab(), subresource="status")
-    assert [error.path for error in rejected.errors] == ["status.ready"]
+    assert [error.field for error in rejected.errors] == ["status.ready"]
     with pytest.raises(ValueError, match=r"example.com/v1 CronTab has no subresource 'scale'"):
         crontabs.admit(crontab(), crontab(), subresource="scale")
 
@@ -322,7 +322,7 @@ def test_duplicate_owner_references_are_removed_with_a_warning(crontabs: crdkit.
 @pytest.mark.parametrize(("validation", "unknown"), [("Warn", ["spec.typo"]), ("Ignore", [])])
 def test_unknown_field_does_not_hide_errors(crontabs: crdkit.CRD, validation: str, unknown: list[str]) -> None:
     result = crontabs.admit(crontab(typo=1, replicas=0), field_validation=validation)
-    assert ([error.path for error in result.errors], result.unknown_fields) == (["spec.replicas"], unknown)
+    assert ([error.field for error in result.errors], result.unknown_fields) == (["spec.replicas"], unknown)
 
 
 def test_only_shared_fields_get_the_defaults_of_the_storage_version() -> None:

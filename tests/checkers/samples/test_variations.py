@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT
-from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.samples import variations
 from crdkit.checkers.samples.sampler import Sampler
 
@@ -30,7 +30,7 @@ def sampler_for(schema: dict[str, Any], scope: str = "Namespaced") -> Sampler:
         "metadata": {"name": "kites.example.com"},
         "spec": {"group": "example.com", "scope": scope, "names": names, "versions": [version]},
     }
-    return Sampler(CRD.from_manifest(manifest, DEFAULT), "v1")
+    return Sampler(InternalCRD.from_manifest(manifest, DEFAULT), "v1")
 
 
 def kite(spec: dict[str, Any]) -> dict[str, Any]:

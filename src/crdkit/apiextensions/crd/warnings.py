@@ -11,9 +11,15 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 
 
+class FormatWarning(str):
+    """The text of a warning about a format that the server does not recognize."""
+
+    __slots__ = ()
+
+
 def create_warnings(crd: JsonObject, *, kube: KubeVersion) -> list[str]:
     """Return the API warnings for a new CRD: unrecognized formats, and sets whose items are not scalars."""
-    unknown_formats = format_warnings(crd, kube) if kube.has(Feature.UNKNOWN_FORMAT_WARNINGS) else ()
+    unknown_formats = _format_warnings(crd, kube) if kube.has(Feature.UNKNOWN_FORMAT_WARNINGS) else ()
     set_warnings = _set_warnings(crd) if kube.has(Feature.NON_SCALAR_SET_WARNINGS) else ()
     return list(dict.fromkeys((*unknown_formats, *sorted(set_warnings))))
 
@@ -24,7 +30,7 @@ def update_warnings(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> l
     return [warning for warning in create_warnings(new, kube=kube) if warning not in existing]
 
 
-def format_warnings(crd: JsonObject, kube: KubeVersion) -> Iterator[str]:
+def _format_warnings(crd: JsonObject, kube: KubeVersion) -> Iterator[str]:
     """Yield a warning for each format in the schemas of a CRD that the server does not recognize."""
     from crdkit.apiextensions.schema.formats.recognized import is_recognized  # noqa: PLC0415 (keeps start-up fast)
 
@@ -33,7 +39,7 @@ def format_warnings(crd: JsonObject, kube: KubeVersion) -> Iterator[str]:
         if kube.has(Feature.FORMAT_WARNINGS_IGNORE_TYPE):
             type_ = "string"
         if name and (type_ == "string" or kube.has(Feature.TYPED_FORMATS)) and not is_recognized(name, type_, kube):
-            yield f"unrecognized format {fmt.quote(name)}"
+            yield FormatWarning(f"unrecognized format {fmt.quote(name)}")
 
 
 def _set_warnings(crd: JsonObject) -> Iterator[str]:

@@ -41,10 +41,12 @@ class NumberError(JsonError):
 class DuplicateField(str):
     """A message such as ``duplicate field "spec.a"``, which also knows where in its object the key was repeated."""
 
-    __slots__ = ("position",)
+    __slots__ = ("position", "steps")
 
     position: tuple[int, int]
     """The number of distinct keys that precede the repetition in its object, and its offset in the document."""
+    steps: tuple[str | int, ...]
+    """The keys and indexes that lead to the repeated key, including the key itself."""
 
 
 def scan(source: str) -> tuple[Any, list[str]]:
@@ -125,6 +127,7 @@ class _Scanner:
             self._duplicate_bytes += len(path)
             message = DuplicateField(f"duplicate field {fmt.quote(path.removeprefix('.'))}")
             message.position = preceding_keys, self._position
+            message.steps = tuple(self._path)
             self._duplicates.setdefault(message)
 
     def _number(self) -> int | float:

@@ -43,6 +43,8 @@ class _Omitted(enum.Enum):
 
 OMITTED: Final = _Omitted.OMITTED
 """A value that is left out of the message."""
+WHOLE_OBJECT: Final = "<nil>"
+"""What a StatusCause has as its field if the error is about the whole object."""
 _WITHOUT_VALUE: Final = (ErrorKind.REQUIRED, ErrorKind.FORBIDDEN, ErrorKind.TOO_LONG, ErrorKind.INTERNAL)
 
 
@@ -60,6 +62,8 @@ class Check:
     """The name of the ValidatingAdmissionPolicy that has denied the request."""
     supported: tuple[str, ...] = ()
     """The values of an enumeration."""
+    problem: str = ""
+    """If a CRD's rule could not be evaluated, the start of the detail: ``no such key: a evaluating rule: ``."""
     has_run: bool = True
     """False if the error says that CEL expressions could not be run."""
 
@@ -82,8 +86,8 @@ class FieldError:
 
     @property
     def path_in_message(self) -> str:
-        """The path as the message has it. That of the whole object is ``<nil>``."""
-        return str(self.path) or "<nil>"
+        """The path as the message has it."""
+        return str(self.path) or WHOLE_OBJECT
 
     @property
     def location(self) -> FieldPath:
@@ -109,6 +113,26 @@ class FieldError:
     def cause(self, kube: KubeVersion) -> JsonObject:
         """Return the error as a StatusCause."""
         return {"reason": self.kind.reason, "message": self.body(kube), "field": self.path_in_message}
+
+
+class FieldWarning(str):
+    """The text of a warning, which also knows the field that it is about. Only the text is sent to clients."""
+
+    __slots__ = ("path",)
+
+    path: FieldPath
+
+
+def warning_about(path: FieldPath, text: str) -> FieldWarning:
+    """Return a warning with exactly this text, for a warning that names its field in its own way."""
+    warning = FieldWarning(text)
+    warning.path = path
+    return warning
+
+
+def field_warning(path: FieldPath, detail: str) -> FieldWarning:
+    """Return a warning in the usual form, such as ``spec.externalID: this field is deprecated``."""
+    return warning_about(path, f"{path}: {detail}")
 
 
 def format_value(value: Any, kube: KubeVersion) -> str:

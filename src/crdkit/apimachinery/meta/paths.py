@@ -1,11 +1,11 @@
 """The path of a field, such as ``spec.ports[0].name``: its type, its text, and access to the value at it.
 
 A path has two texts. `format_path` writes the syntax of crdkit's options and reports, and `parse` reads it. ``str()``
-writes what kube-apiserver has in its messages. That does not escape dots, so `locate` needs the object to read it.
+writes what kube-apiserver has in its messages. That does not escape dots, so it cannot be read back without the
+object. `locate` does so for the fields that an admission webhook names.
 
 Other syntaxes belong to the Kubernetes API, and are read where the server needs them, with its errors: JSON Pointer,
-JSONPath, the ``fieldPath`` of a validation rule, the paths of the scale subresource, and those of managedFields. The
-server also builds some paths as text, where they are only a part of a message or warning that it must reproduce.
+JSONPath, the ``fieldPath`` of a validation rule, the paths of the scale subresource, and those of managedFields.
 """
 
 from __future__ import annotations
@@ -31,8 +31,6 @@ _STEP: Final = re.compile(
     re.VERBOSE,
 )
 _INDEX: Final = re.compile(r"[0-9]{1,9}")
-_ITEM_KEYS: Final = re.compile(r"\[(\w++)=\"?([^\",\]]*+)[^\]]*+\]")
-"""Server-side apply names a list item by its keys, as in ``[name="http",port=80]``."""
 ITEM_NAMES: Final = ("name", "type")
 """The fields by which a `Key` selects an item of a list."""
 
@@ -209,7 +207,7 @@ def _parse_step(match: re.Match[str]) -> Step:
 
 
 def locate(text: str, value: Json) -> FieldPath:
-    """Return the path that kube-apiserver means by a ``text`` such as ``data.tls.crt``, in a message about ``value``.
+    """Return the path that an admission webhook means by a ``text`` such as ``data.tls.crt``, in the object ``value``.
 
     The longest key that the object has wins. From the first field that it lacks, the text is read by `parse`, or else
     becomes a single step.
@@ -240,10 +238,7 @@ def _locate_field(text: str, value: Json) -> tuple[str, int] | None:
 
 
 def _locate_item(text: str, items: list[Json]) -> tuple[int, int] | None:
-    """Return the index of the only item with which a text starts, and the length of its spelling."""
-    if match := _ITEM_KEYS.match(text):
-        found = [index for index, item in enumerate(items) if str(get(item, ROOT / match[1])) == match[2]]
-        return (found[0], match.end()) if len(found) == 1 else None
+    """Return the index of the item with which a text starts, and the length of its spelling."""
     digits = text.partition("]")[0].removeprefix("[")
     if _INDEX.fullmatch(digits) and int(digits) < len(items):
         return int(digits), len(digits) + 2

@@ -6,16 +6,15 @@ converter for the result of a strategic merge patch.
 
 from __future__ import annotations
 
+from crdkit.apimachinery.meta.errors import FieldWarning
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import Json
 
 
-class UnknownField(str):
+class UnknownField(FieldWarning):
     """A message such as ``unknown field "spec.a"``, which also knows the path of its field."""
 
-    __slots__ = ("path",)
-
-    path: FieldPath
+    __slots__ = ()
 
 
 def unknown_field(path: FieldPath, quoted_path: str = "") -> UnknownField:

@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
-from typing import Final
 
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import Outcome, compare, show
-from crdkit.checkers.dry_run.result import ValidationResult
-
-_EVALUATION_ERROR: Final = re.compile(r" evaluating rule: |(?:cost exceeds limit|macro signature) for rule: ")
-"""The text between the reason why a rule could not be evaluated and that rule's message."""
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, check_of, says_rules_were_skipped
 
 
 def failures(expect: JsonObject, result: ValidationResult) -> Iterator[str]:
@@ -20,32 +15,42 @@ def failures(expect: JsonObject, result: ValidationResult) -> Iterator[str]:
     if result.accepted and expect.get("errors"):
         yield f"expected an error containing {_show(expect['errors'][0])}, but the object was accepted"
     else:
-        messages = [str(error) for error in result.errors]
-        optional = [str(error) for error in result.errors if error.says_rules_were_skipped]
-        yield from _compare_messages("error", expect.get("errors", ()), messages, optional)
+        yield from _compare_errors(expect.get("errors", ()), result.errors)
     if "warnings" in expect:
-        yield from _compare_messages("warning", expect["warnings"], result.warnings)
+        yield from _compare_warnings(expect["warnings"], result.warnings)
     if result.accepted:
         yield from _compare_values(expect.get("object", {}), result.object)
 
 
-def _compare_messages(
-    noun: str, fragments: Sequence[str], messages: Sequence[str], optional: Sequence[str] = ()
-) -> Iterator[str]:
+def _compare_errors(fragments: Sequence[str], errors: Sequence[ValidationError]) -> Iterator[str]:
     for fragment in fragments:
-        if not any(_satisfies(message, fragment) for message in messages):
-            yield f"no {noun} contains {_show(fragment)}"
-    for message in messages:
-        if message not in optional and not any(_satisfies(message, fragment) for fragment in fragments):
-            yield f"unexpected {'evaluation ' if _EVALUATION_ERROR.search(message) else ''}{noun}: {message}"
+        if not any(_satisfies(error, fragment) for error in errors):
+            yield f"no error contains {_show(fragment)}"
+    for error in errors:
+        if not says_rules_were_skipped(error) and not any(_satisfies(error, fragment) for fragment in fragments):
+            yield f"unexpected {'evaluation error' if check_of(error).problem else 'error'}: {error}"
 
 
-def _satisfies(message: str, fragment: str) -> bool:
-    """Return whether a message is the expected one. For an evaluation error, ``fragment`` must name the reason."""
-    if fragment not in message or not (match := _EVALUATION_ERROR.search(message)):
-        return fragment in message
-    path, separator, rest = message[: match.end()].partition('": ')  # The server quotes the field's type.
-    return fragment in rest or not (fragment in path + separator or fragment in message[match.end() - 2 :])
+def _compare_warnings(fragments: Sequence[str], warnings: Sequence[str]) -> Iterator[str]:
+    for fragment in fragments:
+        if not any(fragment in warning for warning in warnings):
+            yield f"no warning contains {_show(fragment)}"
+    for warning in warnings:
+        if not any(fragment in warning for fragment in fragments):
+            yield f"unexpected warning: {warning}"
+
+
+def _satisfies(error: ValidationError, fragment: str) -> bool:
+    """Return whether an error is the one that a test case expects with a ``fragment`` of its message.
+
+    The error for a rule that could not be evaluated also has the field and the rule's message. A fragment of only
+    those would let a broken rule pass for a working one, so the fragment must reach into the reason.
+    """
+    problem = check_of(error).problem
+    if not problem or fragment in problem:
+        return fragment in str(error)
+    before, _, rule_message = str(error).partition(problem)
+    return fragment in str(error) and fragment not in before and fragment not in f": {rule_message}"
 
 
 def _compare_values(expected: JsonObject, actual: Json) -> Iterator[str]:

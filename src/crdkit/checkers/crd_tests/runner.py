@@ -14,7 +14,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.patch import merge_patch
 from crdkit.checkers.crd_tests import expectations, file_format
 from crdkit.checkers.crd_tests.coverage import RuleCoverage, track_rules
-from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
+from crdkit.checkers.dry_run.crd import InternalCRD, NeedsWebhook
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import documents, files, loading, sources
@@ -32,8 +32,8 @@ class Runner:
     def __init__(self, options: ReadOptions, advance: Callable[[], None]) -> None:
         self.report = Report()
         self._options, self._advance = options, advance
-        self._crds_by_source: dict[str, list[CRD]] = {}
-        self._crds: dict[tuple[str, bytes], CRD] = {}
+        self._crds_by_source: dict[str, list[InternalCRD]] = {}
+        self._crds: dict[tuple[str, bytes], InternalCRD] = {}
         self._rules: list[RuleCoverage] = []
 
     def run(self, inputs: Iterable[Input], min_coverage: int) -> None:
@@ -85,7 +85,7 @@ class Runner:
             self._run_case(document, crds, case, (ROOT / "cases").index(index))
             self._advance()
 
-    def _load_crds(self, document: Document) -> list[CRD]:
+    def _load_crds(self, document: Document) -> list[InternalCRD]:
         """Load the CRDs named by a test file's ``crd`` field. Raises `NoInput` if there is no valid one.
 
         Each CRD is loaded once, so its rule coverage adds up across test files.
@@ -116,14 +116,14 @@ class Runner:
             raise NoInput(f"{source} contains no valid CRD")
         return self._crds_by_source[source]
 
-    def _tracked(self, crd: ValidCRD) -> CRD:
+    def _tracked(self, crd: ValidCRD) -> InternalCRD:
         key = os.path.realpath(crd.document.file), json.encode(crd.stored.spec)
         if key not in self._crds:
             self._rules += track_rules(crd)
-            self._crds[key] = CRD(crd.stored, [])
+            self._crds[key] = InternalCRD(crd.stored, [])
         return self._crds[key]
 
-    def _run_case(self, document: Document, crds: Sequence[CRD], case: Json, path: FieldPath) -> None:
+    def _run_case(self, document: Document, crds: Sequence[InternalCRD], case: Json, path: FieldPath) -> None:
         name = case.get("name") if isinstance(case, dict) else None
         subject = Subject(document.file, len(self.report.checked), str(name or path))
         self.report.checked.append(subject)
@@ -146,7 +146,7 @@ class Runner:
             )
 
 
-def _write(crds: Sequence[CRD], case: JsonObject, base: JsonObject | None) -> ValidationResult:
+def _write(crds: Sequence[InternalCRD], case: JsonObject, base: JsonObject | None) -> ValidationResult:
     """Simulate the create or update in a ``crdkit test`` case, and return the validation result.
 
     ``base`` is an optional manifest that the cases of a test file share. The case's ``object`` and ``old`` are each
@@ -166,7 +166,7 @@ def _write(crds: Sequence[CRD], case: JsonObject, base: JsonObject | None) -> Va
     return crd.admit(obj, old, subresource=case.get("subresource", ""), field_validation=FieldValidation.STRICT)
 
 
-def _select_crd(crds: Sequence[CRD], obj: JsonObject) -> CRD:
+def _select_crd(crds: Sequence[InternalCRD], obj: JsonObject) -> InternalCRD:
     group = str(obj.get("apiVersion", "")).partition("/")[0]
     matching = [crd for crd in crds if obj.get("kind", crd.kind) == crd.kind and group in ("", crd.group)]
     if len(matching) != 1:
@@ -176,7 +176,7 @@ def _select_crd(crds: Sequence[CRD], obj: JsonObject) -> CRD:
     return matching[0]
 
 
-def _with_identity(obj: JsonObject, crd: CRD, api_version: str) -> JsonObject:
+def _with_identity(obj: JsonObject, crd: InternalCRD, api_version: str) -> JsonObject:
     """Return a test case's object with defaults filled in for its apiVersion, kind and name."""
     metadata = obj.get("metadata", {})
     if isinstance(metadata, dict) and "generateName" not in metadata:

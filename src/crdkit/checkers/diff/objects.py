@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.checkers.comparison import compare, removed_fields, show
 from crdkit.checkers.diff.revisions import Revision, compared_names
-from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import loading, sources
@@ -103,7 +103,7 @@ def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -
     return report
 
 
-def _fetch(source: str, crds: list[CRD], new: Revision) -> Iterator[Document]:
+def _fetch(source: str, crds: list[InternalCRD], new: Revision) -> Iterator[Document]:
     for crd in crds:
         remaining = new.load(crd.name).versions if crd.name in new.documents else []
         versions = sorted(crd.stored.served_versions, key=lambda version: version.name not in remaining)
@@ -112,7 +112,7 @@ def _fetch(source: str, crds: list[CRD], new: Revision) -> Iterator[Document]:
                 yield from parsed(parse(data, name))
 
 
-def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | None:
+def _check(document: Document, old: InternalCRD, new: InternalCRD | None) -> AffectedObject | None:
     source, metadata = f"{document.file}:{document.line()}", document.value.get("metadata")
     if not isinstance(metadata, dict):
         raise NoInput(f"{source}: the object has no metadata")
@@ -141,7 +141,7 @@ def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | No
     return affected if errors or pruned or stale or unconverted or defaulted else None
 
 
-def _new_defaults(obj: JsonObject, old: CRD, new: CRD) -> JsonObject:
+def _new_defaults(obj: JsonObject, old: InternalCRD, new: InternalCRD) -> JsonObject:
     """Return the values, by path, that only the defaults of the new CRD give to an existing object."""
     if obj["apiVersion"].rpartition("/")[2] not in new.versions:
         return {}
@@ -150,7 +150,7 @@ def _new_defaults(obj: JsonObject, old: CRD, new: CRD) -> JsonObject:
     return {format_path(added.path): added.after for added in differences if added.after is not ABSENT}
 
 
-def _with_defaults(obj: JsonObject, crd: CRD) -> JsonObject:
+def _with_defaults(obj: JsonObject, crd: InternalCRD) -> JsonObject:
     """Return an object with the defaults of its version, and those that reading it from the storage version adds."""
     defaulted = crd.default(obj)
     if not crd.uses_webhook:
@@ -158,7 +158,7 @@ def _with_defaults(obj: JsonObject, crd: CRD) -> JsonObject:
     return crd.prune(defaulted)
 
 
-def _unconverted_versions(obj: JsonObject, old: CRD, new: CRD) -> list[str]:
+def _unconverted_versions(obj: JsonObject, old: InternalCRD, new: InternalCRD) -> list[str]:
     """Return the versions in an object's managedFields to which only a removed webhook could convert it."""
     if new.uses_webhook or not old.uses_webhook:
         return []
@@ -171,7 +171,7 @@ def _unconverted_versions(obj: JsonObject, old: CRD, new: CRD) -> list[str]:
     ]
 
 
-def _write(crd: CRD, obj: JsonObject, existing: JsonObject | None) -> list[ValidationResult]:
+def _write(crd: InternalCRD, obj: JsonObject, existing: JsonObject | None) -> list[ValidationResult]:
     """Simulate creating ``obj``, or replacing ``existing`` with it, and return the API server's responses.
 
     This takes one request, plus a second to ``/status`` if the CRD has that subresource and ``obj`` has a status.

@@ -16,7 +16,7 @@ from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.diff.release.charts import ChartUpgrade, chart_directory, is_created_by_install
 from crdkit.checkers.diff.release.crds import diff_crds
 from crdkit.checkers.diff.release.legacy import load_installed, load_stored, pruning_changes
-from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests import files, git, loading, sources
 from crdkit.checkers.manifests.coverage import RENDERING_FAILED, RenderedChart
 from crdkit.checkers.manifests.documents import Document, NoInput, parsed
@@ -52,7 +52,7 @@ class Revision:
         locations = git.with_paths(source, [other], is_base=is_old)
         self._is_base = is_old and git.is_revision_path(locations[0])
         self.manifests = loading.load(locations, replace(options, is_base=self._is_base, tolerates_failed_builds=True))
-        self._loaded: dict[str, CRD] = {}
+        self._loaded: dict[str, InternalCRD] = {}
         for item in self.manifests.inputs:
             with self._tolerating(item.file):
                 for document in parsed([item]):
@@ -128,13 +128,13 @@ class Revision:
             case _:
                 raise NoInput(f"{document.file}:{document.line()}: the CRD has no name")
 
-    def load(self, name: str) -> CRD:
+    def load(self, name: str) -> InternalCRD:
         """Validate and return the CRD with this name, which must exist. Raises `NoInput` if the CRD is invalid."""
         if name not in self._loaded:
             document = self.documents[name]
             # An exported CRD has server-set metadata, which a create may not have.
             metadata = {"name": name, "annotations": document.value["metadata"].get("annotations")}
-            load = load_installed if self._is_old else CRD.from_manifest
+            load = load_installed if self._is_old else InternalCRD.from_manifest
             if self.is_cluster:
                 load = load_stored
             try:

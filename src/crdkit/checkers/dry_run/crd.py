@@ -41,17 +41,19 @@ class NeedsWebhook(Exception):
     """Raised when an object must be converted by its CRD's webhook, which offline validation never calls."""
 
 
-def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion | None = None) -> CRD:
+def load(source: str | Path | Mapping[str, Any], kube_version: str | None = None) -> CRD:
     """Load a CRD from a dictionary, or from a YAML or JSON file that contains exactly one.
 
     ``kube_version``, such as "1.33", selects the Kubernetes version to emulate; the default is that of ``crdkit
-    serve``. An unknown release causes a warning, as in `KubeVersion.parse`. Raises `InvalidCRD` if the server would
-    reject the CRD, `ValueError` if ``kube_version`` is not a version or the file does not contain exactly one CRD, and
-    `OSError` if it cannot be read.
+    serve``. In place of a release that crdkit does not know, it emulates the nearest known one, with a warning.
+
+    Raises `InvalidCRD` if the server would reject the CRD, `ValueError` if ``kube_version`` is not a version or the
+    file does not contain exactly one CRD, and `OSError` if it cannot be read.
     """
     kube = KubeVersion.parse(kube_version or DEFAULT)
     raw = dict(source) if isinstance(source, Mapping) else read_single_crd(Path(source))
-    return CRD.from_manifest(raw, kube)
+    crd = InternalCRD.from_manifest(raw, kube)
+    return CRD(crd.stored, crd.warnings)
 
 
 def read_single_crd(path: Path) -> JsonObject:
@@ -81,25 +83,10 @@ class CRD:
     """
 
     def __init__(self, stored: model.CRD, warnings: list[str]) -> None:
-        self.stored = stored
-        """The server's internal representation. Not part of the public API."""
+        self._stored = stored
         self.warnings = warnings
         """The warnings that the server returns when the CRD is created."""
         self._resources: dict[str, CustomResource] = {}
-
-    @classmethod
-    def from_manifest(cls, raw: JsonObject, kube: KubeVersion) -> CRD:
-        """Build a `CRD` from its manifest. Raises `InvalidCRD` if the Kubernetes release ``kube`` would reject it."""
-        result = validate_crd(raw, kube)
-        if result.object is None:
-            raise InvalidCRD(result)
-        return cls.from_result(result, kube)
-
-    @classmethod
-    def from_result(cls, result: ValidationResult, kube: KubeVersion) -> CRD:
-        """Build a `CRD` from a successful result of `validate_crd`, without validating the manifest again."""
-        assert result.object is not None
-        return cls(model.CRD(_established(result.object, kube), 0, kube), result.warnings)
 
     def __repr__(self) -> str:
         return f"<CRD {self.name} {', '.join(self.versions)}>"
@@ -107,37 +94,37 @@ class CRD:
     @property
     def name(self) -> str:
         """The CRD's name, ``PLURAL.GROUP``."""
-        return self.stored.name
+        return self._stored.name
 
     @property
     def group(self) -> str:
         """The API group of the custom resources."""
-        return self.stored.group
+        return self._stored.group
 
     @property
     def kind(self) -> str:
         """The kind of the custom resources."""
-        return self.stored.names.kind
+        return self._stored.names.kind
 
     @property
     def namespaced(self) -> bool:
         """Whether the scope is Namespaced."""
-        return self.stored.namespaced
+        return self._stored.namespaced
 
     @property
-    def kube_version(self) -> KubeVersion:
-        """The emulated Kubernetes version."""
-        return self.stored.kube
+    def kube_version(self) -> str:
+        """The emulated Kubernetes version, such as ``1.34``."""
+        return str(self._stored.kube)
 
     @cached_property
     def versions(self) -> list[str]:
         """The names of the served versions."""
-        return [version.name for version in self.stored.versions if version.served]
+        return [version.name for version in self._stored.versions if version.served]
 
     @property
     def uses_webhook(self) -> bool:
         """Whether the conversion strategy is Webhook."""
-        return self.stored.conversion.get("strategy") == "Webhook"
+        return self._stored.conversion.get("strategy") == "Webhook"
 
     def validate(
         self, obj: JsonObject, old: JsonObject | None = None, version: str | None = None
@@ -152,7 +139,7 @@ class CRD:
         *,
         version: str | None = None,
         subresource: str = "",
-        field_validation: str = FieldValidation.WARN,
+        field_validation: str = "Warn",
     ) -> ValidationResult:
         """Return the server's response to creating ``obj``, or to updating ``old`` to it.
 
@@ -176,7 +163,7 @@ class CRD:
 
     def _round_trip_storage(self, obj: JsonObject, resource: CustomResource) -> None:
         """Apply to ``obj``, in place, the pruning and defaulting caused by saving it in the CRD's storage version."""
-        storage = self.stored.storage_version
+        storage = self._stored.storage_version
         if resource.served.storage or self.uses_webhook:
             resource.served.compiled.apply_defaults(obj)  # a status that was dropped may have a default
             return
@@ -193,12 +180,12 @@ class CRD:
         validated like a webhook response. Raises `ConversionFailed` if it fails, `NeedsWebhook` if it is required
         but missing, and `ValueError` if the object or version does not belong to this CRD.
         """
-        source = self.stored.require_version(str(obj.get("apiVersion") or ""))
-        target = self.stored.require_version(version)
+        source = self._stored.require_version(str(obj.get("apiVersion") or ""))
+        target = self._stored.require_version(version)
         if obj.get("kind") != self.kind:
             raise ValueError(f"{self.name} defines {self.kind}, not {obj.get('kind')!r}")
         if using is not None:
-            converter: Converter = FunctionConverter(using, kube=self.kube_version)
+            converter: Converter = FunctionConverter(using, kube=self._stored.kube)
         elif self.uses_webhook and source is not target:
             raise NeedsWebhook(f"{self.name} converts with a webhook")
         else:
@@ -230,10 +217,10 @@ class CRD:
     def _resource(self, version: str) -> CustomResource | None:
         resource = self._resources.get(version)
         if resource is None:
-            crd_version = self.stored.version(version)
+            crd_version = self._stored.version(version)
             if crd_version is None or not crd_version.served:
                 return None
-            resource = self._resources[version] = CustomResource(crd_version, lambda _: self.stored)
+            resource = self._resources[version] = CustomResource(crd_version, lambda _: self._stored)
         return resource
 
     def _require_resource(self, obj: JsonObject, version: str | None) -> CustomResource:
@@ -261,7 +248,7 @@ class CRD:
     def _as_stored(self, old: JsonObject, resource: CustomResource) -> JsonObject:
         """Prune, default and convert an update's old object in place, as reading it from storage would."""
         name = self._version_of(old)
-        version = self.stored.version(name)
+        version = self._stored.version(name)
         if version is None:
             msg = f"the old object's apiVersion {old.get('apiVersion')!r} is not a version of {self.name}"
             raise ValueError(msg)
@@ -278,6 +265,39 @@ class CRD:
             old["apiVersion"] = resource.info.api_version
             resource.served.compiled.coerce(old)
         return old
+
+
+class InternalCRD(CRD):
+    """A `CRD` with the members that the checkers need and that users must not rely on."""
+
+    @classmethod
+    def from_manifest(cls, raw: JsonObject, kube: KubeVersion) -> InternalCRD:
+        """Build a CRD from its manifest. Raises `InvalidCRD` if the Kubernetes release ``kube`` would reject it."""
+        result = validate_crd(raw, kube)
+        if result.object is None:
+            raise InvalidCRD(result)
+        return cls.from_result(result, kube)
+
+    @classmethod
+    def from_result(cls, result: ValidationResult, kube: KubeVersion) -> InternalCRD:
+        """Build a CRD from a successful result of `validate_crd`, without validating the manifest again."""
+        assert result.object is not None
+        return cls(model.CRD(_established(result.object, kube), 0, kube), result.warnings)
+
+    @classmethod
+    def from_public(cls, crd: CRD) -> InternalCRD:
+        """Return the internal form of a CRD that a user has got from `load`."""
+        return cls(crd._stored, crd.warnings)  # noqa: SLF001 (a member of the base class)
+
+    @property
+    def stored(self) -> model.CRD:
+        """The server's own representation of the CRD."""
+        return self._stored
+
+    @property
+    def kube(self) -> KubeVersion:
+        """The emulated Kubernetes version, with its feature gates."""
+        return self._stored.kube
 
 
 def validate_crd(raw: JsonObject, kube: KubeVersion) -> ValidationResult:

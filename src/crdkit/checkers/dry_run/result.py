@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Iterable
-from dataclasses import field
 from itertools import zip_longest
 from typing import Any
 
@@ -23,50 +23,58 @@ from crdkit.apiserver.managedfields.typed.validate import ValidationErrors
 class ValidationError:
     """One reason why an object was rejected. It is returned, not raised.
 
-    ``str()`` gives the server's wording, such as ``spec.replicas: Invalid value: ...``. ``path`` is the field path,
-    ``<nil>`` for the whole object, or empty if the object could not be decoded. ``reason`` is a Kubernetes error
-    code, such as ``FieldValueRequired`` or ``BadRequest``. ``value`` is the value that the message shows, or None,
-    and ``detail`` is the explanation after it.
+    ``str()`` gives the server's wording, such as ``spec.replicas: Invalid value: ...``.
     """
 
-    path: str
+    field: str
+    """The field as the server names it: ``spec.replicas``, ``<nil>`` for the whole object, or empty for none."""
     message: str
+    """The message without the field, such as ``Invalid value: -1: must be greater than or equal to 0``."""
     reason: str
-    value: Any = field(default=None, compare=False, repr=False)
-    detail: str = field(default="", compare=False, repr=False)
-    check: Check = field(default=NO_CHECK, compare=False, repr=False)
-    location: FieldPath = field(default=ROOT, compare=False, repr=False)
-    """The field that is at fault, even if the server names none, or else the root. Not part of the public API."""
-
-    @property
-    def says_rules_were_skipped(self) -> bool:
-        """Whether the error only says that other errors have kept the CEL rules of a CRD from running."""
-        return not (self.check.has_run or self.check.policy)
+    """A Kubernetes error code, such as ``FieldValueRequired`` or ``BadRequest``."""
+    value: Any = dataclasses.field(default=None, compare=False, repr=False)
+    """The value that the message shows, or None."""
+    detail: str = dataclasses.field(default="", compare=False, repr=False)
+    """The explanation that follows the value in the message."""
+    path: FieldPath = dataclasses.field(default=ROOT, compare=False, repr=False)
+    """The steps to the field that is at fault, even if the server names none. It is empty if the field is unknown."""
+    _check: Check = dataclasses.field(default=NO_CHECK, compare=False, repr=False)
 
     def __str__(self) -> str:
-        return f"{self.path}: {self.message}" if self.path else self.message
+        return f"{self.field}: {self.message}" if self.field else self.message
+
+
+def check_of(error: ValidationError) -> Check:
+    """Return the facts about the check that an error comes from, such as its CEL rule. They are not public."""
+    return error._check  # noqa: SLF001 (private only to users)
+
+
+def says_rules_were_skipped(error: ValidationError) -> bool:
+    """Return whether an error only says that other errors have kept the CEL rules of a CRD from running."""
+    check = check_of(error)
+    return not (check.has_run or check.policy)
 
 
 @record
 class ValidationResult:
-    """The API server's response to a write.
-
-    ``code`` is the HTTP status. ``object`` is what would be stored, without a generated uid, timestamps or
-    managedFields. If the write is rejected, ``object`` is None, ``message`` is the Status message and ``errors``
-    lists its causes.
-    """
+    """The API server's response to a write."""
 
     code: int
+    """The HTTP status."""
     object: JsonObject | None = None
-    errors: list[ValidationError] = field(default_factory=list)
-    warnings: list[str] = field(default_factory=list)
-    unknown_paths: list[FieldPath] = field(default_factory=list)
-    """The `unknown_fields` as data. Not part of the public API."""
+    """What would be stored, without a generated uid, timestamps or managedFields. None if the write is rejected."""
+    errors: list[ValidationError] = dataclasses.field(default_factory=list)
+    """The causes of a rejection."""
+    warnings: list[str] = dataclasses.field(default_factory=list)
+    """The warnings that kubectl would print."""
+    unknown_paths: list[FieldPath] = dataclasses.field(default_factory=list)
+    """The steps to each of the `unknown_fields`."""
     message: str = ""
+    """The message of a rejection's Status, which includes all causes."""
 
     @property
     def unknown_fields(self) -> list[str]:
-        """The paths of the pruned fields, such as ``spec.colour``, unless field validation is Ignore."""
+        """The pruned fields, such as ``spec.colour``, unless field validation is Ignore."""
         return list(map(str, self.unknown_paths))
 
     @property
@@ -77,7 +85,7 @@ class ValidationResult:
 
 def error_at(path: FieldPath, message: str, reason: str, value: Json = None) -> ValidationError:
     """Return an error in the field at ``path``, or one without a field if that is the root."""
-    return ValidationError(str(path), message, reason, value, location=path)
+    return ValidationError(str(path), message, reason, value, path=path)
 
 
 def status_errors(error: StatusError, obj: JsonObject) -> list[ValidationError]:
@@ -85,30 +93,30 @@ def status_errors(error: StatusError, obj: JsonObject) -> list[ValidationError]:
     causes = items_at(error.status, "details", "causes") if error.code == 422 else []
     if not causes:
         message = error.status["message"]
-        location = _undecodable_field(error, obj)
-        return [ValidationError("", message, error.status.get("reason", ""), None, message, error.check, location)]
+        path = _undecodable_field(error)
+        return [ValidationError("", message, error.status.get("reason", ""), None, message, path, error.check)]
     errors = []
     for cause, source in zip_longest(causes, error.field_errors):
         text = cause.get("field", "")
         message = cause["message"]
         reason = cause.get("reason", "")
-        if source is None:  # A webhook or a policy has named the field.
-            errors.append(ValidationError(text, message, reason, None, message, error.check, paths.locate(text, obj)))
+        if source is None:  # An admission webhook has named the field, in text that crdkit did not write.
+            errors.append(ValidationError(text, message, reason, None, message, paths.locate(text, obj), error.check))
         else:
             value = source.value if source.shows_value else None
-            errors.append(ValidationError(text, message, reason, value, source.detail, source.check, source.location))
+            errors.append(ValidationError(text, message, reason, value, source.detail, source.location, source.check))
     return list(dict.fromkeys(errors))
 
 
-def _undecodable_field(error: BaseException, obj: JsonObject) -> FieldPath:
-    """Return the path of the field that has kept ``obj`` from being decoded or merged, or else the root."""
+def _undecodable_field(error: BaseException) -> FieldPath:
+    """Return the path of the field that has kept an object from being decoded or merged, or else the root."""
     if isinstance(error, DecodeError):
         return error.path
     if isinstance(error, CoercionError):
         return error.error.path
     if isinstance(error, ValidationErrors):
-        return paths.locate(error.errors[0].path, obj)
-    return _undecodable_field(error.__cause__, obj) if error.__cause__ else ROOT
+        return error.errors[0].path
+    return _undecodable_field(error.__cause__) if error.__cause__ else ROOT
 
 
 def unknown_field_paths(warnings: Iterable[str]) -> list[FieldPath]:

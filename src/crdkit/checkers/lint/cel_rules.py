@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from crdkit.apimachinery.meta.paths import STATUS
 from crdkit.checkers.cel_terms import IMMUTABLE, LOOPS, Term, parse_term, substitute, subterms
-from crdkit.checkers.lint.rules import Node, Rules, Violation
+from crdkit.checkers.lint.rules import Rules, Violation, label, may_be_absent, schema_path
+from crdkit.checkers.samples.nodes import Node
 
 _CONDITIONALS: Final = ("_||_", "_?_:_", "!_")
 RULES: Final = Rules[Node]()
@@ -28,10 +30,10 @@ def rule_reads_optional_field(node: Node) -> Iterator[Violation]:
         guards = terms if body[0] in _CONDITIONALS else [term]
         tested = {field for guard in guards for field in _tested_fields(guard, node)}
         if body[0] in _CONDITIONALS:
-            tested.update(child.label for part in _required_values(body) if (child := _resolve(part, node)))
+            tested.update(label(child) for part in _required_values(body) if (child := _resolve(part, node)))
         selected = (_resolve(part, node) for part in subterms(term) if part[0] == "field")
-        if fields := {child.label for child in selected if child and child.may_be_absent} - tested:
-            path = (node.path / "x-kubernetes-validations").index(index)
+        if fields := {label(child) for child in selected if child and may_be_absent(child)} - tested:
+            path = (schema_path(node) / "x-kubernetes-validations").index(index)
             yield Violation(path, f"the rule reads the optional {', '.join(sorted(fields))} without has()")
 
 
@@ -45,14 +47,16 @@ def immutable_but_optional(node: Node) -> Iterator[Violation]:
 
     Fields under ``status`` are not reported, because only controllers write them.
     """
-    if node.is_status or not node.may_be_absent or not any(term in IMMUTABLE for term in _terms(node)):
+    if node.field.is_within(STATUS) or not may_be_absent(node) or not any(term in IMMUTABLE for term in _terms(node)):
         return
     if not any(_protects(term, ancestor, node) for ancestor in node.ancestors() for term in _terms(ancestor)):
-        yield Violation(node.path / "x-kubernetes-validations", f"{node.label} is immutable but can be removed")
+        yield Violation(
+            schema_path(node) / "x-kubernetes-validations", f"{label(node)} is immutable but can be removed"
+        )
 
 
 def _terms(node: Node) -> list[Term]:
-    return [parse_term(validation["rule"]) for validation in node.rules]
+    return [parse_term(validation["rule"]) for validation in node.schema.validations]
 
 
 def _bind_loop_variables(term: Term, node: Node) -> Term:
@@ -60,8 +64,8 @@ def _bind_loop_variables(term: Term, node: Node) -> Term:
     match term:
         case (macro, target, ("var", _) as variable, *bodies) if macro in (*LOOPS, "map") and bodies:
             items = _resolve(target, node)
-            if items and items.schema.get("type") == "array":
-                item = "item", next(items.children(), None)
+            if items and items.source.get("type") == "array":
+                item = "item", items.items
                 term = (macro, target, variable, *(substitute(body, variable, item) for body in bodies))
     return tuple(_bind_loop_variables(part, node) if isinstance(part, tuple) else part for part in term)
 
@@ -79,7 +83,7 @@ def _resolve(term: Term, node: Node) -> Node | None:
         case ("filter", operand, _, _):
             return _resolve(operand, node)
         case ("field", operand, name) | ("_?._", operand, ("const", _, name)) if parent := _resolve(operand, node):
-            return next((child for child in parent.children() if child.name == name), None)
+            return next((child for child in parent.declared_children if child.step == name), None)
     return None
 
 
@@ -87,9 +91,9 @@ def _tested_fields(term: Term, node: Node) -> Iterator[str]:
     """Yield the fields whose presence a rule tests with ``has()`` or ``.?``."""
     for part in subterms(term):
         if part[0] == "has" and (child := _resolve(part[1], node)):
-            yield child.label
+            yield label(child)
         elif any(inner[0] == "_?._" for inner in subterms(part)) and (child := _resolve(part, node)):
-            yield child.label  # every selection after .? is optional too
+            yield label(child)  # every selection after .? is optional too
 
 
 def _required_values(term: Term) -> Iterator[Term]:

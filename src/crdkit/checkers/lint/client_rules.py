@@ -8,7 +8,7 @@ from typing import Final
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import STATUS, FieldPath
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.cel_terms import (
@@ -22,9 +22,10 @@ from crdkit.checkers.cel_terms import (
     subterms,
 )
 from crdkit.checkers.comparison import Outcome, compare
-from crdkit.checkers.dry_run.crd import CRD
-from crdkit.checkers.lint.rules import Node, Rules, Violation, root
+from crdkit.checkers.dry_run.crd import InternalCRD
+from crdkit.checkers.lint.rules import Rules, Violation, root, schema_path
 from crdkit.checkers.report.findings import field_label
+from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
 
 _MAX_QUANTITIES: Final = 5
@@ -45,11 +46,11 @@ def immutable_quantity(version: CRDVersion) -> Iterator[Violation]:
     Fields under ``status`` are not reported, because only controllers write them.
     """
     for node in root(version).walk():
-        fields = [field for rule in node.rules for field in _compared_quantities(node, rule["rule"])]
+        fields = [field for rule in node.schema.validations for field in _compared_quantities(node, rule["rule"])]
         for field in sorted(fields, key=len)[:_MAX_QUANTITIES]:
             if proof := _rejected_update(version, node, field):
                 message = f'an update is rejected if it only writes {field_label(field)} back as "1" instead of 1'
-                yield Violation(node.path / "x-kubernetes-validations", message, proof)
+                yield Violation(schema_path(node) / "x-kubernetes-validations", message, proof)
                 break
 
 
@@ -65,21 +66,21 @@ def _compared_quantities(node: Node, rule: str) -> Iterator[FieldPath]:
         if SELF in operands and operands[SELF] == operands.get(OLD_SELF):
             section = node.field.join(operands[SELF])
             for child in node.walk():
-                if child.field.is_within(section) and not child.is_status and _is_quantity(child):
+                if child.field.is_within(section) and not child.field.is_within(STATUS) and _is_quantity(child):
                     yield child.field
 
 
 def _is_quantity(node: Node) -> bool:
     """Return whether a field accepts both 1 and "1", and they mean the same, unlike the number and name of a port."""
-    if not node.schema.get("x-kubernetes-int-or-string"):
+    if not node.source.get("x-kubernetes-int-or-string"):
         return False
-    schema = Structural(pattern=node.schema.get("pattern", ""))
+    schema = Structural(pattern=node.source.get("pattern", ""))
     return all(difference.outcome is Outcome.EQUIVALENT for difference in compare(1, "1", schema))
 
 
 def _rejected_update(version: CRDVersion, node: Node, field: FieldPath) -> JsonObject | None:
     """Return an object with 1 in ``field``, and the error with which a rule of ``node`` rejects its update to "1"."""
-    sampler = Sampler(CRD(version.crd, []), version.name)
+    sampler = Sampler(InternalCRD(version.crd, []), version.name)
     if sampler.root.is_oversized:
         return None
     try:
@@ -87,7 +88,7 @@ def _rejected_update(version: CRDVersion, node: Node, field: FieldPath) -> JsonO
             if not (sampler.write(created).accepted and sampler.write(created, created).accepted):
                 continue
             errors = sampler.write(paths.replace(created, field, "1"), created).errors
-            if own_errors := [error for error in errors if paths.matches(node.field, error.location)]:
+            if own_errors := [error for error in errors if paths.matches(node.field, error.path)]:
                 return {"example": created, "response": str(own_errors[0])}
     except StatusError:  # Defaults can make an example too large for the server.
         return None
@@ -101,7 +102,7 @@ def _examples(sampler: Sampler, node: Node, field: FieldPath) -> Iterator[JsonOb
     """
     smallest = sampler.embed(field, 1)
     yield smallest
-    read = {node.field.join(path) for rule in node.rules for path in read_paths(parse_term(rule["rule"]))}
+    read = {node.field.join(path) for rule in node.schema.validations for path in read_paths(parse_term(rule["rule"]))}
     for path in sorted(read, key=str):
         if switch := sampler.root.find(path):
             yield from (paths.replace(smallest, path, value) for value in switch.finite_values)

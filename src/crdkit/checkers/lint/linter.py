@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any, Final, TypeVar
 
 from crdkit.apiextensions.crd.model import CRD
-from crdkit.apiextensions.crd.warnings import format_warnings
+from crdkit.apiextensions.crd.warnings import FormatWarning
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.lint import (
@@ -56,11 +56,11 @@ def add_rule_findings(
     report: Report, valid_crds: Iterable[ValidCRD], enabled: frozenset[str], limit: _Limit = nullcontext
 ) -> None:
     """Run the lint rules whose IDs are in ``enabled`` on each valid CRD, and add their findings to ``report``."""
+    # The rule unknown-format says more than the server's warning does.
+    report.findings = [finding for finding in report.findings if not isinstance(finding.message, FormatWarning)]
     previous: list[CRD] = []
     for valid in valid_crds:
         crd = valid.stored
-        replaced = set(format_warnings(crd.raw, crd.kube))  # A lint rule says more about these.
-        report.findings = [finding for finding in report.findings if finding.message not in replaced]
         with limit(valid.document.file):
             report.findings += _findings(valid, _violations(CRDInInput(crd, valid.document.value, previous), enabled))
         previous.append(crd)

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.apiextensions.schema import structural
 from crdkit.apiextensions.schema.list_types import is_set_of_objects
 from crdkit.apimachinery.meta.paths import METADATA, ROOT
-from crdkit.checkers.lint.rules import Node, Rules, Violation
+from crdkit.checkers.lint.rules import Rules, Violation, effective, label, schema_path
 from crdkit.checkers.report.findings import Severity, field_label
 from crdkit.checkers.report.formats import abbreviate
+from crdkit.checkers.samples.nodes import Node
 
 _START_ANCHORS: Final = ("^", r"\A", "(?i)^", "(?s)^")
 _END_ANCHORS: Final = ("$", r"\z")
@@ -25,12 +25,12 @@ RULES: Final = Rules[Node]()
 )
 def unbounded_rule(node: Node) -> Iterator[Violation]:
     """Report lists and maps that contain CEL rules but have no size limit."""
-    schema = node.schema
+    schema = node.source
     unbounded_list = schema.get("type") == "array" and "maxItems" not in schema
     unbounded_map = isinstance(schema.get("additionalProperties"), dict) and "maxProperties" not in schema
-    if (unbounded_list or unbounded_map) and any(child.rules for child in node.walk()):
+    if (unbounded_list or unbounded_map) and any(child.schema.validations for child in node.walk()):
         container, limit = ("list", "maxItems") if unbounded_list else ("map", "maxProperties")
-        yield Violation(node.path, f"the {container} {node.label} has rules but no {limit}")
+        yield Violation(schema_path(node), f"the {container} {label(node)} has rules but no {limit}")
 
 
 @RULES.rule(
@@ -41,10 +41,10 @@ def unbounded_rule(node: Node) -> Iterator[Violation]:
 )
 def rule_without_message(node: Node) -> Iterator[Violation]:
     """Report CEL rules with neither message nor messageExpression."""
-    for index, cel_rule in enumerate(node.rules):
+    for index, cel_rule in enumerate(node.schema.validations):
         if not cel_rule.get("message") and not cel_rule.get("messageExpression"):
             yield Violation(
-                (node.path / "x-kubernetes-validations").index(index),
+                (schema_path(node) / "x-kubernetes-validations").index(index),
                 f"the rule {cel_rule.get('rule')!r} has no message",
             )
 
@@ -57,8 +57,10 @@ def rule_without_message(node: Node) -> Iterator[Violation]:
 )
 def preserve_unknown_root(node: Node) -> Iterator[Violation]:
     """Report a root schema that disables pruning."""
-    if node.is_root and node.schema.get("x-kubernetes-preserve-unknown-fields"):
-        yield Violation(node.path / "x-kubernetes-preserve-unknown-fields", "unknown fields are preserved at the root")
+    if node.parent is None and node.source.get("x-kubernetes-preserve-unknown-fields"):
+        yield Violation(
+            schema_path(node) / "x-kubernetes-preserve-unknown-fields", "unknown fields are preserved at the root"
+        )
 
 
 @RULES.rule(
@@ -69,15 +71,17 @@ def preserve_unknown_root(node: Node) -> Iterator[Violation]:
 )
 def default_under_nullable(node: Node) -> Iterator[Violation]:
     """Report defaults on or under a nullable field, which are not applied when the field is set to null."""
-    if not node.schema.get("nullable"):
+    if not node.source.get("nullable"):
         return
-    if node.schema.get("default") is not None:
-        yield Violation(node.path / "default", f"null is allowed at {node.label} and is not replaced by the default")
-    for name, child in (node.schema.get("properties") or {}).items():
+    if node.source.get("default") is not None:
+        yield Violation(
+            schema_path(node) / "default", f"null is allowed at {label(node)} and is not replaced by the default"
+        )
+    for name, child in (node.source.get("properties") or {}).items():
         if (child or {}).get("default") is not None:
-            path = (node.path / "properties").key(name) / "default"
+            path = (schema_path(node) / "properties").key(name) / "default"
             yield Violation(
-                path, f"{node.label} may be null, and then {field_label(node.field / name)} does not get its default"
+                path, f"{label(node)} may be null, and then {field_label(node.field / name)} does not get its default"
             )
 
 
@@ -89,7 +93,7 @@ def default_under_nullable(node: Node) -> Iterator[Violation]:
 )
 def object_without_fields(node: Node) -> Iterator[Violation]:
     """Report object schemas that declare no fields, so that everything a user puts in the object is pruned."""
-    schema = node.schema
+    schema = node.source
     keywords = (
         "properties",
         "additionalProperties",
@@ -101,7 +105,7 @@ def object_without_fields(node: Node) -> Iterator[Violation]:
         and not any(schema.get(key) for key in keywords)
         and node.field not in (ROOT, METADATA)
     ):
-        yield Violation(node.path, f"all fields of {node.label} are pruned")
+        yield Violation(schema_path(node), f"all fields of {label(node)} are pruned")
 
 
 @RULES.rule(
@@ -112,12 +116,12 @@ def object_without_fields(node: Node) -> Iterator[Violation]:
 )
 def list_without_type(node: Node) -> Iterator[Violation]:
     """Report lists without x-kubernetes-list-type. All such lists in a CRD version are combined into one finding."""
-    if not node.is_root:
+    if node.parent:
         return
-    lists = (child for child in node.walk() if child.schema.get("type") == "array")
-    if untyped := [child for child in lists if "x-kubernetes-list-type" not in child.schema]:
+    lists = (child for child in node.walk() if child.source.get("type") == "array")
+    if untyped := [child for child in lists if "x-kubernetes-list-type" not in child.source]:
         yield Violation(
-            untyped[0].path, f"no x-kubernetes-list-type on {abbreviate([child.label for child in untyped])}"
+            schema_path(untyped[0]), f"no x-kubernetes-list-type on {abbreviate([label(child) for child in untyped])}"
         )
 
 
@@ -128,9 +132,9 @@ def list_without_type(node: Node) -> Iterator[Violation]:
 )
 def set_of_objects(node: Node) -> Iterator[Violation]:
     """Report lists of the type ``set`` whose items are objects or lists."""
-    if "x-kubernetes-list-type" in node.schema and is_set_of_objects(structural.build(node.schema)):
-        item_type = node.schema["items"]["type"]
-        yield Violation(node.path / "x-kubernetes-list-type", f"{node.label} is a set of {item_type}s")
+    if is_set_of_objects(node.schema):
+        item_type = node.source["items"]["type"]
+        yield Violation(schema_path(node) / "x-kubernetes-list-type", f"{label(node)} is a set of {item_type}s")
 
 
 @RULES.rule(
@@ -141,13 +145,13 @@ def set_of_objects(node: Node) -> Iterator[Violation]:
 )
 def int_or_string_without_pattern(node: Node) -> Iterator[Violation]:
     """Report int-or-string fields that accept any string."""
-    schema = node.schema
+    schema = node.source
     if schema.get("x-kubernetes-int-or-string") and not schema.get("pattern") and not _branch_has(node, "pattern"):
-        yield Violation(node.path, f"{node.label} accepts any string")
+        yield Violation(schema_path(node), f"{label(node)} accepts any string")
 
 
 def _branch_has(node: Node, keyword: str) -> bool:
-    branches = [branch for combinator in ("allOf", "anyOf", "oneOf") for branch in node.schema.get(combinator) or ()]
+    branches = [branch for combinator in ("allOf", "anyOf", "oneOf") for branch in node.source.get(combinator) or ()]
     return any(keyword in (branch or {}) for branch in branches)
 
 
@@ -159,8 +163,8 @@ def _branch_has(node: Node, keyword: str) -> bool:
 )
 def enum_with_empty_string(node: Node) -> Iterator[Violation]:
     """Report enums that allow the empty string."""
-    if "" in (node.schema.get("enum") or ()):
-        yield Violation(node.path / "enum", f'{node.label} may be ""')
+    if "" in (node.source.get("enum") or ()):
+        yield Violation(schema_path(node) / "enum", f'{label(node)} may be ""')
 
 
 @RULES.rule(
@@ -170,16 +174,19 @@ def enum_with_empty_string(node: Node) -> Iterator[Violation]:
 )
 def required_but_undefined(node: Node) -> Iterator[Violation]:
     """Report required fields that are missing from properties."""
-    schema = node.schema
+    schema = node.source
     if schema.get("additionalProperties") or schema.get("x-kubernetes-preserve-unknown-fields"):
         return
     implied = (
-        {"apiVersion", "kind", "metadata"} if node.is_root or schema.get("x-kubernetes-embedded-resource") else set()
+        {"apiVersion", "kind", "metadata"}
+        if node.parent is None or schema.get("x-kubernetes-embedded-resource")
+        else set()
     )
-    for name in node.effective("required") or ():
+    for name in effective(node, "required") or ():
         if name not in (schema.get("properties") or {}) and name not in implied:
             yield Violation(
-                node.path / "required", f"{field_label(node.field / name)} is required but missing from properties"
+                schema_path(node) / "required",
+                f"{field_label(node.field / name)} is required but missing from properties",
             )
 
 
@@ -191,6 +198,6 @@ def required_but_undefined(node: Node) -> Iterator[Violation]:
 )
 def pattern_unanchored(node: Node) -> Iterator[Violation]:
     """Report patterns that lack ``^`` or ``$``, and so accept any string that merely contains a match."""
-    pattern = node.effective("pattern")
+    pattern = effective(node, "pattern")
     if pattern and not (pattern.startswith(_START_ANCHORS) and pattern.endswith(_END_ANCHORS)):
-        yield Violation(node.path / "pattern", f"the pattern {pattern!r} of {node.label} is not anchored")
+        yield Violation(schema_path(node) / "pattern", f"the pattern {pattern!r} of {label(node)} is not anchored")

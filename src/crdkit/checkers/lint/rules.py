@@ -1,15 +1,17 @@
-"""The types that lint rules are built from."""
+"""The types that lint rules are built from, and the facts about a schema node that several rules need."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from typing import Final, Generic, NamedTuple, TypeVar
 
 from crdkit.apiextensions.crd.model import CRDVersion
-from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, STATUS, FieldPath
+from crdkit.apiextensions.schema import structural
+from crdkit.apimachinery.meta.paths import ANY_ITEM, METADATA, ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.report.findings import Severity, field_label
+from crdkit.checkers.samples.nodes import Node
 
 Target = TypeVar("Target")
 _SET_BY_SERVER: Final = (ROOT / "apiVersion", ROOT / "kind", METADATA, METADATA / "name")
@@ -61,82 +63,39 @@ class Rules(list[Rule[Target]]):
         return add
 
 
-@record
-class Node:
-    """The schema of one field, as lint rules see it.
-
-    ``field`` is its path in a custom resource, such as ``spec.ports[*]``. ``path`` is where the schema is written in
-    the CRD version, such as ``schema.openAPIV3Schema.properties[spec]``.
-    """
-
-    schema: JsonObject
-    path: FieldPath
-    field: FieldPath
-    parent: Node | None = None
-    name: str = ""
-    """The property name; empty for the root, list items and map values."""
-
-    @property
-    def label(self) -> str:
-        """The field as messages name it."""
-        return field_label(self.field)
-
-    @property
-    def may_be_absent(self) -> bool:
-        """Whether an object can lack this field: it is optional, has no default and is not set by the server."""
-        if self.parent is None or not self.name or self.field in _SET_BY_SERVER:
-            return False
-        return self.schema.get("default") is None and self.name not in (self.parent.schema.get("required") or ())
-
-    @property
-    def is_status(self) -> bool:
-        """Whether this node is the object's status or part of it."""
-        return self.field.is_within(STATUS)
-
-    @property
-    def is_root(self) -> bool:
-        """Whether this node is the top-level schema of the custom resource."""
-        return self.parent is None
-
-    @property
-    def rules(self) -> Sequence[JsonObject]:
-        """The node's x-kubernetes-validations."""
-        rules: Sequence[JsonObject] = self.schema.get("x-kubernetes-validations") or ()
-        return rules
-
-    def effective(self, keyword: str) -> Json:
-        """Return a keyword's value, or None if it is not set or the API server ignores it for the node's type."""
-        declared = "int-or-string" if self.schema.get("x-kubernetes-int-or-string") else self.schema.get("type")
-        return (
-            self.schema.get(keyword) if not declared or declared in _KEYWORD_TYPES.get(keyword, (declared,)) else None
-        )
-
-    def ancestors(self) -> Iterator[Node]:
-        """Yield the enclosing nodes, innermost first."""
-        if self.parent is not None:
-            yield self.parent
-            yield from self.parent.ancestors()
-
-    def children(self) -> Iterator[Node]:
-        """Yield the schemas of the properties, list items and map values."""
-        for name, schema in (self.schema.get("properties") or {}).items():
-            yield Node(schema or {}, (self.path / "properties").key(name), self.field / name, self, name)
-        items, values = self.schema.get("items"), self.schema.get("additionalProperties")
-        if isinstance(items, dict):
-            yield Node(items, self.path / "items", self.field / ANY_ITEM, self)
-        if isinstance(values, dict):
-            yield Node(values, self.path / "additionalProperties", self.field / ANY_KEY, self)
-
-    def walk(self) -> Iterator[Node]:
-        """Yield this node and all its descendants.
-
-        The nodes of the sample generator lack the descriptions and the locations in the CRD, which lint needs.
-        """
-        yield self
-        for node in self.children():
-            yield from node.walk()
-
-
 def root(version: CRDVersion) -> Node:
     """Return the root node of a version's schema."""
-    return Node(version.schema, ROOT / "schema" / "openAPIV3Schema", ROOT)
+    return Node(structural.build(version.schema), version.crd.kube, source=version.schema)
+
+
+def schema_path(node: Node) -> FieldPath:
+    """Return where a node is written in its CRD version, such as ``schema.openAPIV3Schema.properties[spec]``."""
+    if node.parent is None:
+        return ROOT / "schema" / "openAPIV3Schema"
+    if isinstance(node.step, str):
+        return (schema_path(node.parent) / "properties").key(node.step)
+    return schema_path(node.parent) / ("items" if node.step is ANY_ITEM else "additionalProperties")
+
+
+def label(node: Node) -> str:
+    """Return a node's field as messages name it."""
+    return field_label(node.field)
+
+
+def is_property(node: Node) -> bool:
+    """Return whether a node is a named field of an object, unlike the root, list items and map values."""
+    return isinstance(node.step, str) and bool(node.step)
+
+
+def may_be_absent(node: Node) -> bool:
+    """Return whether an object can lack a field: it is optional, has no default and is not set by the server."""
+    if node.parent is None or not is_property(node) or node.field in _SET_BY_SERVER:
+        return False
+    return not node.schema.has_default and node.step not in (node.parent.source.get("required") or ())
+
+
+def effective(node: Node, keyword: str) -> Json:
+    """Return a keyword's value, or None if it is not set or the API server ignores it for the node's type."""
+    declared = "int-or-string" if node.schema.int_or_string else node.schema.type
+    is_applied = not declared or declared in _KEYWORD_TYPES.get(keyword, (declared,))
+    return node.source.get(keyword) if is_applied else None

@@ -21,7 +21,7 @@ from crdkit.apiextensions.schema.validation.validator import Validator
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.lint.rules import Rules, Violation, root
+from crdkit.checkers.lint.rules import Rules, Violation, label, root, schema_path
 from crdkit.checkers.report.formats import abbreviate
 
 _SIZES: Final = ("minLength", "maxLength", "minItems", "maxItems", "minProperties", "maxProperties")
@@ -42,9 +42,9 @@ def no_valid_value(version: CRDVersion) -> Iterator[Violation]:
     """Report the fields for which the server accepts no value of their type, with the keywords that cause it."""
     kube = version.crd.kube
     for node in root(version).walk():
-        if node.schema.keys().isdisjoint(_LIMITS):
+        if node.source.keys().isdisjoint(_LIMITS):
             continue
-        schema: JsonObject = {key: node.schema[key] for key in (*_TYPE_KEYWORDS, *_KEYWORDS) if key in node.schema}
+        schema: JsonObject = {key: node.source[key] for key in (*_TYPE_KEYWORDS, *_KEYWORDS) if key in node.source}
         if _may_accept(schema, kube):
             continue
         wider_format = _WIDER_FORMATS.get(schema.get("format", ""))
@@ -55,8 +55,8 @@ def no_valid_value(version: CRDVersion) -> Iterator[Violation]:
                 schema = _without(schema, keyword)
         causes = [keyword for keyword in _KEYWORDS if keyword in schema]
         text = " and ".join(f"{keyword} {_show(schema[keyword])}" for keyword in causes)
-        message = f"{node.label} accepts no {schema.get('type') or 'value'} because of {text}{advice}"
-        yield Violation(node.path / causes[0], message)
+        message = f"{label(node)} accepts no {schema.get('type') or 'value'} because of {text}{advice}"
+        yield Violation(schema_path(node) / causes[0], message)
 
 
 def _show(value: Json) -> str:

@@ -9,9 +9,10 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat.regexp import split_alternatives
 from crdkit.apimachinery.meta.paths import SPEC
-from crdkit.checkers.lint.rules import Node, Rules, Violation
+from crdkit.checkers.lint.rules import Rules, Violation, effective, is_property, label, may_be_absent, schema_path
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate
+from crdkit.checkers.samples.nodes import Node
 
 _START_ANCHOR: Final = re.compile(r"(?:\(\?[a-zA-Z-]*[:)]|\()*(?:\^|\\A|\.[*+])")
 _END_ANCHOR: Final = re.compile(r"(?<!\\)(?:\$|\\z|\.[*+])\)*\Z")
@@ -36,9 +37,9 @@ RULES: Final = Rules[Node]()
 )
 def pattern_alternation(node: Node) -> Iterator[Violation]:
     """Report patterns like ``^on|off$``, which look anchored but have an alternative that lacks ``^`` or ``$``."""
-    pattern = node.effective("pattern")
+    pattern = effective(node, "pattern")
     if pattern and _is_anchored(pattern) and not all(map(_is_anchored, split_alternatives(pattern))):
-        yield Violation(node.path / "pattern", f"an alternative in {pattern!r} is not anchored")
+        yield Violation(schema_path(node) / "pattern", f"an alternative in {pattern!r} is not anchored")
 
 
 def _is_anchored(pattern: str) -> bool:
@@ -52,11 +53,13 @@ def _is_anchored(pattern: str) -> bool:
 )
 def enum_type(node: Node) -> Iterator[Violation]:
     """Report enum values that do not have the field's type."""
-    declared = node.schema.get("type", "")
-    values = [value for value in node.schema.get("enum") or () if value is not None]
+    declared = node.source.get("type", "")
+    values = [value for value in node.source.get("enum") or () if value is not None]
     expected = _JSON_TYPES.get(declared)
     if expected and (wrong := [json.dumps(value) for value in values if type(value) not in expected]):
-        yield Violation(node.path / "enum", f"{node.label} has type {declared}, but its enum has {abbreviate(wrong)}")
+        yield Violation(
+            schema_path(node) / "enum", f"{label(node)} has type {declared}, but its enum has {abbreviate(wrong)}"
+        )
 
 
 @RULES.rule(
@@ -66,9 +69,9 @@ def enum_type(node: Node) -> Iterator[Violation]:
 )
 def ignored_keyword(node: Node) -> Iterator[Violation]:
     """Report keywords that do not apply to the field's type, such as ``required`` on a list."""
-    for keyword, value in node.schema.items():
-        if value is not None and node.effective(keyword) is None:
-            yield Violation(node.path / keyword, f"{keyword} is ignored for the type of {node.label}")
+    for keyword, value in node.source.items():
+        if value is not None and effective(node, keyword) is None:
+            yield Violation(schema_path(node) / keyword, f"{keyword} is ignored for the type of {label(node)}")
 
 
 @RULES.rule(
@@ -78,19 +81,19 @@ def ignored_keyword(node: Node) -> Iterator[Violation]:
 )
 def default_under_optional(node: Node) -> Iterator[Violation]:
     """Report a switch that is on by default, such as ``spec.tls.enabled``, but off if its parent is omitted."""
-    if switches := [child.name for child in _skipped_defaults(node) if _is_on(child)]:
-        yield Violation(node.path, f"omitting {node.label} skips the default of {abbreviate(switches)}")
+    if switches := [str(child.step) for child in _skipped_defaults(node) if _is_on(child)]:
+        yield Violation(schema_path(node), f"omitting {label(node)} skips the default of {abbreviate(switches)}")
 
 
 @RULES.rule("skipped-default", why=default_under_optional.why, fix=default_under_optional.fix, severity=Severity.NOTE)
 def skipped_default(node: Node) -> Iterator[Violation]:
     """Report other defaults, such as for ``spec.log.level``, that are skipped if their parent is omitted."""
-    if names := [child.name for child in _skipped_defaults(node) if not _is_on(child)]:
-        yield Violation(node.path, f"omitting {node.label} skips the default of {abbreviate(names)}")
+    if names := [str(child.step) for child in _skipped_defaults(node) if not _is_on(child)]:
+        yield Violation(schema_path(node), f"omitting {label(node)} skips the default of {abbreviate(names)}")
 
 
 def _is_on(node: Node) -> bool:
-    return str(node.schema["default"]).lower() in ("true", "enabled", "on")
+    return str(node.source["default"]).lower() in ("true", "enabled", "on")
 
 
 def _skipped_defaults(node: Node) -> list[Node]:
@@ -99,10 +102,10 @@ def _skipped_defaults(node: Node) -> list[Node]:
     Many optional objects are meant to stay absent. A parent is therefore reported only if it is directly under
     ``spec``, has no required fields, and has a non-empty default for at least half of its fields.
     """
-    if node.field != SPEC / node.name or not node.may_be_absent or node.schema.get("required"):
+    if node.field != SPEC / node.step or not may_be_absent(node) or node.source.get("required"):
         return []
-    if _DOCUMENTED_ABSENCE.search(node.schema.get("description") or ""):
+    if _DOCUMENTED_ABSENCE.search(node.source.get("description") or ""):
         return []
-    children = list(node.children())
-    defaulted = [child for child in children if child.name and child.schema.get("default")]
+    children = node.declared_children
+    defaulted = [child for child in children if is_property(child) and child.source.get("default")]
     return defaulted if 2 * len(defaulted) >= len(children) else []

@@ -10,7 +10,7 @@ from crdkit.apiextensions.schema.formats.recognized import is_recognized
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.checkers.lint import schema_paths
-from crdkit.checkers.lint.rules import Rules, Violation, root
+from crdkit.checkers.lint.rules import Rules, Violation, is_property, label, root, schema_path
 from crdkit.checkers.lint.schema_paths import Unresolved
 from crdkit.checkers.report.findings import Severity
 
@@ -35,7 +35,7 @@ def status_without_subresource(version: CRDVersion) -> Iterator[Violation]:
     """Report a CRD version whose schema declares ``status`` but which does not enable the status subresource."""
     if "status" in (version.schema.get("properties") or {}) and not version.has_status:
         yield Violation(
-            (root(version).path / "properties").key("status"), "status is declared without the status subresource"
+            (schema_path(root(version)) / "properties").key("status"), "status is declared without the status subresource"
         )
 
 
@@ -119,13 +119,15 @@ def deprecated_without_replacement(version: CRDVersion) -> Iterator[Violation]:
 def no_description(version: CRDVersion) -> Iterator[Violation]:
     """Report how many fields of a CRD version lack a description, as a single violation."""
     fields = [
-        node for node in root(version).walk() if node.is_root or (node.name and node.field[0] not in RESOURCE_FIELDS)
+        node
+        for node in root(version).walk()
+        if node.parent is None or (is_property(node) and node.field[0] not in RESOURCE_FIELDS)
     ]
-    undocumented = [node for node in fields if not node.schema.get("description")]
+    undocumented = [node for node in fields if not node.source.get("description")]
     if undocumented:
-        first = undocumented[0].label if undocumented[0].field else "the root"
+        first = label(undocumented[0]) if undocumented[0].field else "the root"
         yield Violation(
-            undocumented[0].path,
+            schema_path(undocumented[0]),
             f"{len(undocumented)} of {len(fields)} fields of {version.name} have no description, including {first}",
         )
 
@@ -140,7 +142,7 @@ def unknown_format(version: CRDVersion) -> Iterator[Violation]:
     """Report each schema ``format`` that the API server does not validate, at the first field that uses it."""
     reported = set()
     for node in root(version).walk():
-        name = node.schema.get("format")
-        if name and name not in reported and not is_recognized(name, node.schema.get("type", ""), version.crd.kube):
+        name = node.source.get("format")
+        if name and name not in reported and not is_recognized(name, node.source.get("type", ""), version.crd.kube):
             reported.add(name)
-            yield Violation(node.path / "format", f"the format {name!r} of {node.label} is not checked")
+            yield Violation(schema_path(node) / "format", f"the format {name!r} of {label(node)} is not checked")

@@ -14,7 +14,6 @@ from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.system import SYSTEM
@@ -82,12 +81,12 @@ class Cache:
         _remove_unused(path.parent)
         return result
 
-    def read_yaml(self, text: bytes) -> tuple[Json, list[str]]:
+    def read_yaml(self, text: bytes) -> documents.ParsedYaml:
         """Parse a document as `documents.read_yaml` does. A large one, such as a CRD, is parsed only once."""
         if len(text) < _MIN_YAML_BYTES:
             return documents.read_yaml(text)
         stored = self.rendering([installation(), text], lambda: Rendered(marshal.dumps(documents.read_yaml(text))))
-        result: tuple[Json, list[str]] = marshal.loads(stored.output)  # noqa: S302 (only the user can write the cache)
+        result: documents.ParsedYaml = marshal.loads(stored.output)  # noqa: S302 (only the user can write the cache)
         return result
 
     def download(self, url: str, fetch: Callable[[str], bytes]) -> bytes:

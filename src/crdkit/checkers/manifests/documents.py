@@ -11,12 +11,12 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import nullcontext
 from functools import cached_property
 from pathlib import Path
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.gocompat.json import JsonError
+from crdkit.apimachinery.gocompat.json_scanner import DuplicateField
 from crdkit.apimachinery.gocompat.yaml import YamlError
-from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
@@ -32,9 +32,8 @@ SEPARATOR = re.compile(rb"^---[ \t]*(?:#.*)?(?:\r?\n|\Z)", re.MULTILINE)
 _BAD_SEPARATOR: Final = re.compile(rb"^---(.+)", re.MULTILINE)
 _CONTENT: Final = re.compile(rb"^[ \t]*+[^#\s]", re.MULTILINE)
 _NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
-_LINE_NUMBER = re.compile(r"line (\d+)(?:: )?")
+
 _JSON_START: Final = (b"{", b"[")
-_YAML_DUPLICATE: Final = re.compile(r'line (?P<line>\d+): (?P<message>key "?(?P<key>.*?)"? already set in map)')
 
 
 class NoInput(Exception):
@@ -160,12 +159,15 @@ def read_bytes(path: str) -> bytes:
     return bytes(content)
 
 
-def read_yaml(text: bytes) -> tuple[Json, list[str]]:
-    """Return the value of one YAML document, and a message for each repeated key. Raises `YamlError`."""
-    return yaml.read(text, strict_merges=False)[:2]
+ParsedYaml: TypeAlias = tuple[Json, list[tuple[str, str, int]]]
+"""The value of a YAML document, and the fields of a `DuplicateKey` for each repeated key. It can be marshaled."""
+YamlReader: TypeAlias = Callable[[bytes], ParsedYaml]
 
 
-YamlReader = Callable[[bytes], tuple[Json, list[str]]]
+def read_yaml(text: bytes) -> ParsedYaml:
+    """Parse one YAML document. Its first line has the number 1. Raises `YamlError`."""
+    document = yaml.read(text, strict_merges=False)
+    return document.value, [(repeated.key, repeated.problem, repeated.line) for repeated in document.duplicates]
 
 
 def parse(data: bytes, file: str, line: int = 1, reader: YamlReader = read_yaml) -> list[Input]:
@@ -228,13 +230,14 @@ def _json_documents(data: bytes, file: str) -> Iterator[Document]:
         except JsonError as error:
             raise DocumentSyntaxError(f"json parse error: {error}", first_line) from error
         source = Source(part, first_line)
-        yield from _objects(file, value, source, [_json_duplicate(message, value, source) for message in errors])
+        yield from _objects(file, value, source, [_json_duplicate(message, source) for message in errors])
 
 
-def _json_duplicate(message: str, value: Json, source: Source) -> DuplicateKey:
+def _json_duplicate(message: str, source: Source) -> DuplicateKey:
     """Add a line number to an error such as ``duplicate field "spec.a"``, by finding the field in ``source``."""
-    path = paths.locate(message.split('"')[1], value)
-    return DuplicateKey(str(path[-1]) if path else "", message, source.first_line + line_of(source.node, path))
+    assert isinstance(message, DuplicateField)
+    path = FieldPath(message.steps)
+    return DuplicateKey(str(path[-1]), str(message), source.first_line + line_of(source.node, path))
 
 
 def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
@@ -260,17 +263,14 @@ def _yaml_documents(data: bytes, file: str, line: int, reader: YamlReader) -> It
             yield DocumentSyntaxError(message, first_line + part.count(b"\n", 0, separator.start()))
             continue
         try:
-            value, messages = reader(part)
+            value, repeated = reader(part)
         except YamlError as error:
-            match = _LINE_NUMBER.search(str(error))
             # The line in the message is relative to the document, and would contradict the line in the file.
-            yield DocumentSyntaxError(
-                _LINE_NUMBER.sub("", str(error), count=1), first_line + (int(match[1]) - 1 if match else 0)
-            )
+            yield DocumentSyntaxError(error.problem, first_line + max(error.line - 1, 0))
             continue
         if value is None:
             continue
-        duplicates = [_yaml_duplicate(message, first_line) for message in messages]
+        duplicates = [DuplicateKey(key, message, first_line + offset - 1) for key, message, offset in repeated]
         try:
             yield from _objects(file, value, Source(part, first_line), duplicates)
         except DocumentError as error:
@@ -290,12 +290,6 @@ def split(data: bytes, line: int = 1, *, min_size: int = 0) -> list[tuple[bytes,
         start = match.end()
     parts.append((data[start:], line))
     return parts
-
-
-def _yaml_duplicate(message: str, first_line: int) -> DuplicateKey:
-    match = _YAML_DUPLICATE.fullmatch(message)
-    assert match is not None
-    return DuplicateKey(match["key"], match["message"], first_line + int(match["line"]) - 1)
 
 
 def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateKey]) -> Iterator[Document]:

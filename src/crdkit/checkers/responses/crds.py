@@ -11,7 +11,7 @@ from typing import NamedTuple
 from crdkit.apiextensions.crd import model
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
-from crdkit.checkers.dry_run.crd import CRD, is_crd, validate_crd
+from crdkit.checkers.dry_run.crd import InternalCRD, is_crd, validate_crd
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.report.findings import Report, Subject
@@ -53,5 +53,5 @@ def check_crds(
         report.checked.append(subject)
         report.findings += result_findings(document, subject, result)
         if result.accepted:
-            valid.append(ValidCRD(document, subject, CRD.from_result(result, kube).stored))
+            valid.append(ValidCRD(document, subject, InternalCRD.from_result(result, kube).stored))
     return report, valid

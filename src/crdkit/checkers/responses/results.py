@@ -6,12 +6,12 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.errors import ErrorKind
-from crdkit.apimachinery.meta.paths import SPEC, FieldPath
+from crdkit.apimachinery.meta.errors import WHOLE_OBJECT, ErrorKind, FieldWarning
+from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.scheme.decode_errors import UnknownField, unknown_field
 from crdkit.checkers.dry_run.crd import is_crd
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, error_at
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, error_at, says_rules_were_skipped
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import helm_values
 from crdkit.checkers.manifests.documents import Document, DocumentError
@@ -59,10 +59,10 @@ def result_findings(
         errors += unknown_field_errors(result)
     last_line = 0
     for error in errors:
-        if error.says_rules_were_skipped and last_line and error.path == "<nil>":
+        if says_rules_were_skipped(error) and last_line and error.field == WHOLE_OBJECT:
             yield Finding(subject, last_line, Severity.NOTE, "", error.detail)
             continue
-        line = document.line(_manifest_path(document, error.location))
+        line = document.line(_manifest_path(document, error.path))
         last_line = max(last_line, line)
         severity = Severity.ERROR
         message = _shortened(error)
@@ -72,14 +72,14 @@ def result_findings(
         elif error.reason == UNKNOWN_FIELD and validation is FieldValidation.WARN:
             severity = Severity.WARNING
         place, line = helm_value(document, error) or ("", line)
-        yield Finding(subject, line, severity, error.path, message, place=place)
+        yield Finding(subject, line, severity, error.field, message, place=place)
     if validation is not FieldValidation.IGNORE:
         # kubectl keeps the last value of a repeated key, so the server never sees the duplicate.
         for duplicate in document.duplicates:
             yield Finding(subject, duplicate.line, Severity.WARNING, "", duplicate.message)
     for warning in result.warnings:
-        if not isinstance(warning, UnknownField):  # A warning is only text, which by convention starts with a field.
-            path = paths.locate(warning.partition(": ")[0], document.value)
+        if not isinstance(warning, UnknownField):
+            path = warning.path if isinstance(warning, FieldWarning) else ROOT
             yield Finding(subject, document.line(path), Severity.WARNING, "", warning)
 
 
@@ -92,15 +92,15 @@ def helm_value(document: Document, error: ValidationError, *, is_exact: bool = F
     """Return the file and line of the Helm value that has caused an error, if there is one."""
     if not document.values:
         return None
-    return helm_values.find(document.values, error.location, invalid_value(document, error), is_exact=is_exact)
+    return helm_values.find(document.values, error.path, invalid_value(document, error), is_exact=is_exact)
 
 
 def invalid_value(document: Document, error: ValidationError) -> Json:
     """Return the scalar or the key that an error is about. A missing value is "", and any other is None."""
     if error.reason == ErrorKind.REQUIRED.reason:
         return ""
-    if error.reason != UNKNOWN_FIELD and error.location and error.value != error.location[-1]:
-        value = paths.get(document.value, error.location)
+    if error.reason != UNKNOWN_FIELD and error.path and error.value != error.path[-1]:
+        value = paths.get(document.value, error.path)
         if isinstance(value, str | int | float):
             return value
     is_scalar = isinstance(error.value, str | int | float) and error.value != ""

@@ -1,4 +1,4 @@
-"""Navigates a CRD's schema and validates sample values for single fields, without building a whole custom resource."""
+"""Navigates a CRD's schema and validates values for single fields, without building a whole custom resource."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from crdkit.apiextensions.schema.validation.validator import Validator
 from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, Step
 from crdkit.apimachinery.meta.status import StatusError
-from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.samples.hints import Hints, junctor_branches
@@ -41,21 +41,40 @@ def size_of(value: Json) -> int:
 class Node:
     """The schema of one field or of a whole resource, with methods to navigate it and validate values against it.
 
-    A resource's apiVersion, kind and metadata appear as properties even if the CRD does not declare them.
+    A resource's apiVersion, kind and metadata appear as properties even if the CRD does not declare them. ``source``
+    is the node's JSON in the CRD, which also has the descriptions. It is needed only for `declared_children`.
     """
 
-    def __init__(self, schema: Structural, kube: KubeVersion) -> None:
+    def __init__(
+        self,
+        schema: Structural,
+        kube: KubeVersion,
+        parent: Node | None = None,
+        step: Step = "",
+        source: JsonObject | None = None,
+    ) -> None:
         self.schema: Final = with_resource_fields(schema) if schema.embedded_resource else schema
         self.kube: Final = kube
+        self.parent: Final = parent
+        self.step: Final = step
+        """The property name, `ANY_ITEM` or `ANY_KEY` that leads here from the parent."""
+        self.source: Final = source or {}
 
     def replace(self, **keywords: Json) -> Node:
         """Return a copy of this schema node with some keywords changed, as in ``node.replace(max_length=3)``."""
-        return Node(replace(self.schema, **keywords), self.kube)
+        return Node(replace(self.schema, **keywords), self.kube, self.parent, self.step, self.source)
+
+    @cached_property
+    def field(self) -> FieldPath:
+        """The path of the node's values in a custom resource, such as ``spec.ports[*]``."""
+        return self.parent.field / self.step if self.parent else ROOT
 
     @cached_property
     def properties(self) -> dict[str, Node]:
         """The schemas of an object's declared properties, by name."""
-        return {name: Node(child, self.kube) for name, child in self.schema.properties.items()}
+        sources = self.source.get("properties") or {}
+        children = self.schema.properties.items()
+        return {name: Node(child, self.kube, self, name, sources.get(name)) for name, child in children}
 
     @cached_property
     def items(self) -> Node | None:
@@ -65,17 +84,19 @@ class Node:
         """
         if self.schema.items is None:
             return None
-        items = Node(self.schema.items, self.kube)
+        items = Node(self.schema.items, self.kube, self, ANY_ITEM, self.source.get("items"))
         return items.replace(preserve_unknown_fields=True) if self.schema.preserve_unknown_fields else items
 
     @cached_property
     def values(self) -> Node | None:
         """The schema of a map's values or an object's undeclared fields, or None if those are pruned or forbidden."""
         schema = self.schema
+        if schema.values:
+            return Node(schema.values, self.kube, self, ANY_KEY, self.source.get("additionalProperties"))
         if schema.additional_properties:
-            return Node(schema.values or Structural(nullable=True), self.kube)
+            return Node(Structural(nullable=True), self.kube, self, ANY_KEY)
         preserves = schema.preserve_unknown_fields and schema.additional_properties is None
-        return Node(ANY, self.kube) if preserves and schema.type in ("object", "") else None
+        return Node(ANY, self.kube, self, ANY_KEY) if preserves and schema.type in ("object", "") else None
 
     def child(self, step: Step) -> Node | None:
         """Return the schema one level down, or None if the server would prune a value there.
@@ -114,6 +135,25 @@ class Node:
         for step, child in self.subfields.items():
             yield path / step, child
             yield from child.descendants(path / step)
+
+    @cached_property
+    def declared_children(self) -> list[Node]:
+        """The `children` that are written in the ``source``, in its order."""
+        named = [self.properties[name] for name in self.source.get("properties") or ()]
+        values = self.values if self.schema.values else None
+        return [*named, *filter(None, (self.items, values))]
+
+    def walk(self) -> Iterator[Node]:
+        """Yield this node and its `declared_children` at any depth, each before the nodes inside it."""
+        yield self
+        for child in self.declared_children:
+            yield from child.walk()
+
+    def ancestors(self) -> Iterator[Node]:
+        """Yield the enclosing nodes, innermost first."""
+        if self.parent:
+            yield self.parent
+            yield from self.parent.ancestors()
 
     @property
     def is_free_form(self) -> bool:

@@ -9,7 +9,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
-from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.samples.generator import Choices, Generator
@@ -20,7 +20,7 @@ class SampleError(ValueError):
     """No valid custom resource could be generated. The message gives the reason."""
 
 
-def sample(crd: CRD, version: str | None = None, *, full: bool = False) -> JsonObject:
+def sample(crd: InternalCRD, version: str | None = None, *, full: bool = False) -> JsonObject:
     """Generate a valid custom resource for a CRD, or raise `SampleError` if none is found.
 
     ``version`` defaults to the CRD's preferred version. Only the fields needed to pass the schema and its CEL rules
@@ -34,7 +34,7 @@ def sample(crd: CRD, version: str | None = None, *, full: bool = False) -> JsonO
     return Sampler(crd, version).sample(full=full)
 
 
-def omitted_fields(crd: CRD, obj: JsonObject) -> list[str]:
+def omitted_fields(crd: InternalCRD, obj: JsonObject) -> list[str]:
     """Return the paths of the fields that a CRD declares but the sample object ``obj`` does not set.
 
     If ``spec.tls`` is missing, its children are not listed separately. ``status`` is not listed if it is a
@@ -52,12 +52,12 @@ def omitted_fields(crd: CRD, obj: JsonObject) -> list[str]:
 class Sampler:
     """Generates and validates custom resources of one version of a CRD."""
 
-    def __init__(self, crd: CRD, version: str) -> None:
+    def __init__(self, crd: InternalCRD, version: str) -> None:
         self.crd: Final = crd
         self.version: Final = crd.stored.require_version(version)
         schema = self.version.compiled.structural
         resource = replace(schema, embedded_resource=True, required=("metadata", *schema.required))
-        self.root: Final = Node(resource, crd.kube_version)
+        self.root: Final = Node(resource, crd.kube)
         self.generator: Final = self.generator_with(Choices())
 
     def generator_with(self, choices: Choices) -> Generator:

@@ -12,7 +12,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.paths import FieldPath, scalars
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, says_rules_were_skipped
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.origin import Assumption
 from crdkit.checkers.manifests.renderers import other_tools
@@ -41,9 +41,9 @@ async def uncertain_errors(
     for assumption in _assumptions(document):
         shared = set()
         if assumption.alternative is not None:
-            shared = {(other.location, other.reason) for other in await errors_of_alternative(assumption)}
+            shared = {(other.path, other.reason) for other in await errors_of_alternative(assumption)}
         for error in errors:
-            if (error.location, error.reason) in shared or error.says_rules_were_skipped:
+            if (error.path, error.reason) in shared or says_rules_were_skipped(error):
                 continue
             if not _is_certain(document, error, assumption, caused_by_change):
                 uncertain.setdefault(error, assumption.cause)
@@ -95,7 +95,7 @@ def without_placeholder_errors(document: Document, result: ValidationResult) -> 
         value = results.invalid_value(document, error)
         if not value or value in (1, "1"):
             continue
-        has_wrong_type = not error.path or error.reason == ErrorKind.TYPE_INVALID.reason
+        has_wrong_type = not error.field or error.reason == ErrorKind.TYPE_INVALID.reason
         is_unsupported = error.reason == ErrorKind.NOT_SUPPORTED.reason
         if has_wrong_type or is_unsupported or not isinstance(value, str):
             errors.append(error)

@@ -122,7 +122,7 @@ async def _smallest_set(given: _Gates, candidates: _Gates, is_enough: Callable[[
 def _faulty_fields(manifest: JsonObject, result: ValidationResult) -> dict[FieldPath, str]:
     """Return a rejected manifest's invalid fields, or the known fields that an accepted one lost, with their texts."""
     if result.object is None:
-        return {error.location: error.path for error in result.errors if error.path and result.code == 422}
+        return {error.path: error.field for error in result.errors if error.field and result.code == 422}
     content = {name: value for name, value in manifest.items() if name not in _NOT_STORED_AS_SENT}
     dropped = [difference.path for difference in compare(content, result.object) if _is_dropped(difference)]
     return {path: format_path(path) for path in dropped if path not in result.unknown_paths}

@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.errors import warning_about
 from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
@@ -14,7 +15,7 @@ from crdkit.apiserver.auth.user import AUTHENTICATED, service_account_user
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.admission_plugins.service_account import mount_token
 from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, check_of
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.validate import workloads
@@ -62,7 +63,8 @@ class PodCheck:
         else:
             errors = [_on_workload(workload, error, "its pods cannot be created") for error in response.errors]
             return replace(result, code=response.code, object=None, errors=errors, message=response.message)
-        warnings = [str(_on_workload(workload, error, summary)) for error in response.errors]
+        errors = [_on_workload(workload, error, summary) for error in response.errors]
+        warnings = [warning_about(error.path, str(error)) for error in errors]
         return replace(result, warnings=[*result.warnings, *warnings])
 
     async def _create(self, workload: JsonObject, pod: JsonObject) -> ValidationResult:
@@ -93,9 +95,9 @@ class PodCheck:
 
     def _depends_on_cluster(self, error: ValidationError, pod: JsonObject) -> bool:
         """Return whether an error comes from a policy that needs something which the input does not determine."""
-        if not error.check.policy:
+        if not check_of(error).policy:
             return False
-        if not error.check.has_run:  # The policy's parameters are missing, for example.
+        if not check_of(error).has_run:  # The policy's parameters are missing, for example.
             return True
         if any(step.stage in (Stage.PARAM, Stage.POLICY) and _has_variables(step) for step in self._context):
             return True
@@ -139,12 +141,12 @@ def _on_workload(workload: JsonObject, error: ValidationError, summary: str) -> 
     """Turn an error of a pod into one of its workload, at the field that it comes from."""
     template = workloads.template_path(workload["kind"])
     message = f"{summary}: {error.message}"
-    if not error.path:
-        check = replace(error.check, path=template)
-        return replace(error, path=str(template), message=message, check=check, location=template)
-    if source := _source_outside_template(workload, error.location):
-        return replace(error, path=str(source), message=f"{summary}: {error}", location=source)
-    return replace(error, path=f"{template}.{error.path}", message=message, location=template.join(error.location))
+    if not error.field:
+        check = replace(check_of(error), path=template)
+        return replace(error, field=str(template), message=message, path=template, _check=check)
+    if source := _source_outside_template(workload, error.path):
+        return replace(error, field=str(source), message=f"{summary}: {error}", path=source)
+    return replace(error, field=f"{template}.{error.field}", message=message, path=template.join(error.path))
 
 
 def _source_outside_template(workload: JsonObject, path: FieldPath) -> FieldPath | None:

@@ -18,7 +18,8 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.cel.errors import CelError
+from crdkit.cel.errors import CelError, EvaluationError
+from crdkit.checkers.cel_terms import parse_term, subterms
 from crdkit.checkers.dry_run.crd import read_single_crd
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.report import escaping
@@ -26,13 +27,7 @@ from crdkit.checkers.rules import expressions
 from crdkit.checkers.rules.expressions import FieldPathError, SchemaField, field_value
 from crdkit.cli import options, reporting
 
-_HINTS: Final = {
-    re.compile("no such attribute.*: self$"): "set self with --self VALUE",
-    re.compile("no such attribute.*: oldSelf$"): "set oldSelf with --old-self VALUE",
-    re.compile("undeclared reference to '(object|oldObject|params|request|namespaceObject|variables)'"): (
-        r"set \1 with --var \1=VALUE"
-    ),
-}
+_ADMISSION_VARIABLES: Final = ("object", "oldObject", "params", "request", "namespaceObject", "variables")
 _INLINE_VALUE: Final = re.compile(r"""\s*[{\["']|(true|false|null|-?\d+(\.\d+)?([eE][-+]?\d+)?)$""")
 
 
@@ -88,15 +83,15 @@ def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Un
 
     Exits with 0 on success, 1 if compilation or evaluation fails, and 2 if the input could not be read.
     """
+    variables = _read_variables(inputs, kube_version)
     try:
-        result = _run(expression, _read_variables(inputs, kube_version), kube_version)
+        result = _run(expression, variables, kube_version)
     except FieldPathError as error:
         reporting.fail(str(error))
     except CelError as error:
         reporting.warn(str(error))
-        for pattern, hint in _HINTS.items():
-            if match := pattern.search(str(error)):
-                reporting.warn(f"hint: {match.expand(hint)}")
+        for name, option in _missing_variables(expression, variables, error):
+            reporting.warn(f"hint: set {name} with {option}")
         sys.exit(1)
     reporting.write(escaping.json(result, whole=["value"]) if output == "json" else _as_text(result))
 
@@ -112,6 +107,20 @@ def _run(expression: str, variables: expressions.Variables, kube: KubeVersion) -
         value, cost = compiled.evaluate()
         result.update(value=expressions.format_value(value), cost=cost)
     return result
+
+
+def _missing_variables(expression: str, variables: expressions.Variables, error: CelError) -> list[tuple[str, str]]:
+    """Return each variable that a failed expression reads and that has no value, with the option that sets it."""
+    setters = {name: f"--var {name}=VALUE" for name in _ADMISSION_VARIABLES}
+    if isinstance(error, EvaluationError):  # These two are always declared, so only the evaluation can miss them.
+        setters = {"self": "--self VALUE", "oldSelf": "--old-self VALUE"}
+    try:
+        terms = list(subterms(parse_term(expression)))
+    except CelError:
+        return []
+    return [
+        (name, option) for name, option in setters.items() if ("var", name) in terms and name not in variables.values
+    ]
 
 
 def _as_text(result: JsonObject) -> str:

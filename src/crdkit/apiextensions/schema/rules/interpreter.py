@@ -232,8 +232,9 @@ class RuleRunner:
         try:
             result = self._evaluate(compiled.program, variables)
         except (CelError, _OutOfBudget) as error:
-            failure = errors.invalid(subject.at, subject.type, _describe_evaluation_error(error, rule))
-            self._add(_with_rule(failure, rule, subject))
+            problem = "" if isinstance(error, _OutOfBudget) else _describe_evaluation_error(error)
+            detail = problem + _label(rule) if problem else f"validation {_OUT_OF_BUDGET}"
+            self._add(_with_rule(errors.invalid(subject.at, subject.type, detail), rule, subject, problem))
             if isinstance(error, CostLimitExceeded | _OutOfBudget):
                 raise _Stop from error
         else:
@@ -319,8 +320,8 @@ class RuleRunner:
             raise _Stop
 
 
-def _with_rule(error: FieldError, rule: Rule, subject: _Subject) -> FieldError:
-    return replace(error, check=Check(path=subject.at, expressions=(rule.spec["rule"],)))
+def _with_rule(error: FieldError, rule: Rule, subject: _Subject, problem: str = "") -> FieldError:
+    return replace(error, check=Check(path=subject.at, expressions=(rule.spec["rule"],), problem=problem))
 
 
 def _label(rule: Rule) -> str:
@@ -333,15 +334,14 @@ def _static_message(rule: Rule) -> str:
     return _label(rule) if rule.spec.get("message") else f"failed rule: {_label(rule)}"
 
 
-def _describe_evaluation_error(error: Exception, rule: Rule) -> str:
-    if isinstance(error, _OutOfBudget):
-        return f"validation {_OUT_OF_BUDGET}"
+def _describe_evaluation_error(error: CelError) -> str:
+    """Return the start of the message for a rule that could not be evaluated. The rule's label follows it."""
     if isinstance(error, CostLimitExceeded):
-        return f"'{error}': {_OVER_CALL_LIMIT} for rule: {_label(rule)}"
+        return f"'{error}': {_OVER_CALL_LIMIT} for rule: "
     if str(error).startswith("no such overload"):
         mismatch = "call arguments did not match a supported operator, function or macro signature"
-        return f"'{error}': {mismatch} for rule: {_label(rule)}"
-    return f"{error} evaluating rule: {_label(rule)}"
+        return f"'{error}': {mismatch} for rule: "
+    return f"{error} evaluating rule: "
 
 
 def _violation(reason: str | None, at: FieldPath, value: Json, detail: str) -> FieldError:

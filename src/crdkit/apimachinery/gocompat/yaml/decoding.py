@@ -9,6 +9,7 @@ from __future__ import annotations
 import copy
 import math
 import re
+from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
 import yaml as pyyaml
@@ -29,6 +30,26 @@ _SAFE_DEPTH: Final = 900
 """Within these bounds, JSON cannot hit libyaml's limits of 1,024 bytes per escaped key and 1,000 levels."""
 
 
+class RepeatedKey(str):
+    """A message such as ``line 7: key "a" already set in map``, which also has its parts as data."""
+
+    __slots__ = ("key", "line", "problem")
+
+    key: str
+    line: int
+    problem: str
+    """The message without the line."""
+
+
+def _repeated_key(key: str, raw_key: Any, line: int) -> RepeatedKey:
+    problem = f"key {fmt.go_syntax(raw_key)} already set in map"
+    message = RepeatedKey(f"line {line}: {problem}")
+    message.key = key
+    message.line = line
+    message.problem = problem
+    return message
+
+
 class Document(NamedTuple):
     """A YAML document's decoded ``value`` and its ``source`` text.
 
@@ -36,7 +57,7 @@ class Document(NamedTuple):
     """
 
     value: Any
-    duplicates: list[str]
+    duplicates: list[RepeatedKey]
     source: str
 
     @property
@@ -56,13 +77,12 @@ def decode(data: bytes) -> tuple[Any, list[str]]:
     """
     line = data.rstrip(b"\n")
     if line.startswith(b"{") and not _differs_in_yaml(line):
-        try:
+        with suppress(JsonError):
             value, duplicates = json.decode_strict(line)
-        except JsonError:
-            return read(data)[:2]
-        if not duplicates and _normalize_json(value, 0):
-            return value, []
-    return read(data)[:2]
+            if not duplicates and _normalize_json(value, 0):
+                return value, []
+    document = read(data)
+    return document.value, list(document.duplicates)
 
 
 def _differs_in_yaml(data: bytes) -> bool:
@@ -106,10 +126,10 @@ def read(data: bytes, *, strict_merges: bool = True) -> Document:
     try:
         return _Decoder(source, strict_merges=strict_merges).document()
     except pyyaml.YAMLError as error:
-        raise YamlError(_syntax_message(error)) from error
+        raise _syntax_error(error) from error
 
 
-def _syntax_message(error: pyyaml.YAMLError) -> str:
+def _syntax_error(error: pyyaml.YAMLError) -> YamlError:
     """Reword a PyYAML syntax error as Go reports it: ``yaml: line 3: ...``.
 
     Go's off-by-one is kept: on the third line, a bad token is reported as ``line 3`` but a grammar error as ``line
@@ -117,12 +137,12 @@ def _syntax_message(error: pyyaml.YAMLError) -> str:
     """
     problem = getattr(error, "problem", None) or getattr(error, "reason", None) or str(error)
     if problem == "exceeded maximum nesting depth":
-        return _TOO_DEEP
+        return YamlError(_TOO_DEEP)
     marks = (getattr(error, "context_mark", None), getattr(error, "problem_mark", None))
     line = next((mark.line for mark in marks if mark is not None and mark.line), 0)
     if line and isinstance(error, pyyaml.scanner.ScannerError):
         line += 1
-    return f"yaml: line {line}: {problem}" if line else f"yaml: {problem}"
+    return YamlError(f"yaml: {problem}", line)
 
 
 class _Anchor(NamedTuple):
@@ -144,7 +164,7 @@ class _Decoder:
         self._strict_merges = strict_merges
         self._source = source
         self._next = _Parser(source).get_event
-        self._duplicates: list[str] = []
+        self._duplicates: list[RepeatedKey] = []
         self._anchors: dict[str, _Anchor | None] = {}
         self._nodes = self._aliased_nodes = self._size = self._deepest = 0
         self._error = ""
@@ -242,8 +262,7 @@ class _Decoder:
                 elif name in overridable:
                     overridable.remove(name)
                 elif name in fields and not self._error:
-                    line = value_event.start_mark.line + 1
-                    self._duplicates.append(f"line {line}: key {fmt.go_syntax(raw_key)} already set in map")
+                    self._duplicates.append(_repeated_key(name, raw_key, value_event.start_mark.line + 1))
                 fields[name] = child
         return fields
 

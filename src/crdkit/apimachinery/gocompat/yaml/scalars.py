@@ -31,7 +31,15 @@ is_timestamp: Final = re.compile(
 
 
 class YamlError(ValueError):
-    """Raised for a document that is not YAML or cannot be represented as JSON, with Go's message."""
+    """Raised for a document that is not YAML or cannot be represented as JSON, with Go's message.
+
+    ``line`` is the line of a syntax error, or 0 if Go names none. ``problem`` is the message without that line.
+    """
+
+    def __init__(self, problem: str, line: int = 0) -> None:
+        super().__init__(problem.replace("yaml: ", f"yaml: line {line}: ", 1) if line else problem)
+        self.problem = problem
+        self.line = line
 
 
 def resolve(scalar: str) -> Any:

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apiserver.managedfields.fieldpath import elements
 from crdkit.apiserver.managedfields.typed.list_items import InvalidListItem, item_element, item_keys
@@ -18,14 +19,15 @@ from crdkit.apiserver.managedfields.value import NonJsonValue
 class Mismatch(NamedTuple):
     """A place where an object does not fit the schema that server-side apply uses, with the error message.
 
-    ``path`` has a form such as ``.spec.ports[name="a"]``.
+    ``field`` is the place as the message has it, such as ``.spec.ports[name="a"]``, and ``path`` has its steps.
     """
 
-    path: str
+    field: str
     message: str
+    path: FieldPath = ROOT
 
     def __str__(self) -> str:
-        return f"{self.path}: {self.message}" if self.path else self.message
+        return f"{self.field}: {self.message}" if self.field else self.message
 
 
 class ValidationErrors(ValueError):
@@ -55,9 +57,9 @@ def find_errors(type_: Type, value: Json, duplicates: bool) -> list[Mismatch]:
         for name, child in value.items():
             child_type = map_.fields.get(name, map_.values)
             if child_type is None:
-                return [*errors, Mismatch(f".{name}", "field not declared in schema")]
+                return [*errors, Mismatch(f".{name}", "field not declared in schema", ROOT / name)]
             if type(child) not in child_type.scalar_classes and (nested := find_errors(child_type, child, duplicates)):
-                errors += _with_prefix(f".{name}", nested)
+                errors += _below(f".{name}", name, nested)
     elif type(value) is list and type_.list:
         return _list_errors(type_.list, value, duplicates)
     elif value is not None and type(value) not in type_.scalar_classes:
@@ -80,12 +82,13 @@ def _list_errors(list_: ListType, value: list[Json], duplicates: bool) -> list[M
         except InvalidListItem as error:
             return [*errors, Mismatch("", f"element {index}: {error}")]
         if type(item) not in list_.items.scalar_classes and (nested := find_errors(list_.items, item, duplicates)):
-            errors += _with_prefix(_item_path(list_, index, item), nested)
+            errors += _below(_item_path(list_, index, item), index, nested)
     return errors
 
 
-def _with_prefix(prefix: str, errors: list[Mismatch]) -> list[Mismatch]:
-    return [Mismatch(prefix + path, message) for path, message in errors]
+def _below(prefix: str, step: str | int, errors: list[Mismatch]) -> list[Mismatch]:
+    """Return the errors of a child value as its parent reports them. ``prefix`` is the text for ``step``."""
+    return [Mismatch(prefix + field, message, (ROOT / step).join(path)) for field, message, path in errors]
 
 
 def _item_path(list_: ListType, index: int, item: Json) -> str:

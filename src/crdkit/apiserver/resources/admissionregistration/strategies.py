@@ -7,7 +7,7 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.apimachinery.meta.errors import FieldError, invalid
+from crdkit.apimachinery.meta.errors import FieldError, field_warning, invalid
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.types import JsonObject
@@ -47,7 +47,7 @@ class _ConfigurationStrategy(BuiltinStrategy):
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
         if self.kube.has(Feature.STATIC_ADMISSION_NAMES) and _has_reserved_name(new):
-            return [f"metadata.name: {_RESERVED_NAME}"]
+            return [field_warning(METADATA / "name", _RESERVED_NAME)]
         return []
 
 

@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
@@ -153,7 +153,9 @@ def review_rule_warnings(configuration: JsonObject) -> Iterator[str]:
             resources = dict.fromkeys(rule.get("resources") or ())
             if "*" not in resources:
                 for review in _named_reviews(groups, resources):
-                    yield f"{path}: {review} is excluded from admission webhooks; this rule will have no effect"
+                    yield field_warning(
+                        path, f"{review} is excluded from admission webhooks; this rule will have no effect"
+                    )
 
 
 def _named_reviews(groups: Iterable[str], resources: Iterable[str]) -> list[str]:

@@ -9,7 +9,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
@@ -163,8 +163,10 @@ class StatefulSetStrategy(WorkloadStrategy):
             yield from claim_spec_warnings(claim["spec"], path / "Spec" if old else path)
         if new["spec"]["revisionHistoryLimit"] < 0:
             yield (
-                "spec.revisionHistoryLimit: a negative value retains all historical revisions; "
-                "a value >= 0 is recommended"
+                field_warning(
+                    SPEC / "revisionHistoryLimit",
+                    "a negative value retains all historical revisions; a value >= 0 is recommended",
+                )
             )
 
     @override

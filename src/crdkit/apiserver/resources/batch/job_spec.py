@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -34,8 +34,11 @@ def job_spec_warnings(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> I
     """Yield warnings about a JobSpec's pod template, and about Indexed Jobs that are too large to track reliably."""
     if spec.get("completionMode") == "Indexed" and _is_large(spec) and spec.get("parallelism", 0) > _LARGE_JOB_LIMIT:
         yield (
-            f"{path}: In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than "
-            "10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail"
+            field_warning(
+                path,
+                "In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than "
+                "10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail",
+            )
         )
     yield from pod_warnings(spec["template"], path / "template", kube)
 

@@ -11,7 +11,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.paths import SPEC, STATUS
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.error_values import error_value
@@ -126,7 +126,7 @@ class NodeStrategy(BuiltinStrategy):
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         if "externalID" in new["spec"]:
-            yield "spec.externalID: this field is deprecated, and is unused by Kubernetes"
+            yield field_warning(SPEC / "externalID", "this field is deprecated, and is unused by Kubernetes")
         for index, cidr in enumerate(new["spec"].get("podCIDRs", ())):
             yield from cidr_warnings(cidr, (SPEC / "podCIDRs").index(index))
 

@@ -7,7 +7,9 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.errors import field_warning
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.handlers.action import ActionHandler
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
@@ -37,8 +39,10 @@ class ServiceAccountStrategy(BuiltinStrategy):
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         if _enforces_mountable_secrets(new) and not (old and _enforces_mountable_secrets(old)):
             yield (
-                f"metadata.annotations[{_ENFORCE_MOUNTABLE}]: deprecated in v1.32+; "
-                "prefer separate namespaces to isolate access to mounted secrets"
+                field_warning(
+                    (METADATA / "annotations").key(_ENFORCE_MOUNTABLE),
+                    "deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets",
+                )
             )
 
     @override

@@ -11,7 +11,7 @@ from typing_extensions import override
 from crdkit.apiextensions.crd.model import CRD, CRDVersion
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import Check, FieldError
+from crdkit.apimachinery.meta.errors import Check, FieldError, warning_about
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.paths import ROOT
@@ -143,7 +143,7 @@ class CustomStrategy(Strategy):
             inline_budget=INLINE_COST_BUDGET if ctx.on_event_loop else None,
             uid="" if ctx.options.dry_run else (old or new)["metadata"].get("uid", ""),
         )
-        ctx.request.warnings += [error.text(self.kube) for error in results.warnings]
+        ctx.request.warnings += [warning_about(error.path, error.text(self.kube)) for error in results.warnings]
         return results.errors
 
 

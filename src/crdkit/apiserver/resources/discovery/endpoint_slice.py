@@ -9,9 +9,9 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apiserver.registry.context import WriteContext
@@ -154,7 +154,7 @@ class EndpointSliceStrategy(BuiltinStrategy):
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         if new["addressType"] == "FQDN" and old is None:
-            yield "spec.addressType: FQDN endpoints are deprecated"
+            yield field_warning(SPEC / "addressType", "FQDN endpoints are deprecated")
         for endpoint, endpoint_path in items(new, "endpoints", ROOT):
             for address, path in items(endpoint, "addresses", endpoint_path):
                 yield from ip_warnings(address, path)

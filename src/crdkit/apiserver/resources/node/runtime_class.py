@@ -8,9 +8,9 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
@@ -55,4 +55,4 @@ class RuntimeClassStrategy(BuiltinStrategy):
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         for key in new.get("scheduling", {}).get("nodeSelector", ()):
             if key in DEPRECATED_LABELS:
-                yield f"scheduling.nodeSelector: {DEPRECATED_LABELS[key]}"
+                yield field_warning(ROOT / "scheduling" / "nodeSelector", DEPRECATED_LABELS[key])

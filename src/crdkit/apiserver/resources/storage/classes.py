@@ -8,7 +8,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
@@ -127,7 +127,9 @@ class StorageClassStrategy(BuiltinStrategy):
         for index, term in enumerate(new.get("allowedTopologies", ())):
             for position, requirement in enumerate(term.get("matchLabelExpressions", ())):
                 if message := DEPRECATED_LABELS.get(requirement["key"]):
-                    yield f"allowedTopologies[{index}].matchLabelExpressions[{position}].key: {message}"
+                    yield field_warning(
+                        ROOT.join(("allowedTopologies", index, "matchLabelExpressions", position, "key")), message
+                    )
 
 
 class VolumeAttributesClassStrategy(BuiltinStrategy):

@@ -7,6 +7,8 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.errors import field_warning
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_SELECTOR
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
@@ -30,7 +32,9 @@ class CSIStorageCapacityStrategy(BuiltinStrategy):
         selector = new.get("nodeTopology", {})
         for index, requirement in enumerate(selector.get("matchExpressions", ())):
             if (key := requirement["key"]) in DEPRECATED_LABELS:
-                yield f"nodeTopology.matchExpressions[{index}].key: {key} is {DEPRECATED_LABELS[key]}"
+                yield field_warning(
+                    ROOT.join(("nodeTopology", "matchExpressions", index, "key")), f"{key} is {DEPRECATED_LABELS[key]}"
+                )
         for key in selector.get("matchLabels", ()):
             if key in DEPRECATED_LABELS:
-                yield f"nodeTopology.matchLabels.{key}: {DEPRECATED_LABELS[key]}"
+                yield field_warning(ROOT / "nodeTopology" / "matchLabels" / key, DEPRECATED_LABELS[key])

@@ -118,7 +118,7 @@ def _outcome(probe: Probe, new: Sampler, stored: JsonObject, after: ValidationRe
     The example was written once with each CRD. The old CRD produced ``stored``, and the new one produced ``after``.
     """
     # The example may also run into other changes; their errors would only distract.
-    errors = [error for error in after.errors if paths.matches(probe.path, error.location)] or after.errors
+    errors = [error for error in after.errors if paths.matches(probe.path, error.path)] or after.errors
     rejection = "" if after.accepted else f"rejected: {'; '.join(map(str, errors))}"
     if probe.violates:
         return rejection

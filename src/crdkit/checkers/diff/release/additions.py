@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.paths import ANY_ITEM, ROOT, FieldPath
 from crdkit.checkers.diff.changes import Aspect, Change, Proof, Verdict, version_path
 from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.release.versions import SCALE, STATUS_SUBRESOURCE, is_in_use, storage_sampler
-from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
 
@@ -22,7 +22,7 @@ _SCALE_FIELDS: Final = {
 }
 
 
-def missing_settings(old: CRD, added: Sampler) -> Iterator[Change]:
+def missing_settings(old: InternalCRD, added: Sampler) -> Iterator[Change]:
     """Yield a change for each subresource or selectable field that ``old`` offers and an added version lacks."""
     name = added.version.name
     shares_fields = not (old.uses_webhook or added.crd.uses_webhook)
@@ -56,7 +56,7 @@ def _settings(sampler: Sampler, *, shares_fields: bool) -> list[tuple[FieldPath,
     return settings
 
 
-def added_sets(old: CRD, new: Sampler) -> Iterator[Change]:
+def added_sets(old: InternalCRD, new: Sampler) -> Iterator[Change]:
     """Yield a change for each set of objects in a served version that was not a list in that version of ``old``."""
     name = new.version.name
     previous = Sampler(old, name) if name in old.versions else None
@@ -84,7 +84,7 @@ def _sets_of_objects(node: Node, path: FieldPath) -> Iterator[FieldPath]:
         yield from _sets_of_objects(child, path / step)
 
 
-def _prove_set(path: FieldPath, old: CRD, previous: Sampler | None, new: Sampler) -> Proof | None:
+def _prove_set(path: FieldPath, old: InternalCRD, previous: Sampler | None, new: Sampler) -> Proof | None:
     """Prove that server-side apply fails for an existing object, whose list has a default or has items already."""
     if previous is None and new.crd.uses_webhook:
         return None

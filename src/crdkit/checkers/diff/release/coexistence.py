@@ -11,7 +11,7 @@ from crdkit.checkers.diff.changes import Aspect, Change, Proof, Verdict
 from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.release.mismatches import DESCRIPTIONS, Mismatch, differing_aspects, find_mismatches
 from crdkit.checkers.diff.release.versions import is_in_use, storage_sampler
-from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.samples.sampler import Sampler
 
 _EFFECTS: Final = {
@@ -22,7 +22,7 @@ _EFFECTS: Final = {
 }
 
 
-def new_mismatches(old: CRD, new: CRD, edits: Sequence[Change]) -> Iterator[Change]:
+def new_mismatches(old: InternalCRD, new: InternalCRD, edits: Sequence[Change]) -> Iterator[Change]:
     """Yield a change for each mismatch that a release brings about. ``edits`` are its changes to single versions."""
     reported = {(edit.version, edit.path, edit.aspect) for edit in edits if edit.verdict is not Verdict.COMPATIBLE}
     storage = new.stored.storage_version.name
@@ -109,7 +109,7 @@ def _conflicting_defaults(mismatch: Mismatch) -> list[FieldPath]:
     return release_proofs.defaults_that_set(mismatch.path, mismatch.storage.root)
 
 
-def _has_new_default(mismatch: Mismatch, old: CRD, old_defaults: Sequence[Mismatch]) -> bool:
+def _has_new_default(mismatch: Mismatch, old: InternalCRD, old_defaults: Sequence[Mismatch]) -> bool:
     """Return whether a default starts to conflict with a version that managedFields can name, served or not."""
     version = mismatch.other.version
     if not (version.served or old.stored.version(version.name)) or not _conflicting_defaults(mismatch):

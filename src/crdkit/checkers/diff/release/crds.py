@@ -13,12 +13,12 @@ from crdkit.checkers.diff.release.additions import added_sets, missing_settings
 from crdkit.checkers.diff.release.coexistence import new_mismatches
 from crdkit.checkers.diff.release.versions import VersionComparison
 from crdkit.checkers.diff.schema.constraints import describe
-from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.samples.sampler import SampleError, Sampler
 
 
 def diff_crds(
-    old: CRD, new: CRD, *, stored_versions: Collection[str] = (), checks_objects: bool = False
+    old: InternalCRD, new: InternalCRD, *, stored_versions: Collection[str] = (), checks_objects: bool = False
 ) -> list[Change]:
     """Return the changes from one revision of a CRD to another.
 
@@ -53,7 +53,7 @@ def diff_crds(
     return [*changes, *problems, *_added_versions(old, new, problems)]
 
 
-def diff_versions(crd: CRD, old: str, new: str) -> list[Change]:
+def diff_versions(crd: InternalCRD, old: str, new: str) -> list[Change]:
     """Compare two API versions of one CRD, as seen by a client that changes nothing but its ``apiVersion``.
 
     Raises `ValueError` if the CRD lacks one of the versions.
@@ -61,7 +61,7 @@ def diff_versions(crd: CRD, old: str, new: str) -> list[Change]:
     return list(VersionComparison(Sampler(crd, old), Sampler(crd, new), may_be_stored=False).changes())
 
 
-def _added_versions(old: CRD, new: CRD, problems: list[Change]) -> Iterator[Change]:
+def _added_versions(old: InternalCRD, new: InternalCRD, problems: list[Change]) -> Iterator[Change]:
     """Yield a compatible change for each version that is added or starts to be served, unless it has ``problems``."""
     affected = {problem.affected_version for problem in problems}
     for version in new.stored.versions:
@@ -74,7 +74,7 @@ def _added_versions(old: CRD, new: CRD, problems: list[Change]) -> Iterator[Chan
             yield Change(new.name, None, version_path(version.name), Verdict.COMPATIBLE, message)
 
 
-def _names(old: CRD, new: CRD) -> Iterator[Change]:
+def _names(old: InternalCRD, new: InternalCRD) -> Iterator[Change]:
     before, after = old.stored.names, new.stored.names
     for path, verdict, old_value, new_value in (
         (SPEC / "scope", Verdict.BREAKING, old.stored.scope, new.stored.scope),
@@ -93,7 +93,7 @@ def _names(old: CRD, new: CRD) -> Iterator[Change]:
             yield Change(new.name, None, SPEC / "names" / name, compatible_if(set(old_names) < set(new_names)), message)
 
 
-def _storage(old: CRD, new: CRD) -> Iterator[Change]:
+def _storage(old: InternalCRD, new: InternalCRD) -> Iterator[Change]:
     before, after = old.stored.storage_version.name, new.stored.storage_version.name
     if before != after:
         message = f"the storage version changed from {before} to {after}; existing objects need a migration"
@@ -110,7 +110,7 @@ def _storage(old: CRD, new: CRD) -> Iterator[Change]:
         yield Change(new.name, None, SPEC / "conversion", Verdict.REVIEW, message)
 
 
-def _conversion(crd: CRD) -> JsonObject:
+def _conversion(crd: InternalCRD) -> JsonObject:
     """Return the conversion settings without the CA bundle, which is usually injected in the cluster."""
     conversion: JsonObject = deep_copy(crd.stored.conversion)
     conversion.get("webhook", {}).get("clientConfig", {}).pop("caBundle", None)
@@ -118,7 +118,7 @@ def _conversion(crd: CRD) -> JsonObject:
 
 
 def _withdrawn(
-    old: CRD, new: CRD, version: CRDVersion, stored_versions: Collection[str], checks_objects: bool
+    old: InternalCRD, new: InternalCRD, version: CRDVersion, stored_versions: Collection[str], checks_objects: bool
 ) -> Change:
     """Report that an API version was removed from a CRD or is no longer served.
 
@@ -138,7 +138,7 @@ def _withdrawn(
     return Change(new.name, None, path, verdict, message)
 
 
-def _prove_not_served(old: CRD, new: CRD, version: str) -> Proof | None:
+def _prove_not_served(old: InternalCRD, new: InternalCRD, version: str) -> Proof | None:
     try:
         example = Sampler(old, version).sample()
     except SampleError:

@@ -14,7 +14,7 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource, decode_crd
 from crdkit.checkers.diff.changes import Change, Proof, Verdict
 from crdkit.checkers.dry_run import kubectl_apply
-from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, validate_crd
+from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD, validate_crd
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import DryRunWrite
 from crdkit.checkers.samples.sampler import SampleError, sample
@@ -22,13 +22,13 @@ from crdkit.checkers.samples.sampler import SampleError, sample
 _PRESERVE: Final = "preserveUnknownFields"
 
 
-def load_stored(manifest: JsonObject, kube: KubeVersion) -> CRD:
+def load_stored(manifest: JsonObject, kube: KubeVersion) -> InternalCRD:
     """Load a CRD that a cluster holds, without validating it."""
     stored = decoding.normalize(_as_stored(manifest, kube), kube=kube)
-    return CRD.from_result(ValidationResult(200, stored, []), kube)
+    return InternalCRD.from_result(ValidationResult(200, stored, []), kube)
 
 
-def load_installed(manifest: JsonObject, kube: KubeVersion) -> CRD:
+def load_installed(manifest: JsonObject, kube: KubeVersion) -> InternalCRD:
     """Load a CRD that is already installed. Raises `InvalidCRD` if a server would reject even an unchanged update.
 
     An update is exempt from the requirements that are newer than the CRD, such as a structural schema.
@@ -45,7 +45,7 @@ def load_installed(manifest: JsonObject, kube: KubeVersion) -> CRD:
             return load_stored(manifest, kube)
     if not result.accepted:
         raise InvalidCRD(result)
-    return CRD.from_result(result, kube)
+    return InternalCRD.from_result(result, kube)
 
 
 def _as_stored(manifest: JsonObject, kube: KubeVersion) -> JsonObject:
@@ -59,7 +59,9 @@ def _update_unchanged(manifest: JsonObject, kube: KubeVersion) -> ValidationResu
     return DryRunWrite(CRDResource(kube).main, deep_copy(manifest)).update(_as_stored(manifest, kube))
 
 
-def pruning_changes(old: CRD, new: CRD, old_manifest: JsonObject, new_manifest: JsonObject) -> Iterator[Change]:
+def pruning_changes(
+    old: InternalCRD, new: InternalCRD, old_manifest: JsonObject, new_manifest: JsonObject
+) -> Iterator[Change]:
     """Yield a change if only the old CRD has ``spec.preserveUnknownFields: true``.
 
     Applying the new manifest keeps that value, unless it sets the field or the previously applied manifest did.
@@ -77,7 +79,7 @@ def pruning_changes(old: CRD, new: CRD, old_manifest: JsonObject, new_manifest: 
         if is_set or string_at(old_manifest, "metadata", "uid"):
             return
     applied = new.stored.raw | {"spec": new.stored.spec | {_PRESERVE: True}}
-    if errors := _update_unchanged(applied, new.kube_version).errors:
+    if errors := _update_unchanged(applied, new.kube).errors:
         message = (
             f"stays true when the new CRD is applied, so a cluster rejects it ({'; '.join(map(str, errors))}); "
             "set it to false, which prunes unknown fields"
@@ -98,7 +100,7 @@ def _was_applied(crd: JsonObject) -> bool:
     return _PRESERVE in mapping_at(applied, "spec")
 
 
-def _prove_pruning(old: CRD, new: CRD) -> Proof | None:
+def _prove_pruning(old: InternalCRD, new: InternalCRD) -> Proof | None:
     """Return an object with an unknown field in its spec or at its root, which only the new CRD prunes."""
     try:
         valid = sample(new)

@@ -13,7 +13,7 @@ from crdkit.checkers.diff.changes import Aspect
 from crdkit.checkers.diff.release.versions import storage_sampler
 from crdkit.checkers.diff.schema.constraints import show
 from crdkit.checkers.diff.schema.schemas import merge_type, type_name
-from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.samples.nodes import ANY, Node
 from crdkit.checkers.samples.sampler import Sampler
 
@@ -38,7 +38,7 @@ class Mismatch(NamedTuple):
     aspect: Aspect
 
 
-def find_mismatches(crd: CRD) -> Iterator[Mismatch]:
+def find_mismatches(crd: InternalCRD) -> Iterator[Mismatch]:
     """Yield the mismatches of all versions, served or not. A CRD with a conversion webhook has none."""
     if crd.uses_webhook:
         return

@@ -13,7 +13,7 @@ from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.proofs.writes import prove
 from crdkit.checkers.diff.schema.embedded_types import followed_type
 from crdkit.checkers.diff.schema.schemas import compare_schemas
-from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.samples.sampler import Sampler
 
 SCALE: Final = ROOT / "subresources" / "scale"
@@ -21,12 +21,12 @@ STATUS_SUBRESOURCE: Final = ROOT / "subresources" / "status"
 _INVALID_REPLICAS = (-1, 2**31, "example")
 
 
-def is_in_use(crd: CRD, name: str) -> bool:
+def is_in_use(crd: InternalCRD, name: str) -> bool:
     """Return whether a CRD serves or stores the version ``name``."""
     return name in crd.versions or name == crd.stored.storage_version.name
 
 
-def storage_sampler(crd: CRD) -> Sampler:
+def storage_sampler(crd: InternalCRD) -> Sampler:
     """Return the sampler for the storage version of a CRD."""
     return Sampler(crd, crd.stored.storage_version.name)
 

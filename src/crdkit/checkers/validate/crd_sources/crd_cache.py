@@ -14,7 +14,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests import cache, documents
 from crdkit.checkers.manifests.cache import Rendered
 from crdkit.checkers.manifests.documents import Document, Input, Source
@@ -65,7 +65,7 @@ def _validate(item: Input, kube: KubeVersion) -> Input:
             _drop_descriptions(version["schema"]["openAPIV3Schema"])
         metadata["annotations"] = manifest["metadata"]["annotations"]
     try:
-        crd = CRD.from_manifest(manifest | {"metadata": metadata}, kube)
+        crd = InternalCRD.from_manifest(manifest | {"metadata": metadata}, kube)
     except InvalidCRD:
         return item
     source = Source(b"", document.source.first_line)

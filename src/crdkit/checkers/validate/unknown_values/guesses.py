@@ -18,7 +18,7 @@ from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, scalars
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, check_of, says_rules_were_skipped
 from crdkit.checkers.manifests import variables
 
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
@@ -64,7 +64,7 @@ class _Attempt(NamedTuple):
         """How far the server got."""
         if self.result.code in (400, 500):
             return _Progress.NOT_DECODED
-        if any(error.says_rules_were_skipped for error in self.result.errors):
+        if any(says_rules_were_skipped(error) for error in self.result.errors):
             return _Progress.RULES_DID_NOT_RUN
         return _Progress.ALL_CHECKS_RAN
 
@@ -186,7 +186,7 @@ class Search:
         if not unfit:
             return best
         attempt = await self._try(best.guesses | dict.fromkeys(unfit))
-        reaches_policies = not best.other_errors and not any(error.path for error in attempt.result.errors)
+        reaches_policies = not best.other_errors and not any(error.field for error in attempt.result.errors)
         if attempt.progress < best.progress or (attempt.progress is best.progress and reaches_policies):
             return attempt
         return best
@@ -196,13 +196,13 @@ class Search:
         omitted = [path for path, guess in best.guesses.items() if guess is None and path[-1] not in _CLASS_FIELDS]
         if omitted and best.result.code == 403:  # Admission plugins name no field, and may require an omitted one.
             return []
-        errors = [error for error in best.other_errors if _KEY not in f"{error.path} {error.value}"]
+        errors = [error for error in best.other_errors if _KEY not in f"{error.field} {error.value}"]
         faults = best.faults
         for attempt in self._attempts:
             if attempt.faults == faults:
                 identities = {_identity(error) for error in attempt.result.errors}
                 errors = [error for error in errors if _identity(error) in identities]
-        if all(error.says_rules_were_skipped for error in errors):
+        if all(says_rules_were_skipped(error) for error in errors):
             return []
         return errors
 
@@ -235,7 +235,7 @@ class Search:
 
 def _named_values(error: ValidationError) -> list[str]:
     """Return the values that an error suggests: those of an enumeration, or a name that another field refers to."""
-    return [*error.check.supported, *([error.value] if isinstance(error.value, str) else [])]
+    return [*check_of(error).supported, *([error.value] if isinstance(error.value, str) else [])]
 
 
 def _is_text(guess: Json) -> bool:
@@ -250,14 +250,14 @@ def _is_about(error: ValidationError, path: FieldPath, guess: Json = None) -> bo
     if _is_text(guess) and error.reason == ErrorKind.TYPE_INVALID.reason:
         return False
     own = (ROOT / "data").join(path[1:]) if path[0] == "stringData" else path
-    if error.location == own or (guess is None and error.location.is_within(own)):
+    if error.path == own or (guess is None and error.path.is_within(own)):
         return True
-    return own.is_within(error.location) and error.value == str(guess)
+    return own.is_within(error.path) and error.value == str(guess)
 
 
 def is_read(error: ValidationError, path: FieldPath, *, is_present: bool) -> bool:
     """Return whether the CEL rule or the policy that has caused an error may read the value at a path."""
-    check = error.check
+    check = check_of(error)
     if not check.expressions:
         return False
     from crdkit.checkers.validate.unknown_values import cel_reads  # noqa: PLC0415 (start-up time)
@@ -272,4 +272,4 @@ def is_read(error: ValidationError, path: FieldPath, *, is_present: bool) -> boo
 def _identity(error: ValidationError) -> tuple[object, ...]:
     """Return the parts of an error apart from a list or an object as its value, which may have a guess."""
     value = error.value if isinstance(error.value, str | int | float) else None
-    return error.path, error.reason, error.detail, value
+    return error.field, error.reason, error.detail, value

@@ -11,7 +11,7 @@ from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests.documents import Document, Input, parsed
 from crdkit.checkers.manifests.identity import defined_kind
 from crdkit.checkers.manifests.options import ReadOptions
@@ -64,7 +64,7 @@ def sample(
         for document in crds:
             try:
                 with reporting.within_limits(string_at(document.value, "metadata", "name")):
-                    crd = CRD.from_manifest(document.value, kube_version)
+                    crd = InternalCRD.from_manifest(document.value, kube_version)
                     objects.append(sampler.sample(crd, version, full=full))
                     warnings += (
                         f"warning: {crd.name}: omitted {path}: found no value that keeps the object valid"

@@ -11,7 +11,7 @@ from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.checkers import editor_schemas
 from crdkit.checkers.crd_tests import file_format
 from crdkit.checkers.dry_run.cluster import without_metadata
-from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests.documents import NoInput, parsed
 from crdkit.checkers.manifests.files import Checkout
 from crdkit.checkers.manifests.options import ReadOptions
@@ -64,7 +64,7 @@ def _served_versions(paths: tuple[str, ...], reading: ReadOptions) -> list[CRDVe
     crds = {}
     for document in (item for item in parsed(manifests.distinct()) if is_crd(item.value)):
         try:
-            crd = CRD.from_manifest(without_metadata(document.value, "resourceVersion"), reading.kube)
+            crd = InternalCRD.from_manifest(without_metadata(document.value, "resourceVersion"), reading.kube)
         except InvalidCRD as error:
             raise NoInput(f"{document.file}:{document.line()}: {error}") from error
         crds[crd.name] = crd.stored

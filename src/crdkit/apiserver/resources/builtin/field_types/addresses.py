@@ -12,7 +12,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat.lru import cache_short_strings
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apiserver.resources.builtin.checks import one_of
@@ -73,11 +73,14 @@ def ip_warnings(string: str, path: FieldPath) -> Iterator[str]:
     address = parse_ip(string)
     if address != _parse_strictly(string):
         yield (
-            f'{path}: non-standard IP address "{string}" will be considered invalid in a future Kubernetes release: '
-            f'use "{address}"'
+            field_warning(
+                path,
+                f'non-standard IP address "{string}" will be considered invalid in a future Kubernetes release: '
+                f'use "{address}"',
+            )
         )
     elif address and str(address) != string:
-        yield f'{path}: IPv6 address "{string}" should be in RFC 5952 canonical format ("{address}")'
+        yield field_warning(path, f'IPv6 address "{string}" should be in RFC 5952 canonical format ("{address}")')
 
 
 def validate_port(port: int | str, path: FieldPath, _scope: Scope) -> list[FieldError]:

@@ -11,7 +11,7 @@ from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 from typing import Final
 
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apiserver.resources.builtin.field_types.addresses import parse_ip
@@ -87,11 +87,16 @@ def cidr_warnings(string: str, path: FieldPath) -> Iterator[str]:
         return
     if has_host_bits := cidr.ip != cidr.network[0]:
         host = f"{cidr.ip}/{cidr.max_prefixlen}"
-        yield f'{path}: CIDR value "{string}" is ambiguous in this context (should be "{cidr.network}" or "{host}"?)'
+        yield field_warning(
+            path, f'CIDR value "{string}" is ambiguous in this context (should be "{cidr.network}" or "{host}"?)'
+        )
     if _nonstandard_form(string, cidr):
         yield (
-            f'{path}: non-standard CIDR value "{string}" will be considered invalid in a future Kubernetes release: '
-            f'use "{cidr.network}"'
+            field_warning(
+                path,
+                f'non-standard CIDR value "{string}" will be considered invalid in a future Kubernetes release: '
+                f'use "{cidr.network}"',
+            )
         )
     elif not has_host_bits and str(cidr) != string:
-        yield f'{path}: IPv6 CIDR value "{string}" should be in RFC 5952 canonical format ("{cidr}")'
+        yield field_warning(path, f'IPv6 CIDR value "{string}" should be in RFC 5952 canonical format ("{cidr}")')

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
@@ -52,10 +52,10 @@ def term_warnings(term: JsonObject, path: FieldPath, kube: KubeVersion) -> Itera
     for index, requirement in enumerate(term.get("matchExpressions", ())):
         item_path, key = (path / "matchExpressions").index(index), requirement["key"]
         if key in DEPRECATED_LABELS:
-            yield f"{item_path}.key: {key} is {DEPRECATED_LABELS[key]}"
+            yield field_warning(item_path / "key", f"{key} is {DEPRECATED_LABELS[key]}")
         for position, value in enumerate(requirement.get("values", ())):
             for message in names.label_value(value, kube):
-                yield f"{item_path}.values[{position}]: {value} is invalid, {message}"
+                yield field_warning((item_path / "values").index(position), f"{value} is invalid, {message}")
 
 
 _REQUIRED_TERM: Final = struct(

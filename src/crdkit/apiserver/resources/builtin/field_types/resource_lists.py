@@ -8,7 +8,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.lru import cache_short_strings
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.quantity import Quantity, parse_quantity
 from crdkit.apimachinery.meta.validation import names
@@ -162,7 +162,7 @@ def fractional_byte_warnings(resources: Mapping[str, str], path: FieldPath) -> I
     """Warn about amounts of memory or storage that are not whole bytes, such as ``100m``."""
     for name in ("memory", "ephemeral-storage", "storage"):
         if (value := resources.get(name)) and milli_value(value) % 1000:
-            yield f'{path.key(name)}: fractional byte value "{value}" is invalid, must be an integer'
+            yield field_warning(path.key(name), f'fractional byte value "{value}" is invalid, must be an integer')
 
 
 NON_NEGATIVE_QUANTITY: Final = invalid_if(

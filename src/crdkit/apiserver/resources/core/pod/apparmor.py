@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from crdkit.apimachinery.meta.errors import field_warning
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.paths import METADATA, ROOT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.builtin.rules import Scope
@@ -19,7 +20,8 @@ def sync_apparmor_profiles(pod: JsonObject, kube: KubeVersion) -> list[str]:
     Older Kubernetes releases also copy the other way, if an annotation is missing. Modifies ``pod``, and returns a
     deprecation warning for each container whose profile was set only by an annotation.
     """
-    metadata, spec, warnings = pod["metadata"], pod["spec"], []
+    metadata, spec = pod["metadata"], pod["spec"]
+    warnings: list[str] = []
     if spec.get("os") == {"name": "windows"}:
         return []
     default = spec["securityContext"].get("appArmorProfile")
@@ -29,7 +31,7 @@ def sync_apparmor_profiles(pod: JsonObject, kube: KubeVersion) -> list[str]:
             if not kube.has(Feature.NO_APPARMOR_ANNOTATIONS) and _is_valid(own or default, kube):
                 metadata.setdefault("annotations", {})[key] = format_profile(own or default)
         elif own is None and (profile := parse_profile(annotation)) != default:
-            warnings.append(f"metadata.annotations[{key}]: {APPARMOR_DEPRECATION}")
+            warnings.append(field_warning((METADATA / "annotations").key(key), APPARMOR_DEPRECATION))
             if _is_valid(profile, kube):
                 container.setdefault("securityContext", {})["appArmorProfile"] = profile
     return warnings

@@ -8,9 +8,9 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import ROOT, SPEC
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apiserver.registry.context import WriteContext
@@ -101,8 +101,11 @@ class PodStrategy(BuiltinStrategy):
             return
         if messages := names.dns1123_label(new["metadata"]["name"]):
             yield (
-                "metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; "
-                f"a DNS label is recommended: {fmt.format_value(messages)}"
+                field_warning(
+                    METADATA / "name",
+                    "this is used in the Pod's hostname, which can result in surprising behavior; "
+                    f"a DNS label is recommended: {fmt.format_value(messages)}",
+                )
             )
         yield from pod_warnings(new, ROOT, self.kube)
 

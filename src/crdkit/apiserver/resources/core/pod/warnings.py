@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.errors import field_warning
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -43,7 +44,7 @@ _DEPRECATED_VOLUMES: Final = {
     **dict.fromkeys(("cephfs", "rbd"), "deprecated in v1.28, non-functional in v1.31+"),
 }
 _SECCOMP: Final = 'non-functional in v1.27+; use the "seccompProfile" field instead'
-_NULL_SELECTOR: Final = "labelSelector: a null labelSelector results in matching no pod"
+_NULL_SELECTOR: Final = "a null labelSelector results in matching no pod"
 
 
 def pod_warnings(pod: JsonObject, path: FieldPath, kube: KubeVersion) -> list[str]:
@@ -62,7 +63,7 @@ def _all_warnings(pod: JsonObject, root: FieldPath, kube: KubeVersion) -> Iterat
     yield from _scheduling_warnings(spec, path, kube)
     if annotations := pod["metadata"].get("annotations"):
         for key, message in _annotation_warnings(annotations, spec, is_template=root != ROOT):
-            yield f"{root / 'metadata'}.annotations[{key}]: {message}"
+            yield field_warning((root / "metadata" / "annotations").key(key), message)
     yield from _volume_warnings(spec, path)
     yield from _merge_key_warnings(spec, path)
     yield from fractional_byte_warnings(spec.get("overhead", {}), path / "overhead")
@@ -73,10 +74,10 @@ def _all_warnings(pod: JsonObject, root: FieldPath, kube: KubeVersion) -> Iterat
     )
     if spec["terminationGracePeriodSeconds"] < 0:
         detail = "must be >= 0; negative values are invalid and will be treated as 1"
-        yield f"{path}.terminationGracePeriodSeconds: {detail}"
+        yield field_warning(path / "terminationGracePeriodSeconds", detail)
     for term, term_path in pod_affinity_terms(spec, path):
         if "labelSelector" not in term:
-            yield f"{term_path}.{_NULL_SELECTOR}"
+            yield field_warning(term_path / "labelSelector", _NULL_SELECTOR)
     for address, item_path in items(spec.get("dnsConfig", {}), "nameservers", path / "dnsConfig"):
         yield from ip_warnings(address, item_path)
     for alias, item_path in items(spec, "hostAliases", path):
@@ -86,7 +87,7 @@ def _all_warnings(pod: JsonObject, root: FieldPath, kube: KubeVersion) -> Iterat
 def _scheduling_warnings(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[str]:
     for key in spec.get("nodeSelector", ()):
         if key in DEPRECATED_LABELS:
-            yield f"{path}.nodeSelector[{key}]: {DEPRECATED_LABELS[key]}"
+            yield field_warning((path / "nodeSelector").key(key), DEPRECATED_LABELS[key])
     if affinity := spec.get("affinity", {}).get("nodeAffinity"):
         affinity_path = path / "affinity" / "nodeAffinity"
         for term, item_path in items(affinity.get(REQUIRED, {}), "nodeSelectorTerms", affinity_path / REQUIRED):
@@ -95,9 +96,9 @@ def _scheduling_warnings(spec: JsonObject, path: FieldPath, kube: KubeVersion) -
             yield from term_warnings(term["preference"], item_path / "preference", kube)
     for constraint, item_path in items(spec, "topologySpreadConstraints", path):
         if (key := constraint["topologyKey"]) in DEPRECATED_LABELS:
-            yield f"{item_path}.topologyKey: {key} is {DEPRECATED_LABELS[key]}"
+            yield field_warning(item_path / "topologyKey", f"{key} is {DEPRECATED_LABELS[key]}")
         if "labelSelector" not in constraint:
-            yield f"{item_path}.{_NULL_SELECTOR}"
+            yield field_warning(item_path / "labelSelector", _NULL_SELECTOR)
 
 
 def _annotation_warnings(annotations: JsonObject, spec: JsonObject, *, is_template: bool) -> Iterator[tuple[str, str]]:
@@ -116,7 +117,7 @@ def _annotation_warnings(annotations: JsonObject, spec: JsonObject, *, is_templa
 def deprecated_source_warnings(volume: JsonObject, path: FieldPath) -> Iterator[str]:
     """Warn if a pod's volume or a PersistentVolume's spec uses a volume type that Kubernetes no longer supports."""
     for source in volume.keys() & _DEPRECATED_VOLUMES.keys():
-        yield f"{path}.{source.replace('storageos', 'storageOS')}: {_DEPRECATED_VOLUMES[source]}"
+        yield field_warning(path / source.replace("storageos", "storageOS"), _DEPRECATED_VOLUMES[source])
 
 
 def _volume_warnings(spec: JsonObject, path: FieldPath) -> Iterator[str]:
@@ -131,10 +132,10 @@ def _volume_warnings(spec: JsonObject, path: FieldPath) -> Iterator[str]:
 def _merge_key_warnings(spec: JsonObject, path: FieldPath) -> Iterator[str]:
     for name, key in (("hostAliases", "ip"), ("imagePullSecrets", "name")):
         for index, value in repeated(item.get(key, "") for item in spec[name]) if name in spec else ():
-            yield f"{path}.{name}[{index}].{key}: duplicate {key} {fmt.quote(value)}"
+            yield field_warning((path / name).index(index) / key, f"duplicate {key} {fmt.quote(value)}")
     for secret, item_path in items(spec, "imagePullSecrets", path):
         if not secret:
-            yield f'{item_path}.name: invalid empty name ""'
+            yield field_warning(item_path / "name", 'invalid empty name ""')
 
 
 def _container_warnings(container: JsonObject, path: FieldPath) -> Iterator[str]:
@@ -145,8 +146,10 @@ def _container_warnings(container: JsonObject, path: FieldPath) -> Iterator[str]
         value, reference = container["env"][index].get("value", ""), f"$({name})"
         if reference not in value or reference == value:  # Extending the earlier value is deliberate.
             yield (
-                f"{path}.env[{index}]: hides previous definition of {fmt.quote(name)}, "
-                "which may be dropped when using apply"
+                field_warning(
+                    (path / "env").index(index),
+                    f"hides previous definition of {fmt.quote(name)}, which may be dropped when using apply",
+                )
             )
 
 
@@ -155,20 +158,26 @@ def _port_warnings(ports: list[tuple[JsonObject, FieldPath]]) -> Iterator[str]:
     for port, path in ports:
         if "hostIP" in port and "hostPort" not in port:
             yield (
-                f"{path}: hostIP set without hostPort: {{Name:{port.get('name', '')} HostPort:0 "
-                f"ContainerPort:{port['containerPort']} Protocol:{port['protocol']} HostIP:{port['hostIP']}}}"
+                field_warning(
+                    path,
+                    f"hostIP set without hostPort: {{Name:{port.get('name', '')} HostPort:0 "
+                    f"ContainerPort:{port['containerPort']} Protocol:{port['protocol']} HostIP:{port['hostIP']}}}",
+                )
             )
         earlier = by_number.setdefault((port["containerPort"], port["protocol"]), [])
         for other, other_path in earlier[:_MAX_COMPARED_PORTS]:
             if problem := _port_conflict(port, other):
-                yield f"{path}: {problem} port definition with {other_path}"
+                yield field_warning(path, f"{problem} port definition with {other_path}")
         earlier.append((port, path))
     by_name: dict[str, FieldPath] = {}
     for port, path in ports:
         if "name" in port and (first := by_name.setdefault(port["name"], path)) is not path:
             yield (
-                f'{path}: duplicate port name "{port["name"]}" with {first}, '
-                f"services and probes that select ports by name will use {first}"
+                field_warning(
+                    path,
+                    f'duplicate port name "{port["name"]}" with {first}, '
+                    f"services and probes that select ports by name will use {first}",
+                )
             )
 
 

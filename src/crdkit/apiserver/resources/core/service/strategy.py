@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 
 from typing_extensions import override
 
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning, warning_about
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.status import StatusError
@@ -135,12 +135,12 @@ class ServiceStrategy(BuiltinStrategy):
             ignored = [name for name in ("loadBalancerIP", "externalIPs") if name in spec]
             if spec["sessionAffinity"] != "None" or self.kube.has(Feature.HEADLESS_SERVICE_ALWAYS_WARNS):
                 ignored.append("SessionAffinity")
-            yield from (f"spec.{name} is ignored for headless services" for name in ignored)
+            yield from (warning_about(SPEC, f"spec.{name} is ignored for headless services") for name in ignored)
         yield from _address_warnings(spec, self.kube)
         if uses_cluster_ip(spec) and "externalName" in spec:
-            yield 'spec.externalName is ignored when spec.type is not "ExternalName"'
+            yield warning_about(SPEC, 'spec.externalName is ignored when spec.type is not "ExternalName"')
         if spec.get("trafficDistribution") == "PreferClose" and self.kube.has(Feature.PREFER_CLOSE_DEPRECATED):
-            yield 'spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"'
+            yield field_warning(SPEC / "trafficDistribution", '"PreferClose" is deprecated; use "PreferSameZone"')
 
     @override
     def status_warnings(self, new: JsonObject, old: JsonObject) -> Iterable[str]:
@@ -163,9 +163,9 @@ def _address_warnings(spec: JsonObject, kube: KubeVersion) -> Iterator[str]:
         for index, address in enumerate(spec.get(name, ())):
             yield from ip_warnings(address, (SPEC / name).index(index))
     if "externalIPs" in spec and not uses_cluster_ip(spec):
-        yield 'spec.externalIPs is ignored when spec.type is "ExternalName"'
+        yield warning_about(SPEC, 'spec.externalIPs is ignored when spec.type is "ExternalName"')
     elif "externalIPs" in spec and not is_headless(spec) and kube.has(Feature.EXTERNAL_IPS_DEPRECATED):
-        yield "spec.externalIPs is deprecated and may no longer be implemented in some clusters"
+        yield warning_about(SPEC, "spec.externalIPs is deprecated and may no longer be implemented in some clusters")
     if "loadBalancerIP" in spec:
         yield from ip_warnings(spec["loadBalancerIP"], SPEC / "loadBalancerIP")
     for index, cidr in enumerate(spec.get("loadBalancerSourceRanges", ())):

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import column
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value, quantity
@@ -42,7 +42,7 @@ def class_annotation_warnings(obj: JsonObject) -> Iterator[str]:
     """Warn if a PV or PVC has the deprecated ``volume.beta.kubernetes.io/storage-class`` annotation."""
     if annotated_class(obj) is not None:
         advice = 'use "storageClassName" attribute instead'
-        yield f"metadata.annotations[{CLASS_ANNOTATION}]: deprecated since v1.8; {advice}"
+        yield field_warning((METADATA / "annotations").key(CLASS_ANNOTATION), f"deprecated since v1.8; {advice}")
 
 
 def validate_sizes(sizes: Mapping[str, str], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:

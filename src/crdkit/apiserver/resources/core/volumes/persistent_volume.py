@@ -9,7 +9,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors, time
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
@@ -185,11 +185,14 @@ class PersistentVolumeStrategy(BuiltinStrategy):
         yield from class_annotation_warnings(new)
         if _MOUNT_OPTIONS in annotations_of(new):
             advice = 'use "mountOptions" attribute instead'
-            yield f"metadata.annotations[{_MOUNT_OPTIONS}]: deprecated since v1.31; {advice}"
+            yield field_warning((METADATA / "annotations").key(_MOUNT_OPTIONS), f"deprecated since v1.31; {advice}")
         if spec["persistentVolumeReclaimPolicy"] == "Recycle":
             yield (
-                "spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. "
-                "Instead, the recommended approach is to use dynamic provisioning."
+                field_warning(
+                    SPEC / "persistentVolumeReclaimPolicy",
+                    "The Recycle reclaim policy is deprecated. "
+                    "Instead, the recommended approach is to use dynamic provisioning.",
+                )
             )
         for index, term in enumerate(_affinity_terms(spec)):
             yield from term_warnings(

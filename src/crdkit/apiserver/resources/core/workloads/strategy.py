@@ -8,8 +8,8 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt
-from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import SPEC
+from crdkit.apimachinery.meta.errors import FieldError, field_warning
+from crdkit.apimachinery.meta.paths import METADATA, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apiserver.registry.tables.builder import build_table
@@ -94,8 +94,11 @@ class WorkloadStrategy(BuiltinStrategy):
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         if old is None and self.warns_about_name and (reasons := names.dns1123_label(new["metadata"]["name"])):
             yield (
-                "metadata.name: this is used in Pod names and hostnames, which can result in surprising behavior; "
-                f"a DNS label is recommended: {fmt.format_value(reasons)}"
+                field_warning(
+                    METADATA / "name",
+                    "this is used in Pod names and hostnames, which can result in surprising behavior; "
+                    f"a DNS label is recommended: {fmt.format_value(reasons)}",
+                )
             )
         if old is None or new["metadata"].get("generation") != old["metadata"].get("generation"):
             yield from self.spec_warnings(new)
