@@ -103,11 +103,3 @@ def test_empty_endpoints_do_not_select_the_data_directory(endpoints: str, tmp_pa
     code, message = crdkit("storage", "restore", __file__, "--data-dir", str(tmp_path), "--etcd-endpoints", endpoints)
     assert code == 2
     assert "expected at least one URL" in message
-
-
-def test_a_binary_password_file_is_a_usage_error(tmp_path: Path) -> None:
-    (tmp_path / "password").write_bytes(b"\xff")
-    flags = ["--etcd-endpoints=http://127.0.0.1:1", f"--etcd-password-file={tmp_path / 'password'}"]
-    result = CliRunner().invoke(main, ["storage", "backup", str(tmp_path / "backup.db"), *flags])
-    assert result.exit_code == 2
-    assert "not UTF-8 text" in result.stderr

@@ -20,16 +20,15 @@ _COMMAND_LINE_ONLY: Final = (
     "exec-allow",
     "upgrade-from-program",
     "write-baseline",
-    "output-dir",
+    "write-scenarios",
+    "list-rules",
     "html",
     "save",
     "load",
 )
-"""The options that run code or write files, which a file in a pull request must not be able to do."""
-_HEADINGS: Final = (options.GENERAL, options.READING, options.CLUSTER)
-"""The sections that a file can set. The other server options write files, or open the server to others."""
-_SUBCOMMANDS: Final = ("convert", "sample", "schema", "versions-test")
-"""The subcommands that read the file. Their sections are named without the group, unless that name is taken."""
+"""The options that run code, write files or replace the check, which a file in a pull request must not do."""
+_SECTIONS: Final = ("diff", "explore", "lint", "test", "validate", "versions-test")
+"""The commands that have a section of their own. Other commands read only the top level."""
 _DISABLED: Final = "crdkit.no_config"
 
 
@@ -66,10 +65,9 @@ def _set_defaults(ctx: click.Context, _param: click.Parameter, path: Path | None
 
 
 def _defaults(ctx: click.Context, config: dict[str, Any]) -> dict[str, Any]:
-    command, root = ctx.command, ctx.find_root().command
-    known = {*SHARED_KEYS, *_SUBCOMMANDS}
-    if isinstance(root, click.Group) and (unknown := config.keys() - known - set(root.list_commands(ctx))):
-        raise ValueError(f"unknown command {min(unknown)!r}; the top level can also have {', '.join(SHARED_KEYS)}")
+    command = ctx.command
+    if unknown := config.keys() - {*SHARED_KEYS, *_SECTIONS}:
+        raise ValueError(f"unknown key {min(unknown)!r}; expected one of {', '.join((*_SECTIONS, *SHARED_KEYS))}")
     if not isinstance(section := config.get(str(command.name)) or {}, dict):
         raise ValueError(f"expected a mapping of options for {command.name}")  # noqa: TRY004 (a fault of the file)
     params = _parameters(command)
@@ -90,11 +88,7 @@ def _defaults(ctx: click.Context, config: dict[str, Any]) -> dict[str, Any]:
 
 def _parameters(command: click.Command) -> dict[str, click.Parameter]:
     """Return the options and arguments of a command that the configuration file can set, by key."""
-    params = {
-        max(param.opts, key=len).removeprefix("--"): param
-        for param in command.params
-        if param.expose_value and options.heading_of(param) in _HEADINGS
-    }
+    params = {max(param.opts, key=len).removeprefix("--"): param for param in command.params if param.expose_value}
     if command.name == "explore":
         del params["paths"]  # A scenario can run shell commands.
     return {key: param for key, param in params.items() if key not in _COMMAND_LINE_ONLY}
@@ -107,7 +101,7 @@ def json_schema(ctx: click.Context) -> JsonObject:
     for command in pending:
         if isinstance(command, click.Group):
             pending += filter(None, (command.get_command(ctx, name) for name in command.list_commands(ctx)))
-        elif any(param.callback is _set_defaults for param in command.params):
+        elif command.name in _SECTIONS:
             sections[str(command.name)] = {key: _value_schema(param) for key, param in _parameters(command).items()}
     closed = {"type": ["object", "null"], "additionalProperties": False}
     shared = {key: sections["validate"][key] for key in SHARED_KEYS}

@@ -22,10 +22,6 @@ _OPTIONS: Final = (
     click.option("--etcd-cafile", type=options.INPUT_FILE, help="CA bundle used to verify etcd's server certificate."),
     click.option("--etcd-certfile", type=options.INPUT_FILE, help="Client certificate for etcd."),
     click.option("--etcd-keyfile", type=options.INPUT_FILE, help="Private key for --etcd-certfile."),
-    click.option("--etcd-username", metavar="NAME", default="", help="User name for etcd authentication."),
-    click.option(
-        "--etcd-password-file", type=options.INPUT_FILE, help="File containing the password for --etcd-username."
-    ),
 )
 
 
@@ -40,8 +36,6 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
         etcd_cafile: Path | None,
         etcd_certfile: Path | None,
         etcd_keyfile: Path | None,
-        etcd_username: str,
-        etcd_password_file: Path | None,
         **kwargs: Any,
     ) -> Any:
         etcd, tls = None, any((etcd_cafile, etcd_certfile, etcd_keyfile))
@@ -52,13 +46,11 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
                 ca_file=etcd_cafile,
                 certificate=etcd_certfile,
                 key=etcd_keyfile,
-                username=etcd_username,
-                password=_password(etcd_password_file) if etcd_password_file else "",
             )
         if (etcd_certfile is None) != (etcd_keyfile is None):
             raise click.UsageError("--etcd-certfile and --etcd-keyfile must be used together")
-        if etcd is None and (tls or etcd_username or etcd_password_file):
-            raise click.UsageError("the TLS options and credentials for etcd require --etcd-endpoints")
+        if etcd is None and tls:
+            raise click.UsageError("the TLS options for etcd require --etcd-endpoints")
         return command(etcd=etcd, **kwargs)
 
     for option in reversed(_OPTIONS):
@@ -78,10 +70,3 @@ def _endpoints(value: str, tls: bool) -> tuple[Endpoint, ...]:
 
 def _root(value: str) -> str:
     return "/" + value.strip("/") if value.strip("/") else ""
-
-
-def _password(file: Path) -> str:
-    try:
-        return file.read_text(encoding="utf-8").rstrip("\r\n")
-    except UnicodeDecodeError:
-        raise click.BadParameter(f"{file} is not UTF-8 text", param_hint="--etcd-password-file") from None

@@ -6,7 +6,6 @@ import sys
 from collections.abc import Sequence
 from contextlib import ExitStack
 from tempfile import TemporaryDirectory
-from typing import Final
 
 import click
 
@@ -14,9 +13,6 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cli.commands.serve import serve
 from crdkit.testing.envtest import apiserver_flags, etcd, go_flags
 from crdkit.testing.envtest.stand_in import StandIn
-
-SHUTDOWN_TIMEOUT_SECONDS: Final = 2
-"""A pending request must not delay shutdown: envtest fails a suite whose server takes 20 seconds to stop."""
 
 
 def main(arguments: Sequence[str]) -> None:
@@ -45,7 +41,6 @@ def _serve(kube: KubeVersion, user_options: Sequence[str], suite_arguments: Sequ
 
     with ExitStack() as cleanup:
         options = [
-            f"--shutdown-timeout={SHUTDOWN_TIMEOUT_SECONDS}s",
             *_storage_options(go_flags.split_lists(flags.pop("etcd-servers", [])), cleanup),
             *apiserver_flags.translate(flags, ignore),
             *user_options,

@@ -7,7 +7,7 @@ import functools
 import inspect
 import ipaddress
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import fields, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
@@ -32,9 +32,8 @@ if TYPE_CHECKING:
     from crdkit.simulation.components import SimulatedComponents
     from crdkit.simulation.programs.options import Programs
 
-NETWORK: Final = "Network"
-STORAGE: Final = "Storage"
-EXTENSIONS: Final = "Extension API servers"
+_NETWORK: Final = "Network"
+_STORAGE: Final = "Storage"
 _MAX_PORT: Final = 65535
 _LOOPBACK: Final = "127.0.0.1"
 _SHUTDOWN_SECONDS: Final = 30
@@ -187,7 +186,7 @@ _SECTIONS: Final = (
         _list_option("--api-audiences", help="Audiences of the tokens that the server accepts.  [default: the issuer]"),
     ),
     options.section(
-        EXTENSIONS,
+        "Extension API servers",
         click.option(
             "--proxy-client-cert-file",
             type=options.INPUT_FILE,
@@ -234,7 +233,7 @@ _PORT: Final = click.option(
 )
 _NETWORK_AND_STORAGE: Final = (
     options.section(
-        NETWORK,
+        _NETWORK,
         click.option("--host", metavar="ADDRESS", default=_LOOPBACK, show_default=True, help="Address to listen on."),
         _PORT,
         click.option(
@@ -248,16 +247,9 @@ _NETWORK_AND_STORAGE: Final = (
         click.option(
             "--tls-private-key-file", type=options.INPUT_FILE, help="Unencrypted PEM private key for --tls-cert-file."
         ),
-        click.option(
-            "--shutdown-timeout",
-            default=f"{_SHUTDOWN_SECONDS}s",
-            show_default=True,
-            type=options.Duration(allow_zero=True),
-            help="How long requests may take to finish after SIGTERM.",
-        ),
     ),
     options.section(
-        STORAGE,
+        _STORAGE,
         options.data_dir,
         click.option("--memory", is_flag=True, help="Store objects in memory only; they are lost on exit."),
         click.option(
@@ -269,37 +261,49 @@ _NETWORK_AND_STORAGE: Final = (
 )
 
 
+CONSOLE_OPTIONS: Final = frozenset(
+    {"--kube-version", "--feature-gates", "--runtime-config", "--simulate", "--simulation-rules", "--service-resolver"}
+)
+"""The server options that matter for looking at CRDs and their objects."""
+TEST_OPTIONS: Final = CONSOLE_OPTIONS | {
+    *("--controllers", "--pod-startup-time", "--service-cluster-ip-range", "--token-file"),
+    *("--enable-admission-plugins", "--disable-admission-plugins", "--skip-unresolved-webhooks"),
+    *("--access-log", "--audit-log-path", "--audit-policy-file", "--fault-injection"),
+}
+"""The server options for a test suite. ``serve`` has the rest of kube-apiserver's, because envtest passes them."""
+
+
 @record(frozen=False, kw_only=True)
 class ServerFlags:
-    """The values of the server options, by the names of their parameters. Only ``serve`` has those with a default."""
+    """The values of the server options, by the names of their parameters. A default is for a command without it."""
 
     cluster: ClusterOptions
     kube_version: KubeVersion
     simulate: bool
     simulation_rules: Path | None
-    pod_startup_time: float
-    controllers: bool | None
-    publish_root_ca: bool
-    event_ttl: float
     services: tuple[str, ...]
-    skip_unresolved_webhooks: bool
-    authorization_mode: str
-    token_file: Path | None
-    client_ca_file: Path | None
-    proxy_client_cert_file: Path | None
-    proxy_client_key_file: Path | None
-    requestheader_client_ca_file: Path | None
-    requestheader_allowed_names: tuple[str, ...]
-    requestheader_username_headers: tuple[str, ...]
-    requestheader_uid_headers: tuple[str, ...]
-    requestheader_group_headers: tuple[str, ...]
-    requestheader_extra_headers_prefix: tuple[str, ...]
-    access_log: bool
-    audit_log_path: Path | None
-    audit_policy_file: AuditPolicy | None
-    fault_injection: bool
     port: int | None
     data_dir: Path | None
+    pod_startup_time: float = 0.5
+    controllers: bool | None = None
+    publish_root_ca: bool = True
+    event_ttl: float = 3600
+    skip_unresolved_webhooks: bool = False
+    authorization_mode: str = "RBAC"
+    token_file: Path | None = None
+    client_ca_file: Path | None = None
+    proxy_client_cert_file: Path | None = None
+    proxy_client_key_file: Path | None = None
+    requestheader_client_ca_file: Path | None = None
+    requestheader_allowed_names: tuple[str, ...] = ()
+    requestheader_username_headers: tuple[str, ...] = ()
+    requestheader_uid_headers: tuple[str, ...] = ()
+    requestheader_group_headers: tuple[str, ...] = ()
+    requestheader_extra_headers_prefix: tuple[str, ...] = ()
+    access_log: bool = False
+    audit_log_path: Path | None = None
+    audit_policy_file: AuditPolicy | None = None
+    fault_injection: bool = False
     host: str = _LOOPBACK
     http: bool = False
     tls_cert_file: Path | None = None
@@ -319,12 +323,24 @@ def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return _with_sections(command, *_SECTIONS, *_NETWORK_AND_STORAGE)
 
 
-def temporary_server_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add the `server_options` that make sense for a server on loopback that ends with the command."""
+def temporary_server_options(names: Collection[str]) -> Callable[[Callable[..., Any]], Callable[..., Any]]:
+    """Return a decorator like `server_options`, for a server on loopback that ends with the command.
+
+    It adds ``--port``, ``--data-dir`` and the options with the given ``names``, such as `TEST_OPTIONS`.
+    """
     data_dir = click.option(
         "--data-dir", type=options.DIRECTORY, help="Keep the objects in this directory.  [default: only in memory]"
     )
-    return _with_sections(command, *_SECTIONS, options.section(NETWORK, _PORT), options.section(STORAGE, data_dir))
+
+    def add(command: Any) -> Any:
+        own = list(command.__click_params__)
+        command = _with_sections(command, *_SECTIONS)
+        command.__click_params__ = [
+            param for param in command.__click_params__ if param in own or param.opts[0] in names
+        ]
+        return options.section(_NETWORK, _PORT)(options.section(_STORAGE, data_dir)(command))
+
+    return add
 
 
 def _with_sections(command: Callable[..., Any], *sections: Callable[..., Any]) -> Callable[..., Any]:
@@ -332,7 +348,7 @@ def _with_sections(command: Callable[..., Any], *sections: Callable[..., Any]) -
 
     @functools.wraps(command)
     def wrapper(**values: Any) -> Any:
-        given = {field.name: values[field.name] for field in fields(ClusterOptions)}
+        given = {field.name: values.get(field.name) for field in fields(ClusterOptions)}
         values["cluster"] = ClusterOptions(**{name: value for name, value in given.items() if value not in (None, ())})
         flags = ServerFlags(**{field.name: values[field.name] for field in fields(ServerFlags) if field.name in values})
         flags.simulate |= bool(flags.simulation_rules)

@@ -35,7 +35,8 @@ def status_without_subresource(version: CRDVersion) -> Iterator[Violation]:
     """Report a CRD version whose schema declares ``status`` but which does not enable the status subresource."""
     if "status" in (version.schema.get("properties") or {}) and not version.has_status:
         yield Violation(
-            (schema_path(root(version)) / "properties").key("status"), "status is declared without the status subresource"
+            (schema_path(root(version)) / "properties").key("status"),
+            "status is declared without the status subresource",
         )
 
 

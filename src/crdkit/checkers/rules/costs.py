@@ -106,13 +106,13 @@ def _estimate_crd(file: str, document: Document, kube: KubeVersion) -> Iterator[
             yield VersionCosts(file, name, version["name"], estimates, lines)
 
 
-def as_text(costs: Costs, *, all_rules: bool = False) -> str:
-    """Format the estimates, most expensive first. Rules under 1% of the limit appear only with ``all_rules``."""
-    lines = (line for version in costs.versions for line in _version_lines(version, all_rules=all_rules))
+def as_text(costs: Costs) -> str:
+    """Format the estimates, most expensive first. Rules under 1% of the limit are only counted."""
+    lines = (line for version in costs.versions for line in _version_lines(version))
     return "\n".join(map(escaping.terminal, lines))
 
 
-def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
+def _version_lines(version: VersionCosts) -> Iterator[str]:
     title = f"{version.file}: {version.crd} {version.version}".rstrip()
     if version.error:
         yield f"{title}: {version.error}"
@@ -127,11 +127,11 @@ def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
     ordered = sorted(
         zip(version.estimates, version.lines, strict=True), key=lambda entry: (not entry[0].error, -entry[0].total)
     )
-    shown = [entry for entry in ordered if all_rules or entry[0].error or entry[0].share_of_rule >= 0.01]
+    shown = [entry for entry in ordered if entry[0].error or entry[0].share_of_rule >= 0.01]
     for estimate, line in shown:
         yield from _estimate_lines(estimate, line)
     if len(shown) < len(ordered):
-        yield f"  {counted(len(ordered) - len(shown), 'cheap expression')} not shown (use --all)"
+        yield f"  {counted(len(ordered) - len(shown), 'cheap expression')} not shown (-o json lists all)"
 
 
 def _estimate_lines(estimate: CostEstimate, line: int) -> Iterator[str]:

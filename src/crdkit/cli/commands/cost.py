@@ -15,16 +15,13 @@ from crdkit.checkers.rules import costs
 from crdkit.cli import inputs, options, reporting
 
 
-@click.command(cls=options.Command, epilog=options.examples("cost config/crd --all"))
+@click.command(cls=options.Command, epilog=options.examples("cost config/crd"))
 @options.inputs
-@click.option("--all", "all_rules", is_flag=True, help="Also show rules under 1% of the per-rule budget.")
 @options.kube_version
 @options.output("json")
 @inputs.read_options
 @reporting.input_errors()
-def cost(
-    *, paths: tuple[str, ...], reading: ReadOptions, all_rules: bool, kube_version: KubeVersion, output: str
-) -> None:
+def cost(*, paths: tuple[str, ...], reading: ReadOptions, kube_version: KubeVersion, output: str) -> None:
     """Estimate the cost of CEL rules (x-kubernetes-validations) as the API server does, and suggest limits.
 
     Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
@@ -43,5 +40,5 @@ def cost(
         reporting.warn(f"crdkit: {error}")
     if not report.versions:
         reporting.fail("no CRDs found")
-    reporting.write(costs.as_json(report) if output == "json" else costs.as_text(report, all_rules=all_rules))
+    reporting.write(costs.as_json(report) if output == "json" else costs.as_text(report))
     sys.exit(reporting.EXIT_CANNOT_RUN if report.parse_errors else 1 if report.is_rejected else 0)

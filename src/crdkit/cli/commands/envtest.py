@@ -16,13 +16,9 @@ from crdkit.cli.commands.serve import serve
 from crdkit.testing.envtest import project_version
 
 _OWN_FLAGS: Final = ("--path", "--allow-unused")
-_CHOSEN_BY_SUITE: Final = (server_options.NETWORK, server_options.STORAGE, server_options.EXTENSIONS)
-_SERVER_OPTIONS: Final = [
-    option
-    for option in serve.params
-    if options.heading_of(option) not in _CHOSEN_BY_SUITE
-    and option.name not in ("kube_version", "controllers", "client_ca_file", "output", "ready_file")
-]
+_SHARED_NAMES: Final = {*server_options.TEST_OPTIONS, "--ui", "--ui-port"} - {"--kube-version", "--controllers"}
+_SERVER_OPTIONS: Final = [option for option in serve.params if option.opts[0] in _SHARED_NAMES]
+"""The options that are passed on to each server. A suite sets the others itself, as flags of kube-apiserver."""
 
 
 @click.command(

@@ -21,7 +21,7 @@ from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.applier import Applier
 from crdkit.cli import inputs, options, reporting, serving
-from crdkit.cli.server_options import ServerFlags, temporary_server_options
+from crdkit.cli.server_options import TEST_OPTIONS, ServerFlags, temporary_server_options
 from crdkit.simulation.supervision.command import run_in_foreground
 from crdkit.simulation.supervision.environment import client_environment
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
@@ -57,7 +57,7 @@ if TYPE_CHECKING:
     is_flag=True,
     help="Give COMMAND a replacement for the kind program, which uses a simulated cluster on this server.",
 )
-@temporary_server_options
+@temporary_server_options(TEST_OPTIONS)
 @inputs.read_options
 @reporting.input_errors()
 def run(  # noqa: PLR0913 (one parameter per option)

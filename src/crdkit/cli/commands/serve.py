@@ -21,6 +21,8 @@ if TYPE_CHECKING:
     from crdkit.apiserver.settings import Settings
     from crdkit.console.run import Console
 
+_ENVTEST_SHUTDOWN_SECONDS: Final = 2
+"""A pending request must not delay shutdown: envtest fails a suite whose server takes 20 seconds to stop."""
 _EXAMPLES: Final = options.examples(
     "serve",
     "serve --memory --port 0 --ready-file server.json",
@@ -41,12 +43,14 @@ def serve(*, flags: ServerFlags, ui: bool, ui_port: int | None, output: str, rea
     """
     if ui_port is not None and not ui:
         raise click.UsageError("--ui-port needs --ui")
+    is_envtest = bool(click.get_current_context().obj)  # Only the stand-in for kube-apiserver sets that.
+    if is_envtest:
+        flags.shutdown_timeout = _ENVTEST_SHUTDOWN_SECONDS
     with _removing(ready_file), serving.configured(flags) as settings:
         from crdkit.apiserver.process import run  # noqa: PLC0415 (the certificate is generated meanwhile)
 
         console = serving.create_console(ui_port) if ui else None
-        # Only the stand-in for kube-apiserver gives its context an object. Its output goes to a test's log.
-        describe = serving.introduction if click.get_current_context().obj else _banner
+        describe = serving.introduction if is_envtest else _banner  # Under envtest, this goes to a test's log.
         run(
             settings,
             lambda address: _announce(

@@ -13,7 +13,7 @@ from crdkit.apiserver.settings import Settings
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
 from crdkit.cli import inputs, options, reporting, serving
-from crdkit.cli.server_options import ServerFlags, temporary_server_options
+from crdkit.cli.server_options import CONSOLE_OPTIONS, ServerFlags, temporary_server_options
 from crdkit.console.run import Console
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.system import SYSTEM
@@ -27,7 +27,7 @@ from crdkit.system import SYSTEM
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
 @serving.ui_port
 @click.option("--no-browser", is_flag=True, help="Print the console's link without opening it.")
-@temporary_server_options
+@temporary_server_options(CONSOLE_OPTIONS)
 @inputs.read_options
 @reporting.input_errors()
 def ui(

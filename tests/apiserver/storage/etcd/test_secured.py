@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.errors import StorageError
 from crdkit.apiserver.storage.etcd import driver as driver_module
 from crdkit.apiserver.storage.etcd import handshake
@@ -66,33 +64,3 @@ async def enable_authentication(driver: EtcdDriver) -> None:
         ("AuthEnable", b""),
     ):
         await driver.client.call(f"/etcdserverpb.Auth/{method}", request)
-
-
-async def test_password_authentication() -> None:
-    etcd = Etcd("--auth-token-ttl=1")
-    etcd.start()
-    try:
-        anonymous = await EtcdDriver.open(etcd.settings())
-        await enable_authentication(anonymous)
-        with pytest.raises(StorageError, match="user name is empty"):
-            await anonymous.put("/registry/a", b"1", expected=ABSENT)
-        await anonymous.close()
-        settings = etcd.settings(username="root", password="secret")
-        driver = await EtcdDriver.open(settings)
-        cache = Cache(driver)
-        await cache.start()
-        try:
-            await cache.put("/registry/a", b"1", expected=ABSENT)
-            etcd.kill()  # invalidates all tokens
-            etcd.start()
-            # A write that is sent on the dead connection is not repeated, so let a read reconnect.
-            await driver.client.call("/etcdserverpb.Maintenance/Status", b"")
-            await cache.put("/registry/b", b"1", expected=ABSENT)
-            await asyncio.sleep(1.5)  # outlast the token's TTL
-            await cache.put("/registry/c", b"1", expected=ABSENT)
-        finally:
-            await cache.close()
-        with pytest.raises(StorageError, match="authentication failed, invalid user ID or password"):
-            await EtcdDriver.open(replace(settings, password="guess"))
-    finally:
-        etcd.remove()

@@ -1,4 +1,4 @@
-"""A gRPC client for etcd, with failover, retries and authentication."""
+"""A gRPC client for etcd, with failover and retries."""
 
 from __future__ import annotations
 
@@ -31,7 +31,6 @@ COMPACT: Final = "/etcdserverpb.KV/Compact"
 LEASE_GRANT: Final = "/etcdserverpb.Lease/LeaseGrant"
 LEASE_REVOKE: Final = "/etcdserverpb.Lease/LeaseRevoke"
 STATUS: Final = "/etcdserverpb.Maintenance/Status"
-_AUTHENTICATE: Final = "/etcdserverpb.Auth/Authenticate"
 _LEASE_KEEP_ALIVE: Final = "/etcdserverpb.Lease/LeaseKeepAlive"
 _WATCH: Final = "/etcdserverpb.Watch/Watch"
 
@@ -41,8 +40,7 @@ _ATTEMPT_TIMEOUT: Final = 4.0
 """Seconds before failing over to the next member."""
 _RETRY_DELAY: Final = 0.1
 """Seconds between attempts."""
-_AUTH_EXPIRED: Final = "invalid auth token"
-_NOT_EXECUTED: Final = (_AUTH_EXPIRED, "too many requests", "failed to connect to all addresses")
+_NOT_EXECUTED: Final = ("too many requests", "failed to connect to all addresses")
 """Parts of the messages of transient errors which prove that etcd has not executed the request."""
 _REQUIRE_LEADER: Final = ("hasleader", "true")
 """Makes a partitioned member end its streams, so that they are reopened on another."""
@@ -95,12 +93,10 @@ class Client:
     """A gRPC client for an etcd cluster. It sends all calls to one member, and moves to the next if that fails."""
 
     def __init__(self, settings: EtcdSettings) -> None:
-        self._settings = settings
         credentials = _credentials(settings)
         self._channels = [_channel(endpoint, credentials) for endpoint in settings.endpoints]
         self._unary_method = cache(lambda channel, method: channel.unary_unary(method))
         self._member = 0
-        self._token: str | None = None
         self._streams: set[Any] = set()
         self._closed = False
         self._interruption: asyncio.Future[None] = asyncio.get_running_loop().create_future()
@@ -135,9 +131,7 @@ class Client:
     async def _attempt(self, method: str, request: bytes, seconds: float) -> bytes:
         if self._closed:
             raise StorageClosed
-        response: bytes = await self._unary_method(self._channel, method)(
-            request, timeout=seconds, metadata=await self._metadata()
-        )
+        response: bytes = await self._unary_method(self._channel, method)(request, timeout=seconds)
         return response
 
     async def watch(self, request: bytes) -> AsyncGenerator[messages.WatchResponse]:
@@ -167,10 +161,9 @@ class Client:
         if self._closed:
             return
         member, call = self._member, None
+        interruption = self._interruption
         try:
-            metadata = (*await self._metadata(), _REQUIRE_LEADER)
-            member, interruption = self._member, self._interruption
-            call = self._channel.stream_stream(method)(metadata=metadata, timeout=seconds)
+            call = self._channel.stream_stream(method)(metadata=(_REQUIRE_LEADER,), timeout=seconds)
             self._streams.add(call)
             await _unless_interrupted(call.write(request), interruption)
             response = await _unless_interrupted(call.read(), interruption)
@@ -199,10 +192,6 @@ class Client:
         for call in tuple(self._streams):
             call.cancel()
 
-    def forget_token(self) -> None:
-        """Discard the etcd auth token, which may no longer be valid, so that the next call logs in again."""
-        self._token = None
-
     async def close(self) -> None:
         """Cancel all streams and close the channels."""
         self._closed = True
@@ -214,25 +203,13 @@ class Client:
     def _channel(self) -> Any:
         return self._channels[self._member % len(self._channels)]
 
-    async def _metadata(self) -> tuple[tuple[str, str], ...]:
-        if not self._settings.username:
-            return ()
-        if self._token is None:
-            request = messages.authenticate(self._settings.username, self._settings.password)
-            response = await self._channel.unary_unary(_AUTHENTICATE)(request, timeout=_ATTEMPT_TIMEOUT)
-            self._token = messages.read_token(response)
-        return (("token", self._token),)
-
     def _prepare_retry(self, error: grpc.aio.AioRpcError, member: int) -> bool:
         """Return whether a failed etcd call is worth retrying, and if so, prepare for the next attempt.
 
-        An expired auth token is discarded. If the cluster member with index ``member``, which got the call, is
-        unreachable or overloaded, the client moves on to the next one. So do its streams, which would never notice
-        that a member has gone silent.
+        If the cluster member with index ``member``, which got the call, is unreachable or overloaded, the client moves
+        on to the next one. So do its streams, which would never notice that a member has gone silent.
         """
-        if _AUTH_EXPIRED in (error.details() or ""):
-            self.forget_token()
-        elif _is_transient(error) and self._member == member and len(self._channels) > 1:
+        if _is_transient(error) and self._member == member and len(self._channels) > 1:
             self._member += 1
             self._interrupt_streams()
         return _is_transient(error)

@@ -366,7 +366,6 @@ class EtcdDriver(SharedDriver):
         if response.compacted:
             raise Compacted(Revision(response.compacted))
         if response.canceled:
-            self.client.forget_token()  # an expired token is reported this way
             raise Unavailable(f"etcd has ended a watch: {response.reason}")
         if response.created and response.revision < after and (newest := await self.revision()) < after:
             raise FutureRevision(newest)

@@ -151,11 +151,6 @@ def lease_id(number: int) -> bytes:
     return _number(1, number)
 
 
-def authenticate(name: str, password: str) -> bytes:
-    """Encode an AuthenticateRequest."""
-    return _bytes(1, name.encode()) + _bytes(2, password.encode())
-
-
 # Responses
 
 
@@ -232,11 +227,6 @@ def read_lease(data: bytes) -> LeaseResponse:
         elif number == 3:
             response.seconds = content
     return response
-
-
-def read_token(data: bytes) -> str:
-    """Return the token of an AuthenticateResponse."""
-    return _string(data, 2)
 
 
 def read_version(data: bytes) -> str:

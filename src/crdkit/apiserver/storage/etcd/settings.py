@@ -54,8 +54,6 @@ class EtcdSettings:
     """CA bundle used to verify etcd's certificate, instead of the system's."""
     certificate: Path | None = None
     key: Path | None = None
-    username: str = ""
-    password: str = ""
     compacts: bool = True
     """Whether this server compacts etcd. Off when a kube-apiserver does."""
 

@@ -25,7 +25,6 @@ from crdkit.cli import conversion, inputs, options, reporting
 )
 @options.inputs
 @conversion.converter_options
-@click.option("--seed", type=int, metavar="N", default=0, show_default=True, help="Seed for the generated objects.")
 @click.option(
     "--time-limit", type=options.Duration(), default="5m", show_default=True, help="End the test after this time."
 )
