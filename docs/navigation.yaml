@@ -13,6 +13,7 @@ subtrees:
   - file: docs/quick-starts/crd
   - file: docs/tutorial
   - file: docs/comparison
+  - file: docs/stability
   - file: docs/troubleshooting
 - caption: Testing operators
   entries:

@@ -27,11 +27,11 @@ SECTIONS: Final = {
     "Test an operator": {
         "run": "Run any command against a temporary server.",
         "envtest": "Run a Go or Java operator's tests on crdkit.",
-        "explore": "Find an operator's edit, upgrade and crash bugs.",
+        "explore": "Look for an operator's bugs (experimental).",
     },
     "Check manifests and CRDs": {
         "validate": "Validate manifests as the API server would.",
-        "lint": "Check CRDs for errors and likely mistakes.",
+        "lint": "Check CRDs for errors and likely mistakes (experimental rules).",
         "diff": "Find breaking changes between two sets of CRDs.",
         "test": "Run YAML test cases against CRDs.",
     },
@@ -53,7 +53,7 @@ SUBCOMMANDS: Final = {
         "schema": "Export JSON Schemas for editors.",
     },
     "versions": {
-        "test": "Test that the conversion between versions loses nothing.",
+        "test": "Look for losses in a conversion (experimental).",
         "convert": "Convert custom resources in files to another version.",
         "migrate-storage": "Rewrite a cluster's objects in their storage version.",
         "clients": "Show which clients use each version of a CRD.",

@@ -156,6 +156,9 @@ def explore(  # noqa: PLR0913 (one parameter per option)
 ) -> None:
     """Report what an operator does after edits, names, neighbors, deletions, faults and upgrades.
 
+    This command is experimental: it rests on heuristics, and any minor release can change it. In four operators that
+    were new to it, 2 of 2 errors were true.
+
     The operator runs many times, each time on a temporary, simulated cluster. Give the command that starts it as
     COMMAND, or use --exec to run it in place of the container in its own manifests.
 

@@ -78,6 +78,9 @@ def validate(*, fail_on: FailOn, output: str, verbose: bool, baseline: reporting
     standard input. Kustomizations, Helm charts, Flux HelmReleases, and Argo CD Applications and ApplicationSets are
     rendered. CRDs and admission policies in the input apply to the other objects, even to those that come before them.
 
+    Following Flux and Argo CD objects is experimental: it rests on heuristics, and any minor release can change its
+    findings. In six repositories that were new to it, 5 of 6 errors were true.
+
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
     if not values["paths"]:
