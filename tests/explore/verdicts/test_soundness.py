@@ -67,13 +67,13 @@ def test_a_pod_may_fail_if_a_rule_says_so() -> None:
 def test_all_problems_are_listed_at_once_with_the_errors_and_the_advice_for_each() -> None:
     output = [thrown("OSError: Connection refused"), Line(2, "ERROR a is forbidden: User b"), Line(3, "bye")]
     failed = step([UNSCHEDULABLE], requests=UNKNOWN, output=output, unmet=["Ready"])
-    source = evaluator_of([trace(ReferenceRun(0), failed, gaps=['no exec handler is registered for the command "ls"'])])
+    source = evaluator_of([trace(ReferenceRun(0), failed, missing_rules=['no exec handler is registered for "ls"'])])
     failed.requests = [*UNKNOWN, request("create", UNSCHEDULABLE, 101, subresource="exec")]
     lines = text.describe_problems(source.reference, source.exploration).splitlines()
     assert [line[:40] for line in lines] == [
         "crdkit: there is nothing to explore, sin",
         "  the operator needs the CRD monitors. A",
-        "  no exec handler is registered for the ",
+        '  no exec handler is registered for "ls"',
         "  Pod default/a-0 is unschedulable: 0/1 ",
         "  after step 1, the wait for Ready has t",
         "The operator has asked for these resourc",

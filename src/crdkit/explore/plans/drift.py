@@ -46,7 +46,7 @@ def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
     """Return the histories of the check ``drift``. Changes and deletions come last, since they mostly find warnings."""
     step = reference.fullest_step()
     restorable = [key for key in children(reference, step) if key.group_kind not in _NOT_RESTORED]
-    named = [key for key in restorable if not key.name.endswith("*") and key.group_kind != keys.POD]
+    named = [key for key in restorable if not keys.is_pattern(key) and key.group_kind != keys.POD]
     deletions = [Deletion(step, key) for key in restorable]
     changes = []
     for key in named:
@@ -76,7 +76,7 @@ def _cascading_deletions(samples: frozenset[ObjectKey], reference: Reference, st
         for owner in items_at(state.first(key), "metadata", "ownerReferences"):
             if owner["uid"] in uids:
                 owners[key] = owner
-    blocking = [key for key, owner in owners.items() if owner.get("blockOwnerDeletion") and not key.name.endswith("*")]
+    blocking = [key for key, owner in owners.items() if owner.get("blockOwnerDeletion") and not keys.is_pattern(key)]
     if blocking:
         yield CascadingDeletion(step, samples, held=blocking[-1])
     if owners:

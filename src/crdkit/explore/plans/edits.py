@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind
@@ -22,6 +22,7 @@ from crdkit.explore.plans.samples import Samples
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Edit
 from crdkit.explore.traces.secrets import BINARY, decoded, to_manifest
+from crdkit.explore.traces.trace import requests_in
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import State
 
@@ -84,7 +85,7 @@ def batch_size(samples: Samples, reference: Reference) -> int:
     """Return how many edits can share a run. Each needs a namespace that the operator watches and stays within."""
     namespace = samples.namespace_to_copy()
     steps = reference.traces[0].steps[1 : samples.last_step + 1]
-    written = {request.target.namespace for step in steps for request in step.requests if request.changed}
+    written = {request.target.namespace for request in requests_in(steps) if request.changed}
     if not namespace or written - {namespace}:
         return 1
     cpu_seconds = reference.traces[0].cpu_seconds
@@ -139,7 +140,8 @@ def _edit(samples: Samples, name: str, variation: Variation, edited: JsonObject)
     description = str(variation)
     if key.group_kind == keys.SECRET:
         description = f"change {variation.field}"
-    history_id = f"edits:{name}:{str(variation).split()[0]}:{variation.field}"
+    verb = "remove" if variation.value is ABSENT else "set"
+    history_id = f"edits:{name}:{verb}:{variation.field}"
     is_at_home = key.namespace == samples.namespace_to_copy()
     return Edit(history_id, samples.last_step, key, variation.path, description, edited, is_at_home)
 

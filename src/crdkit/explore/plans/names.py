@@ -54,7 +54,7 @@ def _existing_objects(created: Sequence[ObjectKey], reference: Reference, step: 
     kinds = set(_NOT_MADE_BY_USERS)
     for key in created:
         has_place = ObjectKey(keys.NAMESPACE, "", key.namespace) not in created
-        if has_place and key.group_kind not in kinds and not key.name.endswith("*"):
+        if has_place and key.group_kind not in kinds and not keys.is_pattern(key):
             kinds.add(key.group_kind)
             obj = _without_origin(reference.states[step].first(key))
             change = None if key.group_kind == keys.CLAIM else changed_copy(obj, set())

@@ -13,6 +13,7 @@ from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import Scenario
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.trace import requests_in
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import name_of, with_metadata
 
@@ -64,7 +65,7 @@ class Samples:
         """
         strings = {value for obj in self.custom for _, value in paths.scalars(obj.get("spec"))}
         start, *steps = self._reference.traces[0].steps[: self.last_step + 1]
-        read = {request.key for step in steps for request in step.requests if request.target.verb == "get"}
+        read = {request.key for request in requests_in(steps) if request.target.verb == "get"}
         read -= {request.key for request in start.requests}
         needed = set(map(key_of, self._applied))
         for key in map(key_of, self.referable()):

@@ -20,7 +20,7 @@ from crdkit.explore.traces.histories import selects
 from crdkit.explore.traces.ignore import entry_for
 from crdkit.explore.traces.keys import describe
 from crdkit.explore.traces.trace import Exploration
-from crdkit.explore.verdicts.differences import FROM_LOG, Difference, Rule
+from crdkit.explore.verdicts.differences import Difference
 from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.verdict import Observation
@@ -31,7 +31,7 @@ _WHY: Final = (
     "crdkit compares each history with a fresh install. Only the author knows whether a difference is intended."
 )
 _FIX: Final = "Replay the history. Then change the operator, or accept the finding with --write-baseline."
-_UNCHECKED: Final = (Status.UNCONFIRMED, Status.INCONCLUSIVE, Status.NOT_TRIED)
+UNCHECKED: Final = (Status.UNCONFIRMED, Status.INCONCLUSIVE, Status.NOT_TRIED)
 
 LoadBaseline = Callable[[Sequence[Finding]], Baseline | None]
 """Returns the user's baseline, if there is one. A new baseline gets the given entries."""
@@ -140,7 +140,7 @@ class ExplorationReport:
         asked = [selector for selector in self.exploration.only if not selector.startswith("reference")]
         if asked and not planned:
             return f"there is no history to try for --only {asked[0]}"
-        unchecked = self.with_status(*_UNCHECKED)
+        unchecked = self.with_status(*UNCHECKED)
         if any(result.history.check == "upgrade" for result in unchecked):
             return "the upgrade was not checked"
         if self.results and all(result in unchecked for result in planned or self.results):
@@ -174,7 +174,7 @@ class ExplorationReport:
         report = Report(noun="history")
         for result in self.results:
             subject = Subject(file, 0, result.history.id)
-            if result.status in _UNCHECKED:
+            if result.status in UNCHECKED:
                 report.skip(subject, Unchecked(Reason.INCONCLUSIVE, reason_of(result)))
             else:
                 report.checked.append(subject)
@@ -245,15 +245,10 @@ def _entry_for(difference: Difference) -> str:
     """Return the value of ``--ignore`` that accepts one difference, or an empty string if there is none."""
     if difference.key:
         return entry_for(difference.key, difference.ignored_as)
-    if difference.rule not in FROM_LOG:
+    if not difference.log_pattern:
         return ""
-    if difference.rule is Rule.EXCEPTION:
-        place, separator, message = difference.detail.partition(": ")
-        text = place.partition(" in ")[0] + separator + message
-    else:  # The end of a line has no time, and a summary leaves it as it is.
-        text = "*" + difference.detail.rpartition(": ")[2]
     # Quotes would make the option hard to read, and JSON escapes them.
-    return "Log: " + text[:_MAX_PATTERN_LENGTH].replace("'", "?").replace('"', "*") + "*"
+    return "Log: " + difference.log_pattern[:_MAX_PATTERN_LENGTH].replace("'", "?").replace('"', "*") + "*"
 
 
 def command_line(exploration: Exploration, arguments: Sequence[str]) -> str:

@@ -15,13 +15,13 @@ from crdkit.checkers.report.formats import abbreviate, counted
 from crdkit.explore.report import groups, timeline
 from crdkit.explore.report.advice import advice_for
 from crdkit.explore.report.groups import Occurrence
-from crdkit.explore.report.report import ExplorationReport, FindingGroup
+from crdkit.explore.report.report import UNCHECKED, ExplorationReport, FindingGroup
 from crdkit.explore.report.titles import title_of
-from crdkit.explore.traces.fields import sorted_fields, without_times
+from crdkit.explore.traces.fields import TIME, sorted_fields, without_times
 from crdkit.explore.traces.histories import CHECKS
 from crdkit.explore.traces.keys import JOB, describe, key_of
 from crdkit.explore.traces.output import describe_line, logged_errors
-from crdkit.explore.traces.trace import Exploration, Phase
+from crdkit.explore.traces.trace import Exploration, Phase, requests_in
 from crdkit.explore.verdicts.differences import CONVENTIONS, Rule
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.reference import Reference
@@ -80,7 +80,7 @@ def varying_fields(reference: Reference) -> dict[str, list[str]]:
     fields: dict[str, list[str]] = {}
     for key, path in sorted_fields(reference.masks.values.keys() | reference.masks.subtrees):
         values = [state.value(key, path) or "" for state in reference.states]
-        if not any(without_times(value, now) == '"<time>"' for value in values):
+        if not any(without_times(value, now) == f'"{TIME}"' for value in values):
             fields.setdefault(describe(key), []).append(format_path(path))
     return fields
 
@@ -94,7 +94,7 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
     output = [line for step in trace.steps for line in step.output]
     errors = [describe_line(lines[-1]) for lines in logged_errors(output).values()][:_SHOWN]
     last_lines = [text for text, _ in groupby(map(describe_line, output))][-_SHOWN_OUTPUT:]
-    requests = [request for step in trace.steps for request in step.requests if request.is_for_unknown_kind]
+    requests = [request for request in requests_in(trace.steps) if request.is_for_unknown_kind]
     advice = [advice_for(text, exploration) for text in (*problems, *errors, *last_lines[-_SHOWN_FIELDS:])]
     sections = {
         "crdkit: there is nothing to explore, since the fresh install does not work": problems,
@@ -203,39 +203,48 @@ def _other_occurrences(first: Occurrence, others: Sequence[Occurrence]) -> list[
 
 def summary(report: ExplorationReport) -> str:
     """Return a line with the outcomes of each check, and a last line with the number of findings."""
-    lines = []
+    return _joined([*outcome_lines(report), _conclusion(report)])
+
+
+def outcome_lines(report: ExplorationReport) -> Iterator[str]:
+    """Yield a line about the baseline, if there is one, and a line with the number of each outcome in each check."""
     if report.accepted is not None:
-        lines.append(f"baseline: {counted(report.accepted, 'difference')} accepted, {len(report.gone)} no longer found")
-    mostly_unchecked = []
+        yield f"baseline: {counted(report.accepted, 'difference')} accepted, {len(report.gone)} no longer found"
     only = report.exploration.only
     for check in CHECKS:
-        counts = Counter(result.status for result in report.results if result.history.check == check)
-        if counts:
+        if counts := _statuses(report, check):
             outcomes = ", ".join(f"{counts[status]} {status}" for status in Status if counts[status])
-            lines.append(f"{check}: {outcomes}{_rejections(report, check)}")
+            yield f"{check}: {outcomes}{_rejections(report, check)}"
         elif check in _NOTHING_TO_TRY and (check in only or not only) and not report.reference.is_broken:
-            lines.append(f"{check}: none, since {_NOTHING_TO_TRY[check]}")
-        if (
-            check != "reference"
-            and 2 * (counts[Status.NOT_TRIED] + counts[Status.INCONCLUSIVE] + counts[Status.UNCONFIRMED])
-            > counts.total()
-        ):
-            mostly_unchecked.append(check)
-    verdict = count_findings(report)
+            yield f"{check}: none, since {_NOTHING_TO_TRY[check]}"
+
+
+def _statuses(report: ExplorationReport, check: str) -> Counter[Status]:
+    return Counter(result.status for result in report.results if result.history.check == check)
+
+
+def _is_mostly_unchecked(counts: Counter[Status]) -> bool:
+    return sum(counts[status] for status in UNCHECKED) > counts.total() / 2
+
+
+def _conclusion(report: ExplorationReport) -> str:
+    """Return the number of findings, with each reason why "0 errors" would promise more than was checked."""
+    conclusion = count_findings(report)
     if report.reference.is_broken:
-        verdict += ", but nothing was explored"
+        conclusion += ", but nothing was explored"
     elif not report.results:
-        verdict = "Only the reference runs were made, without a finding"
-    if mostly_unchecked:
-        verdict += f", but less than half of the {' and '.join(mostly_unchecked)} could be checked"
+        conclusion = "Only the reference runs were made, without a finding"
+    unchecked = [check for check in CHECKS if check != "reference" and _is_mostly_unchecked(_statuses(report, check))]
+    if unchecked:
+        conclusion += f", but less than half of the {' and '.join(unchecked)} could be checked"
         if report.with_status(Status.NOT_TRIED):
-            verdict += ": raise --time-limit"
+            conclusion += ": raise --time-limit"
     unconfirmed = [result for result in report.results if result.doubtful]
     if unconfirmed:
-        verdict += f". The differences of {counted(len(unconfirmed), 'history')} were not confirmed"
+        conclusion += f". The differences of {counted(len(unconfirmed), 'history')} were not confirmed"
     if any(observation.difference.error for result in unconfirmed for observation in result.doubtful):
-        verdict += ", and may include an error"
-    return _joined([*lines, verdict])
+        conclusion += ", and may include an error"
+    return conclusion
 
 
 def count_findings(report: ExplorationReport) -> str:

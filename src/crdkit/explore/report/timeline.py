@@ -11,7 +11,7 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.keys import describe, fits
 from crdkit.explore.traces.output import describe_line, logged_errors, signature_of_message, summarize
 from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import Phase, StepTrace, Trace
+from crdkit.explore.traces.trace import Phase, StepTrace, Trace, requests_in
 from crdkit.explore.verdicts.differences import FROM_LOG, Rule
 from crdkit.explore.verdicts.verdict import Observation
 
@@ -33,7 +33,7 @@ def notable(requests: Iterable[Request]) -> list[Request]:
 def last_writes(trace: Trace, step: StepTrace) -> list[Request]:
     """Return the last writes of a step, after the request that met the fault."""
     writes = notable(step.requests)[-_LAST_WRITES:]
-    faults = [request for own in trace.steps for request in own.requests if request.fault]
+    faults = [request for request in requests_in(trace.steps) if request.fault]
     if faults and faults[0] not in writes:
         return [faults[0], *writes]
     return writes
@@ -97,7 +97,7 @@ def _last_write(key: ObjectKey, steps: Sequence[StepTrace]) -> str:
 def _writes_to(key: ObjectKey, steps: Sequence[StepTrace]) -> list[Request]:
     """Return the writes that changed an object or were rejected. The name in ``key`` may be a pattern."""
     writes = []
-    for request in (request for step in steps for request in step.requests):
+    for request in requests_in(steps):
         if fits(request.key, key) and (request.changed or request.is_rejected):
             writes.append(request)
     return writes

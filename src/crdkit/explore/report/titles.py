@@ -111,7 +111,7 @@ def _input(observation: Observation) -> str:
 def _outcome(observations: Sequence[Observation]) -> str:
     differences = [observation.difference for observation in observations]
     first = differences[0]
-    if first.rule is Rule.EXTRA and first.subject.endswith("*"):
+    if first.rule is Rule.EXTRA and first.key and keys.is_pattern(first.key):
         return f"there are more of {first.subject} than in a fresh install"
     if first.rule is Rule.MISSING and isinstance(observations[0].trace.history, histories.Renaming):
         return f"{first.subject} has no counterpart"

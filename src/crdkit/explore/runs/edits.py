@@ -22,7 +22,7 @@ from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.fields import json_patch
 from crdkit.explore.traces.histories import Edit
 from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX
+from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX, is_pattern
 from crdkit.explore.traces.output import is_panic, is_webhook_failure
 from crdkit.explore.traces.trace import Line, Phase
 from crdkit.simulation.objects import annotations_of, labels_of
@@ -284,6 +284,6 @@ def _is_failure(line: Line, since: float, ignore: Ignore) -> bool:
 
 def _rule_to_keep_running(job: ObjectKey) -> JsonObject:
     """Return a simulation rule for the pods of a Job in any namespace. A random name of the Job ends in ``*``."""
-    if job.name.endswith("*"):
+    if is_pattern(job):
         return {"behavior": "running", "pod": job.name[:-1][:MAX_GENERATED_PREFIX] + "*"}
     return {"behavior": "running", "labels": {JOB_NAME_LABEL: job.name}}

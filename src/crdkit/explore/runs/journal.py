@@ -23,7 +23,7 @@ from crdkit.explore.traces.output import is_panic, last_lines, panic_origin
 from crdkit.explore.traces.requests import Request, Target
 from crdkit.explore.traces.secrets import decoded
 from crdkit.explore.traces.stack_traces import logged_exceptions
-from crdkit.explore.traces.trace import Line, Message, Snapshot
+from crdkit.explore.traces.trace import OUTDATED, Line, Message, Snapshot
 from crdkit.simulation.objects import digest, is_ready
 from crdkit.testing import Rejected, Server
 from crdkit.testing.monitor import Monitor
@@ -159,7 +159,7 @@ class Journal:
             if identifier in current:
                 placeholders[identifier] = f"<{noun} of a {current[identifier]}>"
             elif identifier in self._kinds_of_identifiers:
-                placeholders[identifier] = f"<old {noun} of a {self._kinds_of_identifiers[identifier]}>"
+                placeholders[identifier] = f"{OUTDATED}{noun} of a {self._kinds_of_identifiers[identifier]}>"
         return placeholders
 
     def _on_request(self, recorded: RecordedRequest, locks: set[ObjectKey]) -> None:

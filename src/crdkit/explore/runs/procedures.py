@@ -14,7 +14,7 @@ from crdkit.explore.runs.run import Run
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Deletion, ReferenceRun, TimeoutReference, Upgrade
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Phase, Trace
+from crdkit.explore.traces.trace import Phase, Trace, missing_rules_among
 from crdkit.testing import Rejected
 
 _REVISIONS_APART: Final = 10
@@ -33,7 +33,13 @@ class ReferenceAttempt(SoleAttempt):
         gaps = simulation.gaps()
         if not self.run.setup.previous:  # The rules for the previous release's programs would be listed as unused.
             gaps += simulation.setup_warnings()
-        return replace(super().trace(), gaps=gaps, crds=list(self.crds), cpu_seconds=self.cpu_seconds)
+        return replace(
+            super().trace(),
+            gaps=gaps,
+            missing_rules=missing_rules_among(gaps),
+            crds=list(self.crds),
+            cpu_seconds=self.cpu_seconds,
+        )
 
 
 def follow_scenario(attempt: ReferenceAttempt, history: ReferenceRun) -> None:

@@ -36,7 +36,7 @@ _DATE: Final = re.compile(
 )
 _UNIX_TIME: Final = re.compile(r"(?<![\d.])(\d{10})(?:\d{3}){0,3}(?:\.\d+)?(?!\d)")
 _DAY: Final = 86400
-_TIME: Final = "<time>"
+TIME: Final = "<time>"
 
 
 def without_bookkeeping(obj: JsonObject) -> JsonObject:
@@ -94,11 +94,11 @@ def without_times(value: str, now: float) -> str:
 
     def replace_date(match: re.Match[str]) -> str:
         is_recent = yesterday <= "".join(match.groups()) < "22"
-        return _TIME if is_recent else match[0]
+        return TIME if is_recent else match[0]
 
     def replace_unix_time(match: re.Match[str]) -> str:
         is_recent = abs(int(match[1]) - now) < _DAY
-        return _TIME if is_recent else match[0]
+        return TIME if is_recent else match[0]
 
     return _UNIX_TIME.sub(replace_unix_time, _DATE.sub(replace_date, value))
 

@@ -18,7 +18,7 @@ from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
-from crdkit.explore.traces.keys import describe, fits, is_custom, key_of, place_of
+from crdkit.explore.traces.keys import describe, fits, is_custom, key_of, kind_name, place_of
 from crdkit.explore.traces.requests import Target
 
 CHECKS: Final = ("reference", "upgrade", "edits", "drift", "neighbors", "names", "faults")
@@ -417,7 +417,7 @@ def selects(selector: str, history_id: str) -> bool:
 
 
 def _name_in_id(key: ObjectKey) -> str:
-    return f"{describe(key).split()[0]}:{place_of(key)}"
+    return f"{kind_name(key)}:{place_of(key)}"
 
 
 ExternalChange = (

@@ -37,6 +37,11 @@ def key_of(obj: JsonObject) -> ObjectKey:
     return ObjectKey(group_kind(obj), metadata.get("namespace", ""), metadata["name"])
 
 
+def is_pattern(key: ObjectKey) -> bool:
+    """Return whether a key stands for objects with random names, as ``web-*`` does for ``web-x7k2p``."""
+    return key.name.endswith("*")
+
+
 def fits(key: ObjectKey, pattern: ObjectKey) -> bool:
     """Return whether a key equals another, whose name may be a pattern such as ``web-*``."""
     return key._replace(name=pattern.name) == pattern and fnmatchcase(key.name, pattern.name)
@@ -54,11 +59,14 @@ def place_of(key: ObjectKey) -> str:
     return key.name
 
 
+def kind_name(key: ObjectKey) -> str:
+    """Return the kind as reports show it: ``Service``, or with its group for a custom resource."""
+    return str(key.group_kind) if is_custom(key) else key.group_kind.kind
+
+
 def describe(key: ObjectKey) -> str:
     """Return a key as reports show it: ``Service default/web``, or ``Website.example.com default/blog``."""
-    if is_custom(key):
-        return f"{key.group_kind} {place_of(key)}".rstrip()
-    return f"{key.group_kind.kind} {place_of(key)}".rstrip()
+    return f"{kind_name(key)} {place_of(key)}".rstrip()
 
 
 def has_rollouts(obj: JsonObject) -> bool:

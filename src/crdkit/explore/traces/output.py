@@ -59,6 +59,15 @@ def summarize(text: str) -> str:
     return text[:_MAX_SUMMARY_LENGTH]
 
 
+def root_cause(summary: str) -> str:
+    """Return the end of a summarized line, such as ``timeout`` for ``ERROR: cannot sync: timeout``.
+
+    Go programs put their own words before an error that they pass on, so the end identifies the error. It also has no
+    timestamp, and is the same in the summary and in the line.
+    """
+    return summary.rpartition(": ")[2]
+
+
 def signature_of(text: str) -> str:
     """Return what the lines that one statement logs have in common: their words, without numbers and IDs."""
     return " ".join(_WORD.findall(_VARYING.sub("", _UUID.sub("", summarize(text)))))

@@ -8,9 +8,9 @@ from typing import Final
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.output import is_panic, is_webhook_failure, signature_of, summarize
+from crdkit.explore.traces.output import is_panic, is_webhook_failure, root_cause, signature_of, summarize
 from crdkit.explore.traces.requests import Request, Target, rejections
-from crdkit.explore.traces.trace import Failure, StepTrace
+from crdkit.explore.traces.trace import Failure, Line, StepTrace
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.state import State
 from crdkit.simulation.objects import is_deleted
@@ -164,18 +164,25 @@ def stack_traces(steps: Iterable[StepTrace], ignore: Ignore) -> list[Difference]
     """Return each distinct Go panic and exception in the output of some steps that is not ignored."""
     found: dict[str, Difference] = {}
     for line in (line for step in steps for line in step.output):
-        if not (line.exception or is_panic(line.text)) or ignore.matches_line(line):
-            continue
-        place = f" in {line.origin}" if line.origin else ""
-        if line.exception:
-            name, separator, message = line.exception.partition(": ")
-            signature = signature_of(f"{name}{place}")
-            difference = Difference(Rule.EXCEPTION, None, f"{name}{place}{separator}{message}", signature=signature)
-        else:
-            detail = f"a panic{place}: {summarize(line.text)}"
-            difference = Difference(Rule.PANIC, None, detail, signature=line.origin or signature_of(detail))
-        found.setdefault(difference.signature, difference)
+        if (line.exception or is_panic(line.text)) and not ignore.matches_line(line):
+            difference = _stack_trace_difference(line)
+            found.setdefault(difference.signature, difference)
     return list(found.values())
+
+
+def _stack_trace_difference(line: Line) -> Difference:
+    """Return the difference for an exception or a panic. The message may vary, so the signature prefers the origin."""
+    place = f" in {line.origin}" if line.origin else ""
+    if line.exception:
+        name, separator, message = line.exception.partition(": ")
+        detail = f"{name}{place}{separator}{message}"
+        return Difference(
+            Rule.EXCEPTION, None, detail, signature=signature_of(name + place), log_pattern=line.exception
+        )
+    summary = summarize(line.text)
+    detail = f"a panic{place}: {summary}"
+    signature = line.origin or signature_of(detail)
+    return Difference(Rule.PANIC, None, detail, signature=signature, log_pattern=f"*{root_cause(summary)}")
 
 
 def _stable(key: ObjectKey, state: State) -> ObjectKey:

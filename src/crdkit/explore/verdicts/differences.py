@@ -14,6 +14,7 @@ from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.checkers.report.findings import field_text
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import Fields, changed_paths, sorted_fields, without_items, without_times
+from crdkit.explore.traces.trace import OUTDATED
 from crdkit.explore.verdicts.state import State, words
 from crdkit.simulation.objects import uid_of
 
@@ -119,6 +120,8 @@ class Difference(NamedTuple):
     """The part of the detail that is the same in each run, such as the type and the function of an exception."""
     error: Error | None = None
     """The error that the difference shows. Without one, the difference is a warning."""
+    log_pattern: str = ""
+    """For a difference that was found in the log, the beginning of a shell-style pattern that matches its line."""
 
     @property
     def place(self) -> tuple[Rule, ObjectKey | None, FieldPath, str]:
@@ -161,7 +164,7 @@ class Difference(NamedTuple):
     @property
     def is_outdated(self) -> bool:
         """Whether the field has an old generation, or the UID or address of an object that is gone."""
-        return "<old " in (self.actual or "") and "<old " not in (self.expected or "")
+        return OUTDATED in (self.actual or "") and OUTDATED not in (self.expected or "")
 
     @property
     def rank(self) -> tuple[bool, bool, int, bool]:
@@ -278,7 +281,7 @@ def recreated(actual: State, other: State, previous: State) -> Iterator[Differen
             continue
         old = set(map(uid_of, previous.objects.get(key, ())))
         new = set(map(uid_of, actual.objects[key]))
-        if not key.name.endswith("*") or (old - new and new - old):
+        if not keys.is_pattern(key) or (old - new and new - old):
             yield Difference(Rule.RECREATED, key, "was deleted and created again")
 
 

@@ -19,7 +19,7 @@ from crdkit.checkers.manifests.identity import ObjectKey, defined_kind
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import ORDERED_LISTS, without_times
 from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.trace import Phase
+from crdkit.explore.traces.trace import Phase, requests_in
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.state import State, line_count, words
@@ -243,7 +243,7 @@ def _is_installed_manifest(difference: Difference, context: Context) -> bool:
         return False
     if difference.key._replace(namespace="") not in context.installed:
         return False
-    requests = [request for step in comparison.trace.steps for request in step.requests]
+    requests = requests_in(comparison.trace.steps)
     is_written = any(request.key == difference.key and (request.changed or request.is_rejected) for request in requests)
     return difference.rule is Rule.RESTARTED or not is_written
 

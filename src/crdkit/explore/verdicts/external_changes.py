@@ -16,7 +16,7 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import histories, keys
 from crdkit.explore.traces.fields import READY_STATUS, has_index, without_items
 from crdkit.explore.traces.requests import REPEATS, Request
-from crdkit.explore.traces.trace import StepTrace
+from crdkit.explore.traces.trace import StepTrace, requests_in
 from crdkit.explore.verdicts import activity
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule, contrast
@@ -202,7 +202,7 @@ def _mentions_any(value: Json, names: Iterable[str]) -> bool:
 
 
 def _writes(steps: Iterable[StepTrace]) -> list[Request]:
-    return [request for step in steps for request in step.requests if request.changed]
+    return [request for request in requests_in(steps) if request.changed]
 
 
 def _has_change(obj: JsonObject, history: histories.ManualChange | histories.ExistingObject) -> bool:

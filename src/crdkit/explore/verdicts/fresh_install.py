@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.output import describe_line, is_panic, logged_errors, signature_of
+from crdkit.explore.traces.output import describe_line, is_panic, logged_errors, root_cause, signature_of
 from crdkit.explore.traces.requests import REPEATS, STREAMS
 from crdkit.explore.traces.trace import StepTrace
 from crdkit.explore.verdicts import activity, invariants, soundness
@@ -63,4 +63,5 @@ def _repeated_errors(step: StepTrace, ignore: Ignore) -> Iterator[Difference]:
         is_late = last.seconds > step.last_change + _REST_SECONDS
         if is_repeated and is_late and not last.exception and not ignore.matches_line(last):
             text = describe_line(last)
-            yield Difference(Rule.REPEATED_ERROR, None, text, signature=signature_of(text.rpartition(": ")[2]))
+            cause = root_cause(text)
+            yield Difference(Rule.REPEATED_ERROR, None, text, signature=signature_of(cause), log_pattern=f"*{cause}")

@@ -9,7 +9,7 @@ from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import TimeoutReference
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Phase, StepTrace, Trace
+from crdkit.explore.traces.trace import Phase, StepTrace, Trace, requests_in
 from crdkit.explore.verdicts import fresh_install, soundness
 from crdkit.explore.verdicts.differences import Difference, Rule, object_differences
 from crdkit.explore.verdicts.state import Masks, State, TraceStates
@@ -137,7 +137,7 @@ class Reference:
 
 def _has_children(trace: Trace) -> bool:
     """Return whether the steps have made the operator create an object, or change one that is no custom resource."""
-    requests = [request for step in trace.steps[1:] for request in step.requests if request.changed]
+    requests = [request for request in requests_in(trace.steps[1:]) if request.changed]
     return any(request.is_create or not keys.is_custom(request.key) for request in requests)
 
 

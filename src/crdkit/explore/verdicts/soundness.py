@@ -17,7 +17,6 @@ from crdkit.simulation.objects import condition_of, is_deleted
 
 REPEAT_SECONDS: Final = 15.0
 """How long to wait for the operator to repeat a failure. It may only have been checking what it can do."""
-_NO_RULE: Final = ("no exec handler is registered", "no local port is registered")
 
 
 class Problem(NamedTuple):
@@ -66,9 +65,8 @@ def _lacking_rules(trace: Trace, step: StepTrace) -> Iterator[Problem]:
     """Yield the commands and the ports of simulated pods that the operator has used, although no rule covers them."""
     if any(request.target.subresource in ("exec", "portforward") for request in step.requests):
         remedy = "Add a rule with the command's output to rules in a scenario, or to --simulation-rules."
-        for gap in trace.gaps:
-            if any(message in gap for message in _NO_RULE):
-                yield Problem(f"{gap}. {remedy}", is_final=True)
+        for gap in trace.missing_rules:
+            yield Problem(f"{gap}. {remedy}", is_final=True)
 
 
 def _failing_pods(step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:

@@ -19,11 +19,11 @@ from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import IDENTIFIER, Fields, flatten, without_bookkeeping
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Snapshot, StepTrace, Trace
+from crdkit.explore.traces.trace import OUTDATED, Snapshot, StepTrace, Trace, requests_in
 from crdkit.simulation.objects import annotations_of, controller_of, uid_of
 
 CURRENT_GENERATION: Final = "<current generation>"
-OLD_GENERATION: Final = "<old generation>"
+OLD_GENERATION: Final = f"{OUTDATED}generation>"
 _WITH_CONTROLLER: Final = (GroupKind("", "Node"), keys.CRD, GroupKind("policy", "PodDisruptionBudget"))
 _TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
 _SEPARATOR: Final = re.compile(r'\\[nt"]|[\s,;&@"]')
@@ -155,8 +155,8 @@ class State:
 
     def created_by(self, steps: Iterable[StepTrace]) -> set[ObjectKey]:
         """Return the keys of the objects that the operator has created in some steps."""
-        created = {request.key for step in steps for request in step.requests if request.is_create}
-        patterns = {key for key in self.keys if key.name.endswith("*")}
+        created = {request.key for request in requests_in(steps) if request.is_create}
+        patterns = {key for key in self.keys if keys.is_pattern(key)}
         return (self.keys & created) | {key for key in patterns if any(keys.fits(other, key) for other in created)}
 
     def owners(self, obj: JsonObject) -> list[JsonObject]:
