@@ -254,7 +254,7 @@ class Explorer:
         if isinstance(history, ReferenceRun):
             self._progress.advance()
             return
-        attempts = sum(other.history.id == history.id for other in self._evaluator.exploration.traces)
+        attempts = len(self._evaluator.attempts(history.id))
         if isinstance(history, TimeoutReference) and attempts == 1 and trace.steps and trace.steps[-1].failure:
             self._urgent.appendleft(Job([history]))  # A crash on a timer must not be put down to other histories.
         if isinstance(history, PlannedHistory) and attempts == 1:

@@ -27,11 +27,7 @@ def plan(reference: Reference) -> list[InjectedFault]:
     keep the operator from all others.
     """
     traces = reference.traces
-    counts = Counter(write for trace in traces for write in _writes(trace, reference.masks))
-    # An update that only some runs made depends on timing, so that a fault would rarely meet it.
-    writes = [write for write, count in counts.items() if count == len(traces) or write.target.verb not in _UPDATES]
-    distinct = {write for trace in traces for write in _without_middles(list(_writes(trace, reference.masks)))}
-    writes = [write for write in writes if write in distinct]
+    writes = _writes_to_disturb(reference)
     requests = [request for trace in traces for step in trace.steps for request in step.requests]
     creates = {request.target for request in requests if request.is_create}  # An apply is a patch.
     first = next((write for write in writes if write.step), None)
@@ -54,6 +50,18 @@ def plan(reference: Reference) -> list[InjectedFault]:
     by_type = [[fault for fault in planned if fault.type == name] for name in FAULT_TYPES]
     errors = [replace(write, type="error") for write in sorted(writes, key=lambda write: write != first)]
     return errors + [fault for row in zip_longest(*by_type) for fault in row if fault]
+
+
+def _writes_to_disturb(reference: Reference) -> list[InjectedFault]:
+    """Return a fault without a type for each write of the references that is worth a history.
+
+    An update that only some runs have made depends on timing, so a fault would rarely meet it.
+    """
+    runs = [list(_writes(trace, reference.masks)) for trace in reference.traces]
+    counts = Counter(write for run in runs for write in run)
+    reliable = [write for write, count in counts.items() if count == len(runs) or write.target.verb not in _UPDATES]
+    distinct = {write for run in runs for write in _without_middles(run)}
+    return [write for write in reliable if write in distinct]
 
 
 def _writes(trace: Trace, masks: Masks) -> Iterator[InjectedFault]:

@@ -96,10 +96,9 @@ class Samples:
         if not all(self.stored_key(obj).namespace for obj in self.custom):
             return ""
         kinds = set(map(group_kind, self.custom))
-        for step in self._reference.traces[0].steps[: self.last_step + 1]:
-            for request in step.requests:
-                if request.target.verb == "watch" and request.target.namespace and request.key.group_kind in kinds:
-                    return ""
+        for request in requests_in(self._reference.traces[0].steps[: self.last_step + 1]):
+            if request.target.verb == "watch" and request.target.namespace and request.key.group_kind in kinds:
+                return ""
         return namespaces.pop()
 
 

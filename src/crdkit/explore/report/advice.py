@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from itertools import pairwise
 from typing import Final
 
@@ -39,27 +38,24 @@ _NETWORK_ERRORS: Final = (
 
 def advice_for(error: str, exploration: Exploration) -> str:
     """Return the likely cause of an error and its remedy, or "" if none is known that the user has not yet tried."""
-    return next(_advice(error, exploration), "")
-
-
-def _advice(error: str, exploration: Exploration) -> Iterator[str]:
     options = list(pairwise(exploration.options))
     if "address already in use" in error.lower() and ("--jobs", "1") not in options:
-        yield "Several copies run at once: turn off its metrics and health ports, or pass --jobs 1."
+        return "Several copies run at once: turn off its metrics and health ports, or pass --jobs 1."
     if any(text in error for text in _POD_FILES):
         if exploration.command and not exploration.settings.get("inCluster"):
-            yield "It expects to run in a pod: use --exec, or set inCluster: true in a scenario."
+            return "It expects to run in a pod: use --exec, or set inCluster: true in a scenario."
     elif "failed calling webhook" in error:
         if exploration.command:
-            yield "Webhooks need --exec. Use that, or leave their configuration out."
+            return "Webhooks need --exec. Use that, or leave their configuration out."
     elif any(text in error for text in _NETWORK_ERRORS):
         hosts = [value.partition(":")[0] for option, value in options if option == "--exec-allow"]
         if not any(host in error for host in hosts):
-            yield (
+            return (
                 "It cannot reach a host. Allow a server outside the cluster with --exec-allow HOST:PORT. Simulated "
                 "pods run no application, so keep them unready with the rule {behavior: unready, container: NAME}."
             )
     if " is forbidden: User " in error:
-        yield "The operator's role lacks that permission."
+        return "The operator's role lacks that permission."
     if any(text in error for text in _ABSENT_VALUES):
-        yield "The code probably reads a field, a label, an annotation or a variable that is not set."
+        return "The code probably reads a field, a label, an annotation or a variable that is not set."
+    return ""

@@ -88,7 +88,7 @@ def decisive_write(observation: Observation, reference: Trace) -> str:
 def _last_write(key: ObjectKey, steps: Sequence[StepTrace]) -> str:
     if writes := _writes_to(key, steps):
         return f"Last write to {describe(key)}: {str(writes[-1]).strip()}"
-    for request in (request for step in reversed(steps) for request in reversed(step.requests)):
+    for request in reversed(requests_in(steps)):
         if request.is_write and request.key == key:
             return f'The operator sent "{request.target}", which changed nothing (status {request.code}).'
     return f"The operator did not write {describe(key)} in that time."
@@ -96,11 +96,8 @@ def _last_write(key: ObjectKey, steps: Sequence[StepTrace]) -> str:
 
 def _writes_to(key: ObjectKey, steps: Sequence[StepTrace]) -> list[Request]:
     """Return the writes that changed an object or were rejected. The name in ``key`` may be a pattern."""
-    writes = []
-    for request in requests_in(steps):
-        if fits(request.key, key) and (request.changed or request.is_rejected):
-            writes.append(request)
-    return writes
+    requests = [request for request in requests_in(steps) if fits(request.key, key)]
+    return [request for request in requests if request.changed or request.is_rejected]
 
 
 def _surplus(requests: Sequence[Request], others: Sequence[Request]) -> list[Request]:

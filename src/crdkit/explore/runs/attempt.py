@@ -160,13 +160,17 @@ class SoleAttempt(Attempt):
         with self.recording_failure():
             wait_for_any([self], [self.run], self._supervisor, max(quiet, self.run.setup.timing.quiet))
 
+    def wait_or_fail(self, quiet: float = 0) -> None:
+        """Call `wait`, and end the attempt if the step has timed out, since later steps would build on a bad state."""
+        self.wait(quiet)
+        if self.recorder.steps[-1].timed_out:
+            raise StepFailed
+
     def follow(self, last: int) -> None:
         """Perform the steps of the scenario up to ``last``. The attempt fails if one of them times out."""
         for index in range(last + 1):
             self.perform(index)
-            self.wait()
-            if self.recorder.steps[-1].timed_out:
-                raise StepFailed
+            self.wait_or_fail()
 
 
 def failure_of(error: Exception) -> Failure:

@@ -25,7 +25,7 @@ from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX, is_pattern
 from crdkit.explore.traces.output import is_panic, is_webhook_failure
 from crdkit.explore.traces.trace import Line, Phase
-from crdkit.simulation.objects import annotations_of, labels_of
+from crdkit.simulation.objects import annotations_of, labels_of, with_metadata
 from crdkit.testing import Rejected
 
 _LOG_DELAY_SECONDS: Final = 0.25
@@ -68,7 +68,9 @@ class _EditAttempt(Attempt):
             objects = self._prerequisites(run) + objects
         if recorder is self.fresh:
             objects = [self.edit.edited if self._is_sample(obj) else obj for obj in objects]
-        self._apply(run, objects)
+        if self.namespace:
+            objects = [with_metadata(obj, namespace=self.namespace) for obj in objects]
+        run.server.apply(objects)
 
     def advance(self) -> bool:
         """Begin the next step of the run with the edit. Return False if there is none. Raises as `create` does."""
@@ -125,11 +127,6 @@ class _EditAttempt(Attempt):
         home = run.server.get("Namespace", self._home)
         metadata = {"name": self.namespace, "labels": labels_of(home), "annotations": annotations_of(home)}
         return [{"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}, *objects]
-
-    def _apply(self, run: Run, objects: Sequence[JsonObject]) -> None:
-        if self.namespace:
-            objects = [obj | {"metadata": obj["metadata"] | {"namespace": self.namespace}} for obj in objects]
-        run.server.apply(objects)
 
 
 class EditBatch:
@@ -252,11 +249,12 @@ class EditBatch:
             }
             ignore = Ignore(run.setup.ignore)
             failures = [line for line in run.journal.output if _is_failure(line, since, ignore)]
-            failures = [line for line in failures if line not in self._webhook_output]
-            failures = [line for line in failures if line.origin not in usual_origins]
-            unexplained = [line for line in failures if not any(map(line.mentions, self._namespaces))]
-            if written - self._namespaces or unexplained:
+            if written - self._namespaces or not all(self._is_explained(line, usual_origins) for line in failures):
                 raise Inseparable((len(self._open) + 1) // 2)
+
+    def _is_explained(self, line: Line, usual_origins: Collection[str]) -> bool:
+        """Return whether a logged failure belongs to a rejected edit, to every run, or to a copy that it names."""
+        return line in self._webhook_output or line.origin in usual_origins or any(map(line.mentions, self._namespaces))
 
     def _fail(self, attempt: _EditAttempt, recorder: Recorder, error: Exception) -> None:
         failure = failure_of(error)

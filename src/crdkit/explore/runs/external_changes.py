@@ -81,6 +81,14 @@ def _patch(run: Run, stored: JsonObject, patch: JsonObject | list[JsonObject]) -
     run.server.patch(str(key.group_kind), key.name, patch, namespace=key.namespace or "default")
 
 
+def _patch_unless_gone(run: Run, stored: JsonObject, patch: JsonObject | list[JsonObject]) -> None:
+    try:
+        _patch(run, stored, patch)
+    except Rejected as error:
+        if error.code != 404:
+            raise
+
+
 def _change_by_hand(attempt: SoleAttempt, history: histories.ManualChange) -> None:
     attempt.follow(history.step)
     with _step(attempt, "the change", Phase.EXTERNAL_CHANGE, history.step) as run:
@@ -92,11 +100,8 @@ def _add(attempt: SoleAttempt, history: histories.Addition) -> None:
     attempt.follow(history.step)
     with _step(attempt, "the addition", Phase.EXTERNAL_CHANGE, history.step) as run:
         for stored in [obj for obj in run.journal.objects.values() if key_of(obj) in history.keys]:
-            try:
-                _patch(run, stored, _patch_that_adds(history, stored))
-            except Rejected as error:
-                if error.code != 404:  # The rollout of one workload can take others with it.
-                    raise
+            # The rollout of one workload can delete other objects that are to be patched.
+            _patch_unless_gone(run, stored, _patch_that_adds(history, stored))
         # An operator that does not watch its objects would otherwise never look at them.
         for sample in [obj for obj in run.journal.objects.values() if key_of(obj) in history.samples]:
             _patch(run, sample, {"metadata": {"annotations": {"reconcile": "now"}}})
@@ -150,11 +155,7 @@ def _set_finalizer(run: Run, key: ObjectKey, *, is_present: bool) -> None:
         finalizers = [name for name in stored["metadata"].get("finalizers", ()) if name != _FINALIZER]
         if is_present:
             finalizers.append(_FINALIZER)
-        try:
-            _patch(run, stored, {"metadata": {"finalizers": finalizers}})
-        except Rejected as error:
-            if error.code != 404:
-                raise
+        _patch_unless_gone(run, stored, {"metadata": {"finalizers": finalizers}})
 
 
 def _withhold(attempt: SoleAttempt, history: histories.LateDependency) -> None:

@@ -6,7 +6,7 @@ from typing import Final
 
 from crdkit.apiserver.test_hooks.faults import Fault
 from crdkit.apiserver.test_hooks.matching import RequestMatcher
-from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
+from crdkit.explore.runs.attempt import SoleAttempt
 from crdkit.explore.runs.run import Run
 from crdkit.explore.traces.histories import InjectedFault
 from crdkit.explore.traces.trace import Phase
@@ -71,12 +71,10 @@ def _rewind(attempt: SoleAttempt, history: InjectedFault) -> None:
     attempt.follow(history.number - 1)
     attempt.perform(history.number)
     revision = run.cluster.monitor.revision
-    for index in range(history.number, history.step + 1):
-        if index > history.number:
-            attempt.perform(index)
-        attempt.wait()
-        if attempt.recorder.steps[-1].timed_out:
-            raise StepFailed
+    attempt.wait_or_fail()
+    for index in range(history.number + 1, history.step + 1):
+        attempt.perform(index)
+        attempt.wait_or_fail()
     conditions = run.setup.scenario.steps[history.step].conditions
     attempt.recorder.begin("the restart", Phase.FAULT, history.step, conditions)
     faults = _stale_view(history, revision, _REWIND_LAG_SECONDS)

@@ -9,10 +9,10 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
-from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
+from crdkit.explore.runs.attempt import SoleAttempt
 from crdkit.explore.runs.run import Run
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Deletion, ReferenceRun, TimeoutReference, Upgrade
+from crdkit.explore.traces.histories import Deletion, ReferenceRun, Upgrade
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import Phase, Trace, missing_rules_among
 from crdkit.testing import Rejected
@@ -62,13 +62,6 @@ def follow_scenario(attempt: ReferenceAttempt, history: ReferenceRun) -> None:
         attempt.crds = tuple(crd for crd in run.server.list(str(keys.CRD)) if defined_kind(crd) in kinds)
 
 
-def linger(attempt: SoleAttempt, history: TimeoutReference) -> None:
-    """Perform the steps up to one, which ends only with the recovery timeout."""
-    attempt.follow(history.step - 1)
-    attempt.perform(history.step)
-    attempt.wait()
-
-
 def delete_child(attempt: SoleAttempt, history: Deletion) -> None:
     """Follow the scenario, and delete one of the operator's objects."""
     attempt.follow(history.step)
@@ -103,9 +96,7 @@ def upgrade(attempt: UpgradeAttempt, history: Upgrade) -> None:
     quiet = attempt.run.setup.timing.reference_quiet
     for index in range(history.step + 1):
         attempt.perform(index, Phase.PREVIOUS_RELEASE)
-        attempt.wait(quiet)
-        if attempt.recorder.steps[-1].timed_out:
-            raise StepFailed
+        attempt.wait_or_fail(quiet)
     attempt.recorder.begin("the upgrade", Phase.UPGRADE, history.step)
     with attempt.recording_failure():
         _switch(attempt.run)

@@ -77,7 +77,7 @@ class Recorder:
             ],
             changes=list(Counter(self._moved_key(change.key) for change in changes).items()),
             exits=[status for seconds, status in self.run.operator.exits if seconds > step.began],
-            unmet=self.run.unmet(self._conditions),
+            unmet=[str(condition) for condition in self._conditions if not condition.is_met(self.run.server)],
             is_idle=self.run.is_idle,
             is_settled=self.run.is_settled,
         )

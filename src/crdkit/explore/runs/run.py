@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from tempfile import TemporaryFile
 from typing import Final
 
@@ -12,7 +12,7 @@ from crdkit.explore.runs.cluster import Cluster
 from crdkit.explore.runs.journal import Activity
 from crdkit.explore.runs.operator import Operator
 from crdkit.explore.runs.setup import Setup
-from crdkit.explore.scenario import Condition, ExploreError, Release
+from crdkit.explore.scenario import ExploreError, Release
 from crdkit.simulation.supervision.command import Command
 
 _STEP_SECONDS: Final = 60.0
@@ -68,10 +68,6 @@ class Run:
         if objects := release.dependents(self.setup.kube):
             self.settle(self.setup.timing.quiet)
             self.server.apply(objects)
-
-    def unmet(self, conditions: Iterable[Condition]) -> list[str]:
-        """Describe those of some conditions that do not hold."""
-        return [str(condition) for condition in conditions if not condition.is_met(self.server)]
 
     def poll(self, pause: float = 0) -> Activity:
         """Sleep, take in what has happened, and restart the operator if need be."""

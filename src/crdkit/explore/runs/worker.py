@@ -131,7 +131,7 @@ class Worker:
                         attempt = procedures.ReferenceAttempt(history, run, self)
                         procedures.follow_scenario(attempt, history)
                     case TimeoutReference():
-                        procedures.linger(attempt, history)
+                        attempt.follow(history.step)  # `Waiting` lets the last step end only with the timeout.
                     case Deletion():
                         procedures.delete_child(attempt, history)
                     case InjectedFault():

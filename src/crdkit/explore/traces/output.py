@@ -15,8 +15,7 @@ _ERROR_LEVEL: Final = re.compile(
     r"\b(?:ERROR|SEVERE|CRITICAL|FATAL)\b|^(?:error|fail|crit):|\[error *+\]|^Exception in thread"
     r'|^E\d{4} |(?:level|severity)"?[=:] ?"?(?:error|50\b)'
 )
-_CONFLICT: Final = "the object has been modified"
-_DUPLICATE: Final = "already exists"
+_CONFLICTS: Final = ("the object has been modified", "already exists")
 """How the API server reports the conflicts that every operator retries."""
 _PANICS: Final = ("Observed a panic", "panic: ", "panic serving")
 """How Go's runtime, net/http and controller-runtime report a panic."""
@@ -86,7 +85,7 @@ def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:
     errors: dict[str, list[Line]] = {}
     for line in lines:
         text = line.text + line.exception
-        if (line.exception or _ERROR_LEVEL.search(text)) and not (_CONFLICT in text or _DUPLICATE in text):
+        if (line.exception or _ERROR_LEVEL.search(text)) and not any(conflict in text for conflict in _CONFLICTS):
             errors.setdefault(signature_of(line.text) + signature_of(line.exception), []).append(line)
     return errors
 

@@ -33,12 +33,12 @@ def failure_difference(failure: Failure) -> Difference:
     return Difference(Rule.STEP_FAILED, None, failure.message)
 
 
-def crashes_after_fault(step: StepTrace, *, has_fault: bool) -> list[Difference]:
+def crashes_after_fault(step: StepTrace, *, may_exit_to_retry: bool) -> list[Difference]:
     """Return the first exit after which the operator was restarted, as a crash.
 
-    In the step that ``has_fault``, an orderly exit does not count. The kubelet's restart is a way to try again.
+    In the step that ``may_exit_to_retry``, an orderly exit does not count. The kubelet's restart is a way to try again.
     """
-    statuses = [status for status in step.exits if not (has_fault and status in _EXIT_TO_RETRY)]
+    statuses = [status for status in step.exits if not (may_exit_to_retry and status in _EXIT_TO_RETRY)]
     return [Difference(Rule.CRASH, None, f"the operator exited with status {status}") for status in statuses[:1]]
 
 

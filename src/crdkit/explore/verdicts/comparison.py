@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import Final
 
@@ -72,7 +72,7 @@ class Comparison:
             return self._missing_before_edit()
         if step.phase is Phase.PREPARATION:
             return [*activity.endless_writes(step, self.actual, is_obstructed=True), *self._stack_traces()]
-        found = self.state_differences()
+        found = list(self.state_differences())
         found += self._failed_requests(found)
         found += activity.terminating_objects(self.actual)
         if step.phase is not Phase.SCENARIO:
@@ -81,8 +81,8 @@ class Comparison:
         if step.phase is Phase.EDIT:
             found += self._errors_of_fresh_create()
         found += self._stack_traces()
-        has_fault = not any(earlier.phase is Phase.FAULT for earlier in self.trace.steps[: self.position])
-        found += activity.crashes_after_fault(step, has_fault=has_fault)
+        is_first_with_fault = not any(earlier.phase is Phase.FAULT for earlier in self.trace.steps[: self.position])
+        found += activity.crashes_after_fault(step, may_exit_to_retry=is_first_with_fault)
         found += activity.unmet_waits(step)
         found += [Difference(Rule.UNUSABLE, key, problem) for key, problem in step.unusable]
         if step.phase is Phase.UPGRADE:
@@ -106,10 +106,10 @@ class Comparison:
         """Return the violations of invariants at the end of the step."""
         found = invariants.violations(self.trace.steps[: self.position + 1], self.states.steps[: self.position + 1])
         # After a fault, the operator may make in a later step what it usually makes for itself at its start.
-        own = self.actual.keys if self.trace.history.keeps_children else self.reference.states[0].keys
-        return [violation for violation in found if violation.rule is not Rule.LEFTOVER or violation.key not in own]
+        allowed = self.actual.keys if self.trace.history.keeps_children else self.reference.states[0].keys
+        return [violation for violation in found if violation.rule is not Rule.LEFTOVER or violation.key not in allowed]
 
-    def state_differences(self) -> list[Difference]:
+    def state_differences(self) -> Iterable[Difference]:
         """Return the differences of the objects that matter for the history."""
         return self.object_differences()
 

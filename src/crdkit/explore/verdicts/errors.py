@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import ExistingObject, InjectedFault, Injection, Neighbor
-from crdkit.explore.traces.trace import Phase, StepTrace
+from crdkit.explore.traces.trace import Phase, StepTrace, requests_in
 from crdkit.explore.verdicts import activity, invariants
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import WITH_DATA, Difference, Error, Rule
@@ -51,11 +51,10 @@ def _is_due_to_input(difference: Difference, comparison: Comparison) -> bool:
 def _succeeds_later(difference: Difference, comparison: Comparison) -> bool:
     """Return whether a later step creates the object of a rejected write, or allows a write that was forbidden."""
     forbidden = {request.target for request in comparison.step.requests if request.code == 403}
-    for step in comparison.trace.steps[comparison.position + 1 :]:
-        for request in step.requests:
-            is_success = request.is_create or (request.changed and request.target in forbidden)
-            if is_success and difference.key and request.may_concern(difference.key):
-                return True
+    for request in requests_in(comparison.trace.steps[comparison.position + 1 :]):
+        is_success = request.is_create or (request.changed and request.target in forbidden)
+        if is_success and difference.key and request.may_concern(difference.key):
+            return True
     return False
 
 

@@ -112,7 +112,6 @@ class Evaluator:
         self.exploration = exploration
         self.policy = Policy(Ignore([*exploration.ignore, *ignore]), disabled, exploration.given, exploration.installed)
         self._reference: Reference | None = None
-        self._traces: dict[str, list[Trace]] = {}
         self._verdicts: dict[str, list[Verdict]] = {}
         self.lasting: set[object] = set()
         """The wait keys of the differences that have lasted for the whole recovery timeout in some run."""
@@ -122,8 +121,10 @@ class Evaluator:
         """The errors in crdkit itself that have left histories inconclusive."""
         self.revision = 0
         """A number that changes whenever earlier verdicts may have."""
-        for trace in exploration.traces:
-            self._traces.setdefault(trace.history.id, []).append(trace)
+
+    def attempts(self, history_id: str) -> list[Trace]:
+        """Return the finished traces of a history."""
+        return [trace for trace in self.exploration.traces if trace.history.id == history_id]
 
     @property
     def reference(self) -> Reference:
@@ -141,7 +142,6 @@ class Evaluator:
     def add(self, trace: Trace) -> None:
         """Add a finished trace."""
         self.exploration.traces.append(trace)
-        self._traces.setdefault(trace.history.id, []).append(trace)
         self._verdicts.pop(trace.history.id, None)
         if self._reference is not None:
             self._learn_from(trace)
@@ -171,7 +171,7 @@ class Evaluator:
         """Return the reference's masks, and for an edit also what varies between its fresh creates."""
         if not isinstance(trace.history, Edit):
             return self.reference.masks
-        others = [other for other in self._traces.get(trace.history.id, ()) if other is not trace]
+        others = [other for other in self.attempts(trace.history.id) if other is not trace]
         alike = [other for other in (trace, *others) if other.is_copy == trace.is_copy]
         runs = [other.fresh[-1:] for other in alike if other.fresh and not other.fresh[-1].failure]
         return learn_masks(self.reference.masks, runs) if len(runs) > 1 else self.reference.masks
@@ -182,7 +182,7 @@ class Evaluator:
     def verdicts(self, history_id: str) -> list[Verdict]:
         """Return the verdict on each finished attempt at a planned history."""
         if history_id not in self._verdicts:
-            self._verdicts[history_id] = list(map(self.evaluate, self._traces.get(history_id, ())))
+            self._verdicts[history_id] = list(map(self.evaluate, self.attempts(history_id)))
         return self._verdicts[history_id]
 
     def _reference_verdicts(self) -> list[Verdict]:

@@ -33,15 +33,13 @@ class ExternalChangeComparison(Comparison):
     """A step that prepares or makes an `ExternalChange`."""
 
     @override
-    def state_differences(self) -> list[Difference]:
-        return list(self._by_rule_of(self.trace.history))
-
-    def _by_rule_of(self, history: histories.History) -> Iterator[Difference]:
-        match history:
+    def state_differences(self) -> Iterator[Difference]:
+        match history := self.trace.history:
+            case histories.ManualChange() if _has_change(self.actual.first(history.key), history):
+                yield Difference(Rule.NOT_REPAIRED, history.key, f"keeps the change of {format_path(history.path)}")
+                yield from self.losses_in(self.object_differences())
             case histories.ManualChange():
-                unrepaired = self._unrepaired(history)
-                yield from unrepaired
-                yield from self.losses_in(self.object_differences()) if unrepaired else self.object_differences()
+                yield from self.object_differences()
             case histories.Addition():
                 yield from self._removed_additions(history)
                 yield from self.losses_in(self.object_differences())
@@ -70,11 +68,6 @@ class ExternalChangeComparison(Comparison):
         for found in self.object_differences():
             if found.path == READY_STATUS and found.expected == '"True"' and found.key and keys.is_custom(found.key):
                 yield found
-
-    def _unrepaired(self, history: histories.ManualChange) -> list[Difference]:
-        if not _has_change(self.actual.first(history.key), history):
-            return []
-        return [Difference(Rule.NOT_REPAIRED, history.key, f"keeps the change of {format_path(history.path)}")]
 
     def _removed_additions(self, history: histories.Addition) -> Iterator[Difference]:
         for key in sorted(history.keys & self.previous.keys & self.actual.keys):

@@ -102,9 +102,8 @@ class Reference:
 
     def transient_jobs(self, last_step: int) -> frozenset[ObjectKey]:
         """Return the Jobs among the `transient_keys` that the operator creates in the steps 1 to ``last_step``."""
-        created: set[ObjectKey] = set()
-        for step in self.traces[0].steps[1 : last_step + 1]:
-            created.update(request.key for request in step.requests if request.code == 201)
+        requests = requests_in(self.traces[0].steps[1 : last_step + 1])
+        created = {request.key for request in requests if request.code == 201}
         jobs = [key for key in self.transient_keys() if key.group_kind == keys.JOB]
         return frozenset(job for job in jobs if any(keys.fits(key, job) for key in created))
 
