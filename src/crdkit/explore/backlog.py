@@ -1,4 +1,8 @@
-"""`Backlog`, which decides the order of the histories that have not been tried."""
+"""`Backlog`, which decides the order of the histories that have not been tried.
+
+The time limit usually ends an exploration before all histories are tried. So the checks take turns, and histories that
+would probably repeat a known difference are put off.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +30,11 @@ class Backlog:
         return bool(self._histories)
 
     def take(self, known_topics: Collection[object]) -> Job:
-        """Remove and return the next job. Histories with one of the ``known_topics`` come last."""
+        """Remove and return the next job, from the check whose turn it is.
+
+        ``known_topics`` are the topics of the histories that have differed, such as a field that was edited. Further
+        histories with those topics come last.
+        """
         candidates = [history for history in self._histories if history.topic not in known_topics] or self._histories
         checks = {history.check for history in candidates}
         check = next(check for check in self._turns if check in checks)
@@ -40,9 +48,10 @@ class Backlog:
 
 
 def rerun_job(traces: Sequence[Trace], batch_size: int) -> Job:
-    """Return a job that repeats the first of some traces, and as many others as can share its run.
+    """Return a job that repeats the history of the first trace, and as many of the others as can share its run.
 
-    A rerun in another namespace would make every hash of the namespace look random, so a copy stays a copy.
+    An edit that was tried in a copy of the samples' namespace is repeated in that copy. In another namespace, every
+    hash of the namespace would differ between the attempts, and look random.
     """
     first = traces[0].history
     if not (traces[0].is_copy and isinstance(first, Edit)):
@@ -52,4 +61,5 @@ def rerun_job(traces: Sequence[Trace], batch_size: int) -> Job:
 
 
 def _can_share_run(history: History, edit: Edit) -> bool:
+    """Return whether a history is an edit that can run in a copy of the namespace, with the same Jobs kept running."""
     return isinstance(history, Edit) and history.can_be_copied and history.running_jobs == edit.running_jobs

@@ -1,4 +1,12 @@
-"""`Explorer`, which hands jobs to the workers, responds to their questions and has their differences confirmed."""
+"""`Explorer`, which hands jobs to the workers, responds to their questions and has their differences confirmed.
+
+It runs in the main process. A *job* is one history, or several edits that share a run. After each finished trace, the
+explorer evaluates the results again. An unconfirmed difference then gets what it lacks: a *rerun* of its history, or a
+`TimeoutReference`, which is a run without any fault or edit that waits for the whole recovery timeout.
+
+Jobs start in this order: references and split jobs, reruns that could confirm a new finding, untried histories, and
+reruns that could only add a history to a known finding.
+"""
 
 from __future__ import annotations
 
@@ -129,7 +137,11 @@ class Explorer:
                 self._handle(process, message)
 
     def _has_work(self) -> bool:
-        """Return whether anything is left to do. A `TimeoutReference` counts only while a result depends on it."""
+        """Return whether anything is left to do.
+
+        If only timeout references are under way, they are awaited only if they could confirm an observation, such as a
+        crash that one reference has had.
+        """
         if (self._backlog or any(map(_needs_rerun, self._results))) and time.monotonic() < self._deadline:
             return True
         histories = self._under_way()
@@ -157,6 +169,7 @@ class Explorer:
         return histories
 
     def _has_room(self) -> bool:
+        """Return whether another job may start. A worker that only waits for its operator does not count as working."""
         busy = self._pool.busy
         if not busy:
             return True
@@ -180,12 +193,13 @@ class Explorer:
         return load < _MAX_LOAD_PERCENT
 
     def _next_job(self) -> Job | None:
+        """Return the job to start next, or None. After the time limit, only urgent jobs start."""
         if self._urgent:
             return self._urgent.popleft()
         if time.monotonic() >= self._deadline:
             return None
         reruns = self._reruns()
-        # A rerun that could only add a history to a known finding delays neither a new finding nor an untried history.
+        # Only a rerun with a new symptom goes before the untried histories.
         chosen = _one_for_each_symptom(reruns, self._rerun_symptoms)
         if not chosen and self._backlog:
             return self._backlog.take(self._differing_topics())
@@ -201,7 +215,8 @@ class Explorer:
     def _reruns(self) -> list[Result]:
         """Return the results that another run could confirm.
 
-        Those of one job become due when the job ends, so that they can share a run again. A crash is due at once.
+        The edits of one job become due only when the job ends, so that they can share a run again. A crash is due at
+        once.
         """
         under_way = {history.id for history in self._under_way()}
         in_jobs = {history.id for process in self._pool.busy if process.job for history in process.job.histories}
@@ -228,6 +243,7 @@ class Explorer:
                 self._on_job_ended(process, message)
 
     def _on_job_ended(self, process: WorkerProcess, ended: JobEnded) -> None:
+        """Deal with the histories for which a job has delivered no trace: split them up, or record the job's error."""
         job = process.job
         assert job is not None
         process.job = None
@@ -248,6 +264,7 @@ class Explorer:
             self._add(Trace(history, [], error=error))
 
     def _add(self, trace: Trace) -> None:
+        """Evaluate a finished trace. A timeout reference that has failed gets a second attempt."""
         history = trace.history
         self._waiting.forget(history.id)
         self._evaluator.add(trace)
@@ -256,7 +273,7 @@ class Explorer:
             return
         attempts = len(self._evaluator.attempts(history.id))
         if isinstance(history, TimeoutReference) and attempts == 1 and trace.steps and trace.steps[-1].failure:
-            self._urgent.appendleft(Job([history]))  # A crash on a timer must not be put down to other histories.
+            self._urgent.appendleft(Job([history]))  # Otherwise a crash on a timer would be blamed on other histories.
         if isinstance(history, PlannedHistory) and attempts == 1:
             self._progress.advance()
         self._follow_up()
@@ -277,6 +294,7 @@ class Explorer:
 
 
 def _needs_rerun(result: Result) -> bool:
+    """Return whether a history has attempts left, and a doubt that another attempt could remove."""
     if result.history.check == "reference" or set(result.unconfirmed.values()) <= {Doubt.NO_REFERENCE}:
         return False
     return len(result.verdicts) < (_MAX_ATTEMPTS_AT_CRASH if _has_crash(result) else _MAX_ATTEMPTS)
@@ -287,7 +305,7 @@ def _has_crash(result: Result) -> bool:
 
 
 def _one_for_each_symptom(results: Sequence[Result], known: set[object]) -> list[Result]:
-    """Return the first of some results with each symptom that is not yet ``known``, crashes first."""
+    """Return all crashes, and then the results with a symptom that neither ``known`` nor an earlier result has."""
     chosen = []
     for result in sorted(results, key=lambda result: not _has_crash(result)):
         if _has_crash(result) or not _symptoms(result) <= known:
@@ -297,7 +315,11 @@ def _one_for_each_symptom(results: Sequence[Result], known: set[object]) -> list
 
 
 def _symptoms(result: Result) -> set[object]:
-    """Return what the unconfirmed observations of a history have in common with those of the same findings."""
+    """Return keys that predict in which findings the unconfirmed observations of a history would end up.
+
+    They approximate the grouping of `report.groups`: by the first observation of each step, and by each convention that
+    is broken. Of several histories with the same keys, one rerun is enough to confirm the finding.
+    """
     symptoms: set[object] = set()
     for _, in_step in groupby(result.doubtful, lambda observation: observation.step.title):
         first, *others = in_step

@@ -1,4 +1,8 @@
-"""Reads a scenario: what to install before the operator starts, and what a user then does."""
+"""Reads a scenario: what to install before the operator starts, and what a user then does.
+
+A scenario is a YAML file with ``setup`` and ``steps``. Given plain manifests instead, crdkit makes a scenario that
+applies the custom resources among them, the *samples*, and deletes them again.
+"""
 
 from __future__ import annotations
 
@@ -40,8 +44,9 @@ _WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
 _REFERABLE: Final = ("Secret", "ConfigMap", "ServiceAccount")
 _STARTING: Final = (*_WORKLOADS, "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration")
 _FIELD_START: Final = re.compile(r"\.?(?:metadata|spec|status|data)[.\[]")
-"""The type of a condition can have dots too, so only these beginnings make a ``wait`` one for a field."""
+"""The beginning of a ``wait`` for a field. A dot alone does not show that, since a condition's type may have dots."""
 _FIELD_AND_VALUE: Final = re.compile(r"""((?>\['[^']*+'|\["(?>[^"\\]|\\.)*+"|[^=])*+)=(.*)""", re.DOTALL)
+"""``FIELD=VALUE``, split at the first ``=`` that is not inside a quoted key."""
 
 
 class ExploreError(Exception):
@@ -55,7 +60,7 @@ class Apply(NamedTuple):
 
 
 class Delete(NamedTuple):
-    """Deletes those of some objects that still exist. ``namespace`` is for objects without one."""
+    """Deletes the objects that still exist among ``objects``. ``namespace`` is the default namespace."""
 
     objects: Sequence[JsonObject]
     namespace: str
@@ -164,7 +169,11 @@ def _entry(action: Action) -> JsonObject:
 
 
 class Release(NamedTuple):
-    """The manifests that install an operator, and its ``command``. Without one, programs run in its pods."""
+    """The manifests that install an operator, and the ``command`` that runs it.
+
+    Without a command, the operator runs as a program in the pods of its manifests (``--exec``). These are then applied
+    in three stages: `prerequisites`, `starters` and `dependents`.
+    """
 
     manifests: Sequence[JsonObject]
     command: Sequence[str] = ()
@@ -249,7 +258,8 @@ def load(paths: Sequence[str], reading: ReadOptions) -> Scenario:
 def previous_setup(scenario: Scenario, paths: Sequence[str], reading: ReadOptions) -> list[JsonObject]:
     """Return the setup with the manifests of an earlier release in ``paths``. Raises `ExploreError`.
 
-    These replace the sources that have CRDs or workloads. The rest, such as a StorageClass, serves both releases.
+    The earlier manifests replace each source of the setup that has CRDs or workloads. The other sources, such as a file
+    with a StorageClass, serve both releases.
     """
     try:
         old = read(list(paths), Path(), reading)
@@ -262,7 +272,8 @@ def previous_setup(scenario: Scenario, paths: Sequence[str], reading: ReadOption
 def _from_manifests(paths: Sequence[str], sources: Sequence[list[JsonObject]], reading: ReadOptions) -> Scenario:
     """Return a scenario that applies and deletes the samples among the objects of some paths.
 
-    A path with custom resources but no CRD has the samples. If there is none, all custom resources are samples.
+    If a path has custom resources of the setup's CRDs, and no CRD itself, all its objects but Namespaces are samples.
+    If there is no such path, all custom resources are samples.
     """
     defined = {defined_kind(obj) for source in sources for obj in source if obj["kind"] == _CRD}
     samples = []
@@ -279,7 +290,7 @@ def _from_manifests(paths: Sequence[str], sources: Sequence[list[JsonObject]], r
         setup += [_absolute(path, Path())] if remaining == source else remaining
     scenario.settings = {"setup": setup}
     scenario.steps.append(Step("apply the samples", _apply(samples, "default")))
-    # A finalizer may need the other objects. What happens without them is part of the check drift.
+    # Only custom resources are deleted, since their finalizers may need the other objects, such as a Secret.
     custom = [obj for obj in samples if needs_operator(obj, reading.kube)]
     scenario.steps.append(Step("delete the samples", Delete(custom, "default")))
     return scenario

@@ -1,4 +1,9 @@
-"""Copies the samples under other names or into another namespace, and adjusts them as a person would."""
+"""Copies the samples under other names or into another namespace, and adjusts them as a person would.
+
+The samples are the user's custom resources. A copy must not collide with its original through the user's own choices,
+or the operator would be blamed for that. So a copy also gets other node ports, and other values in the fields that
+choose the names of children.
+"""
 
 from __future__ import annotations
 
@@ -13,10 +18,11 @@ from crdkit.simulation.objects import annotations_of, labels_of, name_of, with_m
 
 OTHER_NAMESPACE: Final = "other-team"
 _REFERENCE_ENDINGS: Final = ("name", "ref", "secret", "configmap")
+"""The endings of the fields that refer to an object by name, such as ``secretName``."""
 _PREFIX_ENDINGS: Final = ("prefix", "nameoverride")
 """The endings of the fields in which a user chooses how the names of the children begin."""
 _PORT_OFFSET: Final = 37
-"""More than a sample with consecutive ports is likely to have."""
+"""What a copy adds to each node port. It is not 1, since a sample may use several consecutive ports."""
 
 Manifests = list[list[JsonObject]]
 """The objects to apply in each step."""
@@ -25,7 +31,9 @@ Manifests = list[list[JsonObject]]
 def renamed(samples: Samples, new_names: Mapping[str, str], created: Collection[ObjectKey] = ()) -> Manifests:
     """Return the samples with ``new_names`` for some custom resources, and for the user's objects named after them.
 
-    If a sample asks the operator for a name, and that is among those ``created``, its copy asks for another.
+    For example, if ``blog`` becomes ``shop``, the Secret ``blog-tls`` becomes ``shop-tls``, also where a spec names it.
+    ``created`` are the operator's objects. If a spec has the name of one, as in ``serviceName: web``, the copy has
+    another name there, such as ``web2``.
     """
 
     def translate(name: str) -> str:
@@ -43,9 +51,10 @@ def renamed(samples: Samples, new_names: Mapping[str, str], created: Collection[
 
 
 def in_other_namespace(samples: Samples, created: Collection[ObjectKey] = ()) -> Manifests:
-    """Return the samples in `OTHER_NAMESPACE`, which comes first, or nothing if the operator would not see them.
+    """Return the samples in `OTHER_NAMESPACE`, after that Namespace itself. Return [] if they cannot be copied.
 
-    If a sample asks for the name of an object outside its namespace among those ``created``, its copy asks for another.
+    ``created`` are the operator's objects. If a spec has the name of one outside the samples' namespace, such as a
+    ClusterRole, the copy has another name there, since both would otherwise ask for the same object.
     """
     home = samples.namespace_to_copy()
     if not home:
@@ -65,13 +74,17 @@ def in_other_namespace(samples: Samples, created: Collection[ObjectKey] = ()) ->
 
 
 def _renamed(obj: JsonObject, names: Mapping[str, str]) -> JsonObject:
+    """Return an object with its new name and an adjusted spec. A built-in object that keeps its name is unchanged."""
     if obj["kind"] == "Namespace" or (names[name_of(obj)] == name_of(obj) and not is_custom(key_of(obj))):
         return obj
     return with_metadata(_adjusted(obj, names), name=names[name_of(obj)])
 
 
 def _adjusted(obj: JsonObject, names: Mapping[str, str]) -> JsonObject:
-    """Return an object whose spec has other ``names``, and other node ports, since those are unique in a cluster."""
+    """Return an object in whose spec each key of ``names`` is replaced by its value, and each node port is moved.
+
+    A prefix from which children have their names changes too: ``namePrefix: web-`` becomes ``web2-``.
+    """
 
     # `values.mapped` does not pass the name of the field.
     def adjust(value: Json, field: str) -> Json:
@@ -81,7 +94,7 @@ def _adjusted(obj: JsonObject, names: Mapping[str, str]) -> JsonObject:
             return [adjust(item, field) for item in value]
         if field.endswith("nodeport") and type(value) is int and value:
             return value + _PORT_OFFSET
-        # A sample is often named after its image or its type, so its own name counts only as a reference.
+        # A sample named "redis" may have "type: redis". So its own name is replaced only in a field like "secretName".
         if value == name_of(obj) and not field.endswith(_REFERENCE_ENDINGS):
             return value
         if field.endswith(_PREFIX_ENDINGS) and isinstance(value, str) and value not in names:

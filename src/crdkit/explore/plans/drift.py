@@ -32,14 +32,14 @@ from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import uid_of
 
 _NOT_RESTORED: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE, keys.CRD, keys.JOB, keys.REVISION)
-"""Data and a record of history cannot be restored, and a Job need not run twice."""
+"""The kinds that crdkit does not delete: their data or history cannot be restored, and a Job need not run twice."""
 _CONTAINER: Final = SPEC / "template" / "spec" / "containers" / 0
 _PREFERRED_FIELDS: Final = (
     _CONTAINER / "image",
     ROOT / "rules" / 0 / "verbs" / 0,
     ROOT / "subjects" / 0 / "name",
 )
-"""Fields that are never defaults, and that no other controller is meant to change, unlike ``replicas``."""
+"""The fields to change by hand, if possible. An operator surely sets them, and no autoscaler is meant to."""
 
 
 def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
@@ -68,7 +68,11 @@ def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
 
 
 def _cascading_deletions(samples: frozenset[ObjectKey], reference: Reference, step: int) -> Iterator[CascadingDeletion]:
-    """Yield a foreground deletion if a child can prolong it, and an orphan deletion if the samples own any."""
+    """Yield the deletions of the samples with ``--cascade=foreground`` and ``--cascade=orphan``, where they make sense.
+
+    Both need a child that a sample owns. A foreground deletion also needs a child with ``blockOwnerDeletion`` and a
+    fixed name, which crdkit holds with a finalizer, so that the operator has time to see the deletion.
+    """
     state = reference.states[step]
     uids = {uid_of(state.first(key)) for key in samples & state.keys}
     owners = {}
@@ -84,7 +88,10 @@ def _cascading_deletions(samples: frozenset[ObjectKey], reference: Reference, st
 
 
 def _before_the_samples(samples: Samples, reference: Reference) -> Iterator[PlannedHistory]:
-    """Yield the histories that create the samples in their own way."""
+    """Yield the histories that must act before the samples exist, and so create the samples themselves.
+
+    These are a late dependency, the deletion of a namespace and, if the samples lead to pods, an injected container.
+    """
     step = samples.last_step
     for dependency in (*samples.dependencies(), *samples.referenced()):
         yield LateDependency(step, samples.stored_key(dependency), dependency)
@@ -97,9 +104,10 @@ def _before_the_samples(samples: Samples, reference: Reference) -> Iterator[Plan
 
 
 def _changed_setting(obj: JsonObject) -> tuple[FieldPath, JsonObject] | None:
-    """Return a variable or an argument of a workload, and a copy with another value, or None if it has neither.
+    """Return the path of a workload's first variable or argument, and a copy of the workload with another value there.
 
-    Many operators repair only the image.
+    Return None if its first container has neither. This second change is tried because many operators repair only the
+    image.
     """
     for path, value in paths.scalars(paths.get(obj, _CONTAINER), _CONTAINER):
         is_variable = path[-3] == "env" and path[-1] == "value"

@@ -1,4 +1,8 @@
-"""Plans the edits of the samples."""
+"""Plans the edits of the samples, which are the user's custom resources.
+
+An edit changes one field. The values come from `checkers.samples.variations`, which derives them from the CRD. This
+module orders the edits, gives them IDs, and decides how many can share a run.
+"""
 
 from __future__ import annotations
 
@@ -31,6 +35,7 @@ _MIN_BATCH_SIZE: Final = 4
 _BATCH_CPU_SECONDS: Final = 4.0
 """How much work the copies of the samples may give one operator at once. With more, its webhooks can time out."""
 _MAX_KEYS: Final = 4
+"""How many values of each Secret or ConfigMap are edited."""
 _IMMUTABLE: Final = {
     "PersistentVolumeClaim": ("spec",),
     "Deployment": ("spec.selector",),
@@ -56,7 +61,8 @@ class EditPlan(NamedTuple):
 def plan(samples: Samples, reference: Reference, kube: KubeVersion) -> EditPlan:
     """Plan the edits of all samples, and of the Secrets and ConfigMaps that they depend on.
 
-    A simulated Job finishes at once. If it is then deleted, no edit reaches it, so each is repeated while it runs.
+    A simulated Job finishes at once. If the operator then deletes it, no edit ever meets the Job. So for such an
+    operator, each edit is planned a second time, with the Jobs kept running.
     """
     crds = {defined_kind(crd): crd for crd in reference.traces[0].crds}
     objects = [obj for obj in samples.custom if group_kind(obj) in crds] + samples.dependencies()
@@ -82,7 +88,11 @@ def plan(samples: Samples, reference: Reference, kube: KubeVersion) -> EditPlan:
 
 
 def batch_size(samples: Samples, reference: Reference) -> int:
-    """Return how many edits can share a run. Each needs a namespace that the operator watches and stays within."""
+    """Return how many edits can share a run, each in its own copy of the samples' namespace.
+
+    The result is 1 unless the operator watches all namespaces, and writes only in that of the samples. An operator that
+    uses much CPU time gets smaller batches.
+    """
     namespace = samples.namespace_to_copy()
     steps = reference.traces[0].steps[1 : samples.last_step + 1]
     written = {request.target.namespace for request in requests_in(steps) if request.changed}
@@ -104,9 +114,11 @@ def _immutable_fields(state: State) -> Iterator[tuple[FieldPath, Json]]:
 def _likeliest_first(
     found: list[tuple[Variation, JsonObject]], sample: JsonObject, immutable: list[tuple[FieldPath, Json]]
 ) -> list[tuple[Variation, JsonObject]]:
-    """Return some variations in turn: one that probably reaches an ``immutable`` field, one of an enum, and another.
+    """Order variations by taking turns between three groups: likely to reach an ``immutable`` field, enums, the rest.
 
-    A field probably reaches one that has its value, or whose name begins with its own.
+    An operator often fails to apply an edit that ends up in an immutable field of a child. A sample's field probably
+    does if it has the same value as such a field, or if its name begins that field's name. For example,
+    ``spec.storageClass`` probably becomes a claim's ``storageClassName``.
     """
     values = {value for _, value in immutable if isinstance(value, str)}
     names = {str(step) for path, _ in immutable for step in path}
@@ -136,6 +148,7 @@ def _numbered(edits: Iterable[Edit]) -> Iterator[Edit]:
 
 
 def _edit(samples: Samples, name: str, variation: Variation, edited: JsonObject) -> Edit:
+    """Return the history for a variation. The description of a Secret's edit leaves out the value."""
     key = samples.stored_key(edited)
     description = str(variation)
     if key.group_kind == keys.SECRET:

@@ -1,4 +1,9 @@
-"""Plans the faults, from the requests that the operator has sent in the references."""
+"""Plans the faults, from the requests that the operator has sent in the references.
+
+`histories.FAULT_TYPES` describes each type of fault. A write of the references gets the types ``error``, ``kill``,
+``lost`` and, unless it is in the last step, ``down``. The types ``lag``, ``stale`` and ``rewind`` need a resource that
+the operator watches or lists from a cache. The type ``discovery`` applies to its discovery requests.
+"""
 
 from __future__ import annotations
 
@@ -23,8 +28,9 @@ _UPDATES: Final = ("update", "patch")
 def plan(reference: Reference) -> list[InjectedFault]:
     """Return the faults: first a failed request for each write, then the other types in turn.
 
-    Within a type, creates and deletes come first. Only the failure of the very first write precedes them, since it can
-    keep the operator from all others.
+    Within a type, creates and deletes come before updates, since they are harder to repeat safely. The writes at the
+    operator's start come last. The very first write after the start is the first to fail in any case: it often adds a
+    finalizer, and its failure can keep the operator from all other writes.
     """
     traces = reference.traces
     writes = _writes_to_disturb(reference)
@@ -79,7 +85,10 @@ def _writes(trace: Trace, masks: Masks) -> Iterator[InjectedFault]:
 
 
 def _without_middles(writes: Sequence[InjectedFault]) -> Iterator[InjectedFault]:
-    """Yield the first and the last of consecutive updates of one object. Nothing else happens between the others."""
+    """Yield some writes, but of consecutive updates of one object only the first and the last.
+
+    The operator writes nothing else in between, so a fault at an update in the middle would show nothing new.
+    """
     for _, group in groupby(writes, lambda write: (write.step, write.target)):
         first, *others = group
         yield first
@@ -91,7 +100,9 @@ def _without_middles(writes: Sequence[InjectedFault]) -> Iterator[InjectedFault]
 def _rewinds(reference: Reference, stale_lists: Sequence[Request]) -> Iterator[InjectedFault]:
     """Yield a rewind for each step that changes a custom resource again, back to the step that last changed it.
 
-    The object must exist after the later step. Otherwise the operator could harm nothing that is still wanted.
+    A rewind restarts the operator with an outdated list. For example, step 1 creates a custom resource, step 2 deletes
+    it and step 3 creates it again. The operator then sees it as after step 2's deletion, and may clean up the new
+    children. The object must exist after the later step, or the operator could harm nothing that is still wanted.
     """
     for request in stale_lists:
         if not keys.is_custom(request.key):

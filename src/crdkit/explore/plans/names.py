@@ -24,18 +24,25 @@ _NAMES: Final = {
     "digit": ("a leading digit", "1st"),
     "longer": ("68 characters", "xx-x-" + "-".join("long" * 8)),
 }
-"""The name of a custom resource is any DNS subdomain. Many other names and all label values are more limited.
+"""The names to try, by their label in an ID, each after a description of what is unusual about it.
 
-Wherever an operator cuts the long names, one of them ends in a hyphen, which no name or label value may.
-The plain name shows which errors have nothing to do with names.
+A custom resource may have any DNS subdomain as its name. The names of Services, and label values, are more limited:
+Prefect's operator cannot create its Service for a name with a dot. Wherever an operator truncates the two long names,
+one of them then ends in a hyphen, which is invalid. The plain name shows which errors are not due to the name.
 """
 _NOT_MADE_BY_USERS: Final = (keys.POD, keys.JOB, keys.REVISION, keys.VOLUME, keys.CRD)
+"""The kinds for which a user is unlikely to have an object with the name of one of the operator's."""
 _LABEL: Final = "made-by"
 _ALLOCATED: Final = ("clusterIP", "clusterIPs", "volumeName")
+"""The fields of a Service or a claim that the cluster fills in."""
 
 
 def neighbors(samples: Samples, reference: Reference) -> Iterator[PlannedHistory]:
-    """Yield the histories of the check ``neighbors``. Existing objects come last, since they mostly find warnings."""
+    """Yield the histories of the check ``neighbors``. Existing objects come last, since they mostly find warnings.
+
+    A neighbor is a copy of the samples, with other names (``blog2`` for ``blog``) or in another namespace. An existing
+    object is a user's object that already has the name of a child.
+    """
     if not samples.can_be_repeated:
         return
     step = samples.last_step
@@ -50,7 +57,11 @@ def neighbors(samples: Samples, reference: Reference) -> Iterator[PlannedHistory
 
 
 def _existing_objects(created: Sequence[ObjectKey], reference: Reference, step: int) -> Iterator[ExistingObject]:
-    """Yield a user's object for one of each kind among those that the operator has ``created`` up to a step."""
+    """Yield a history for each kind among the ``created`` objects, in which a user already has such an object.
+
+    The user's object is a copy of the operator's with one field changed, or else a label added, which shows whether the
+    operator overwrites it. Objects with random names, or in a namespace that the operator creates, cannot exist before.
+    """
     kinds = set(_NOT_MADE_BY_USERS)
     for key in created:
         has_place = ObjectKey(keys.NAMESPACE, "", key.namespace) not in created

@@ -19,9 +19,9 @@ class Plan(NamedTuple):
     histories: list[PlannedHistory]
     batch_size: int
     unedited: dict[str, list[str]]
-    """The fields without an edit by kind, unless ``--only`` has left out edits."""
+    """The fields for which there is no edit, by kind. It is empty if ``--only`` does not select all edits."""
     omissions: list[str]
-    """As in `Exploration`."""
+    """A sentence for each thing that cannot be checked with this scenario and operator."""
 
 
 def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
@@ -53,7 +53,11 @@ def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
 
 
 def _selected(planned: Sequence[PlannedHistory], only: Sequence[str]) -> list[PlannedHistory]:
-    """Return the histories that ``--only`` selects. A name is tried beside the plain one, which may fail too."""
+    """Return the histories that ``--only`` selects.
+
+    An unusual name for a sample also selects the plain name for it. If the plain name fails too, the report does not
+    blame the unusual name.
+    """
     chosen = {history.id for history in planned if any(selects(selector, history.id) for selector in only)}
     renamed = {history.sample for history in planned if isinstance(history, Renaming) and history.id in chosen}
     for history in planned:
@@ -63,6 +67,7 @@ def _selected(planned: Sequence[PlannedHistory], only: Sequence[str]) -> list[Pl
 
 
 def _omissions(samples: Samples, reference: Reference, only: Sequence[str]) -> Iterator[str]:
+    """Yield each thing that this scenario does not allow to be checked, with the reason, for the report."""
     if not samples.custom:
         return
     if not only and all(samples.stored_key(obj) in reference.states[-1].objects for obj in samples.custom):

@@ -19,7 +19,11 @@ from crdkit.simulation.objects import name_of, with_metadata
 
 
 class Samples:
-    """The objects that a scenario applies up to its first custom resources, and in the applies that follow at once."""
+    """The *samples*: the custom resources that the scenario creates first, and the objects that are applied with them.
+
+    They come from the steps 1 to ``last_step``. That is the first step with a custom resource, or the last of the steps
+    that directly follow it and only apply new objects.
+    """
 
     def __init__(self, setup: Setup, reference: Reference) -> None:
         self._setup = setup
@@ -31,7 +35,7 @@ class Samples:
         self._applied = [obj for obj in applied if "name" in obj["metadata"]]
         self.custom = [obj for obj in self._applied if needs_operator(obj, setup.kube)]
         self.can_be_repeated = bool(self.custom) and all(self.manifests) and applied == self._applied
-        """Whether the steps do nothing but apply objects with fixed names, so that others can take their place."""
+        """Whether those steps only apply objects with fixed names, so that altered copies can take their place."""
 
     def stored_key(self, manifest: JsonObject) -> ObjectKey:
         """Return the key of an applied object. Its manifest has a namespace even if its kind has none."""
@@ -61,7 +65,9 @@ class Samples:
     def dependencies(self) -> list[JsonObject]:
         """Return the user's Secrets and ConfigMaps that a custom resource probably needs.
 
-        They are applied with it, named in it or after it, or in its namespace and read by name after its creation.
+        Such an object is applied together with the samples, or its name is in a sample's spec. Or it is in a sample's
+        namespace, and either is named after the sample, like ``blog-tls`` for ``blog``, or is read by the operator only
+        once the samples exist.
         """
         strings = {value for obj in self.custom for _, value in paths.scalars(obj.get("spec"))}
         start, *steps = self._reference.traces[0].steps[: self.last_step + 1]
@@ -89,7 +95,10 @@ class Samples:
         return found
 
     def namespace_to_copy(self) -> str:
-        """Return the one namespace of the samples if the operator would see a copy of it, and otherwise ""."""
+        """Return the namespace of the samples if a copy of it can be tested, and otherwise an empty string.
+
+        The samples must be repeatable and all in that namespace, and the operator must watch them in all namespaces.
+        """
         namespaces = {key_of(obj).namespace for obj in self._applied if group_kind(obj) != keys.NAMESPACE}
         if not self.can_be_repeated or len(namespaces) > 1:
             return ""
@@ -103,7 +112,10 @@ class Samples:
 
 
 def children(reference: Reference, step: int) -> list[ObjectKey]:
-    """Return the objects after a step that the operator has created since its start, one of each kind first."""
+    """Return the objects after a step that the operator has created since its start.
+
+    The first object of each kind comes first, then the second of each, so that a short exploration covers every kind.
+    """
     counts: Counter[object] = Counter()
     ranked = []
     for key in sorted(reference.states[step].created_by(reference.traces[0].steps[1 : step + 1])):

@@ -8,7 +8,9 @@ from typing import Final
 from crdkit.explore.traces.trace import Exploration
 
 _POD_FILES: Final = ("kubernetes.io/serviceaccount", "kubernetes.default.svc")
+"""What a client's error mentions if it has looked for the credentials or the API server's address of a pod."""
 _ABSENT_VALUES: Final = ("KeyError", "NoneType", "read properties of", "nil pointer", "NullPointer", "NullReference")
+"""How Python, Node.js, Go, Java and .NET report the use of a value that is not there."""
 _NETWORK_ERRORS: Final = (
     "dial tcp",
     "dial udp",
@@ -37,7 +39,10 @@ _NETWORK_ERRORS: Final = (
 
 
 def advice_for(error: str, exploration: Exploration) -> str:
-    """Return the likely cause of an error and its remedy, or "" if none is known that the user has not yet tried."""
+    """Return the likely cause of an error of the operator, with its remedy, or an empty string.
+
+    A remedy that the user has already applied, such as ``--jobs 1``, is not suggested.
+    """
     options = list(pairwise(exploration.options))
     if "address already in use" in error.lower() and ("--jobs", "1") not in options:
         return "Several copies run at once: turn off its metrics and health ports, or pass --jobs 1."

@@ -1,4 +1,10 @@
-"""Compares the results of an exploration with a baseline, which has the differences that the author has accepted."""
+"""Compares the results of an exploration with a baseline, which has the differences that the author has accepted.
+
+The file has the format of all checkers, in which an entry has a subject, a field, a rule and a message. The message of
+an entry has the form ``SCOPE, after STEP - SIGNATURE``, as in ``faults, after step 1 (apply the samples)``. `entry_of`
+writes that form, and this module reads it back from the user's file. The *scope* is the value of ``--only`` that
+selects the histories in which the difference is accepted.
+"""
 
 from __future__ import annotations
 
@@ -26,6 +32,7 @@ _SHOWN_BY_ONE_RUN: Final = frozenset(
         Rule.LEFTOVER,
     )
 )
+"""The rules that need no comparison, so that a reference can have them as findings of its own."""
 _SEPARATOR: Final = ", after "
 _SIGNATURE: Final = " - "
 
@@ -46,8 +53,8 @@ def entry_of(observation: Observation, exploration: Exploration) -> Finding:
 def entries(results: Sequence[Result], exploration: Exploration) -> list[Finding]:
     """Return the content of a new baseline.
 
-    A later run can confirm a difference that this one has seen only once, or get to a history that this one has not
-    finished. Neither is a change of the operator, so the baseline has both.
+    It has the unconfirmed differences too, and an entry for each unfinished history. A later exploration may confirm
+    such a difference, or finish such a history, although the operator has not changed.
     """
     found = [entry_of(own, exploration) for result in results for own in (*result.confirmed, *result.unconfirmed)]
     found += [_gap(result, exploration) for result in results if result.incomplete and not result.is_accepted]
@@ -55,6 +62,7 @@ def entries(results: Sequence[Result], exploration: Exploration) -> list[Finding
 
 
 def _gap(result: Result, exploration: Exploration) -> Finding:
+    """Return the entry which says that a history was not finished when the baseline was written."""
     subject = Subject(exploration.file, 0, result.history.id)
     return Finding(subject, 1, Severity.NOTE, "", "the history was not finished", _NOT_COVERED)
 
@@ -75,7 +83,7 @@ class Accepted:
         finding = entry_of(observation, self._exploration)
         entry = self._baseline.entry_for(finding)
         if entry is None and observation.trace.history.check != "reference":
-            # A history can have a finding of the references, which those of this exploration have missed by chance.
+            # The baseline may have this finding for the references, while today's references have missed it by chance.
             entry = self._of_references.get(_symptom(identity_of(finding)))
         if entry:
             self.found.add(entry)
@@ -98,6 +106,10 @@ def _symptom(entry: Entry) -> tuple[str, ...]:
 
 
 def _is_tried(entry: Entry, unfinished: Iterable[str], exploration: Exploration) -> bool:
+    """Return whether the exploration has finished every history in an entry's scope, and so would have found it.
+
+    An entry without a scope, such as a `_gap`, is about no difference and never counts as tried.
+    """
     scope, separator, _ = entry.message.partition(_SEPARATOR)
     if not separator:
         return False

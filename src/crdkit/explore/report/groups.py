@@ -1,4 +1,9 @@
-"""Groups the observations of an exploration into findings, and puts the findings in order."""
+"""Groups the observations of an exploration into findings, and puts the findings in order.
+
+An observation is one difference from a fresh install. The observations of each step are first bundled into occurrences,
+each with a *lead* that probably causes the rest. Occurrences from different histories whose leads are alike then make
+one finding. A wrong guess only merges or splits findings, and loses no observation.
+"""
 
 from __future__ import annotations
 
@@ -11,8 +16,9 @@ from crdkit.explore.verdicts.differences import CONVENTIONS, FROM_LOG, Differenc
 from crdkit.explore.verdicts.verdict import Observation
 
 _BY_SIMPLICITY: Final = ("reference", "edits", "drift", "neighbors", "names", "upgrade", "faults")
+"""The checks, beginning with the one whose histories are the easiest to understand and to repeat by hand."""
 _ONE_REMEDY: Final = (*CONVENTIONS, Rule.LEFTOVER, Rule.OVERLAPPING_SELECTOR)
-"""The rules for which an operator has the same fix, whatever the object."""
+"""The rules that make a single finding for all objects, since one fix, such as setting owners, usually covers all."""
 
 
 class Occurrence(NamedTuple):
@@ -33,9 +39,10 @@ class Occurrence(NamedTuple):
 
 
 def group(by_history: Iterable[Sequence[Observation]]) -> list[list[Occurrence]]:
-    """Return the findings for the observations of each history, the likeliest first.
+    """Return the findings, each as a list of occurrences. The findings that are the likeliest bugs come first.
 
-    A finding begins with its simplest history, so that an error which every name has is not about an unusual one.
+    A finding begins with its simplest history, from which it gets its title. So an error that also occurs with a plain
+    name is not blamed on an unusual name. What only unusual names show is grouped by the kind of the sample.
     """
     occurrences = [occurrence for observations in by_history for occurrence in _occurrences(observations)]
     occurrences.sort(key=_simplicity)
@@ -52,12 +59,17 @@ def group(by_history: Iterable[Sequence[Observation]]) -> list[list[Occurrence]]
 
 
 def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
-    """Yield an occurrence for each error and each convention of a step, and one for its other warnings."""
+    """Yield the occurrences for the observations of one history.
+
+    In a step with errors, each error is an occurrence, and the warnings go with the first error as its likely
+    consequences. In a step with only warnings, each rule in `_ONE_REMEDY` makes an occurrence, and the other warnings
+    make one together. In a fresh install without a crash, each observation stands alone.
+    """
     ordered = sorted(observations, key=lambda own: (own.step.title, own.difference.rank))
     for _, in_step in groupby(ordered, lambda own: own.step.title):
         members = list(in_step)
         has_crash = any(own.difference.error is Error.CRASH for own in members)
-        if members[0].is_in_fresh_install and not has_crash:  # No change links these warnings.
+        if members[0].is_in_fresh_install and not has_crash:  # No edit or fault is their common cause.
             yield from map(Occurrence, members)
             continue
         errors = [own for own in members if own.difference.error]
@@ -86,13 +98,17 @@ def _simplicity(occurrence: Occurrence) -> tuple[bool, bool, int, bool]:
 
 
 def _key(occurrence: Occurrence) -> object:
-    """Return what the occurrences of one finding have in common."""
+    """Return the key that the occurrences of one finding share.
+
+    Crashes are grouped by their stack trace, and errors and logged failures by their symptom. Other warnings are
+    grouped by check, rule, object and top-level field, such as the ``spec`` of one Deployment after edits.
+    """
     lead = occurrence.lead
     difference = lead.difference
     if difference.rule in _ONE_REMEDY:
         return difference.error, difference.rule
     if difference.error is Error.CRASH:
-        # An exit says nothing about its cause. Without a stack trace, only edits of one field are taken to share it.
+        # Without a stack trace, only histories with the same topic, such as edits of one field, share a cause.
         traces = [other.signature for other in occurrence.differences if other.rule in FROM_LOG]
         return difference.rule, traces[-1] if traces else _topic(occurrence.history)
     if difference.error or difference.rule in FROM_LOG:
@@ -107,16 +123,18 @@ def _topic(history: History) -> object:
 def _likelihood(occurrence: Occurrence) -> tuple[object, ...]:
     """Return a sort key that puts errors first, and then the warnings that have most often been bugs.
 
-    The more objects differ at once, the more probably has the operator stopped on purpose at an input that it declines.
+    Findings in a fresh install come first, led by those from its log. Then come panics. Broken conventions, differences
+    in a status and unusual names come last. Among equals, fewer differing objects come first: if many differ, the
+    operator has probably stopped on purpose at an input that it declines.
     """
     lead = occurrence.lead
     difference = lead.difference
-    is_other = not (lead.is_in_fresh_install and difference.rule in FROM_LOG)
+    is_logged_in_fresh_install = lead.is_in_fresh_install and difference.rule in FROM_LOG
     objects = {other.key for other in occurrence.differences if not other.is_record}
     return (
         difference.error is None,
         not lead.is_in_fresh_install,
-        is_other,
+        not is_logged_in_fresh_install,
         difference.rule is not Rule.PANIC,
         difference.rule in CONVENTIONS,
         difference.is_record,

@@ -46,7 +46,7 @@ class FindingGroup:
     severity: Severity
     title: str
     occurrences: list[Occurrence]
-    """The simplest first. The other attributes describe that one."""
+    """The steps that show the finding, the simplest history first. The attributes below describe that first one."""
     runs: int
     """The number of runs that have shown it."""
     advice: str
@@ -70,7 +70,8 @@ class FindingGroup:
     def accepting_entries(self) -> list[str]:
         """The values of ``--ignore`` that accept the finding: its fields if they are few, or else its histories.
 
-        An entry for a whole object is never suggested, since it would hide every other difference in that object.
+        A finding in a fresh install has no history of its own, so it is accepted by its rule or its log line. An entry
+        for a whole object is never suggested, since it would hide every other difference in that object.
         """
         differences = [difference for occurrence in self.occurrences for difference in occurrence.differences]
         entries = list(dict.fromkeys(map(_entry_for, differences)))
@@ -135,7 +136,11 @@ class ExplorationReport:
         return uses
 
     def why_unchecked(self) -> str:
-        """Return why an exploration without errors is no pass, or an empty string."""
+        """Return why an exploration must not pass although it has no errors, or an empty string.
+
+        It must not pass if it has checked nothing, or has not checked the upgrade or a history that ``--only`` asks
+        for.
+        """
         planned = [result for result in self.results if result.history.check != "reference"]
         asked = [selector for selector in self.exploration.only if not selector.startswith("reference")]
         if asked and not planned:
@@ -145,7 +150,8 @@ class ExplorationReport:
             return "the upgrade was not checked"
         if self.results and all(result in unchecked for result in planned or self.results):
             return "nothing was checked"
-        # A regression test must not pass because its histories prove nothing. For faults, it has only a prefix.
+        # A history that --only names in full must be conclusive. A prefix such as "faults:kill:1" may also select
+        # faults that never fire, so its histories only have to be tried and their differences confirmed.
         for result in unchecked:
             is_selected = any(selects(selector, result.history.id) for selector in asked if ":" in selector)
             is_unfinished = result.status is not Status.INCONCLUSIVE
@@ -154,6 +160,7 @@ class ExplorationReport:
         return ""
 
     def _apply_baseline(self, load_baseline: LoadBaseline) -> None:
+        """Remove what the baseline accepts, and note which of its entries are gone and which histories it lacks."""
         known = load_baseline([*baseline.entries(self.results, self.exploration), *self.unchecked_errors])
         if known is None:
             return
@@ -203,7 +210,11 @@ class ExplorationReport:
         return command_line(exploration, [*exploration.paths, *exploration.options, "--only", occurrence.history.id])
 
     def _findings(self) -> list[FindingGroup]:
-        """Return the errors, the warnings, and as notes the warnings that the baseline says nothing about."""
+        """Return the numbered findings: errors, then warnings, then notes.
+
+        A warning is only a note if none of its histories was finished when the baseline was written, since it need not
+        be new.
+        """
         findings = []
         for occurrences in groups.group(result.reported for result in self.results):
             severity = Severity.WARNING
@@ -247,7 +258,7 @@ def _entry_for(difference: Difference) -> str:
         return entry_for(difference.key, difference.ignored_as)
     if not difference.log_pattern:
         return ""
-    # Quotes would make the option hard to read, and JSON escapes them.
+    # Wildcards replace quotes, which would make the option hard to read, and which a log in JSON escapes.
     return "Log: " + difference.log_pattern[:_MAX_PATTERN_LENGTH].replace("'", "?").replace('"', "*") + "*"
 
 
@@ -260,6 +271,7 @@ def command_line(exploration: Exploration, arguments: Sequence[str]) -> str:
 
 
 def _uncompared_objects(reference: Reference) -> Iterator[str]:
+    """Describe the objects that no history can check, since they appear late or in only some reference runs."""
     for index, late in sorted(reference.late_keys().items()):
         objects = abbreviate(sorted(map(describe, late)))
         yield f"{objects}, which the operator creates only some time after step {index}. Add a wait to a scenario"

@@ -62,7 +62,10 @@ def render(finding: FindingGroup, report: ExplorationReport, path: Path) -> str:
 
 
 def _findings_of_references(report: ExplorationReport, finding: FindingGroup) -> list[str]:
-    """Return entries of ``ignore`` for the other findings in a fresh install, which have tests of their own."""
+    """Return entries of ``ignore`` for the other findings in a fresh install.
+
+    Every scenario makes reference runs, so those findings would otherwise fail the test of this finding too.
+    """
     entries = set()
     for other in report.findings:
         if other is finding or not other.lead.is_in_fresh_install:
@@ -76,7 +79,10 @@ def _findings_of_references(report: ExplorationReport, finding: FindingGroup) ->
 
 
 def _selector(history: History) -> str:
-    """Return the value of ``--only`` for a history. A fix often changes the requests, so it names none."""
+    """Return the value of ``--only`` that selects a history in a regression test.
+
+    For a fault, it selects all faults of that type in the step, since a fix often changes the operator's requests.
+    """
     if isinstance(history, InjectedFault):
         return f"faults:{history.type}:{history.step}"
     return "reference" if history.check == "reference" else history.id

@@ -86,7 +86,10 @@ def varying_fields(reference: Reference) -> dict[str, list[str]]:
 
 
 def describe_problems(reference: Reference, exploration: Exploration) -> str:
-    """Return all reasons why the references are no working fresh install, with the operator's errors and advice."""
+    """Return all reasons why the references are no working fresh install, with the operator's errors and advice.
+
+    The log is taken from a reference run that has failed, if there is one.
+    """
     problems = list(reference.problems)
     if not reference.has_children and all(len(trace.steps) > 1 for trace in reference.traces):
         problems.append("the operator has created no object for the samples")
@@ -113,7 +116,7 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
 
 
 class Announcer:
-    """Words a notice for each new error, so that the user need not wait for the report."""
+    """Composes a notice for each new error during the exploration, so that the user need not wait for the report."""
 
     def __init__(self) -> None:
         self._announced: set[object] = set()
@@ -255,7 +258,7 @@ def count_findings(report: ExplorationReport) -> str:
 
 
 def _rejections(report: ExplorationReport, check: str) -> str:
-    """Return a remark on the histories of a check that have passed without the operator seeing the change."""
+    """Return a remark on how many histories of a check have passed only because the server rejected their change."""
     count = 0
     for result in report.with_status(Status.PASSED):
         rules = {difference.rule for verdict in result.verdicts for _, difference in verdict.exempted}
@@ -265,7 +268,7 @@ def _rejections(report: ExplorationReport, check: str) -> str:
 
 
 def _unconfirmed_lines(report: ExplorationReport) -> Iterator[str]:
-    """Yield the differences that were not confirmed, with the reason. Histories that repeat another are only named."""
+    """Yield the unconfirmed differences with the reason. A history with the same ones as another is only named."""
     shown: set[object] = set()
     repeating = []
     for result in report.results:
@@ -287,6 +290,7 @@ def _described(keys: Iterable[ObjectKey]) -> list[str]:
 
 
 def _shortened(lines: Sequence[str], limit: int = _SHOWN) -> list[str]:
+    """Return the first ``limit`` lines and the number of the rest. A single further line is shown, and not counted."""
     if len(lines) <= limit + 1:
         return list(lines)
     return [*lines[:limit], f"and {len(lines) - limit} more"]

@@ -31,7 +31,7 @@ def notable(requests: Iterable[Request]) -> list[Request]:
 
 
 def last_writes(trace: Trace, step: StepTrace) -> list[Request]:
-    """Return the last writes of a step, after the request that met the fault."""
+    """Return the last writes of a step. The request that met the fault is put first if it is not among them."""
     writes = notable(step.requests)[-_LAST_WRITES:]
     faults = [request for request in requests_in(trace.steps) if request.fault]
     if faults and faults[0] not in writes:
@@ -40,7 +40,12 @@ def last_writes(trace: Trace, step: StepTrace) -> list[Request]:
 
 
 def last_words(observation: Observation, references: Sequence[Trace]) -> list[str]:
-    """Return the last errors of a step, the new ones if it has any, and its new messages about custom resources."""
+    """Return the log lines and status messages that are the likeliest to explain an observation.
+
+    These are the last errors that the step has logged, preferring those that the references lack. If there is no error,
+    or the step has failed, they are its last lines. Up to two messages from a status or an Event follow, which the
+    references lack. Sentences are preferred to single words such as ``Pending``.
+    """
     step = observation.step
     if observation.is_in_fresh_install and observation.difference.rule in FROM_LOG:
         return []  # The difference quotes them, and each other error has a finding of its own.
@@ -62,7 +67,12 @@ def last_words(observation: Observation, references: Sequence[Trace]) -> list[st
 
 
 def decisive_write(observation: Observation, reference: Trace) -> str:
-    """Describe the write that best explains a difference, or say that there was none."""
+    """Describe the write that best explains a difference, or say that there was none.
+
+    That is usually the last write to the differing object. After a fault, it is a create or delete that the reference
+    lacks, or else a write that only the reference has. The result is empty if the difference is about no object, or is
+    itself a failed request.
+    """
     key = observation.difference.key
     trace = observation.trace
     step = observation.step
@@ -86,6 +96,7 @@ def decisive_write(observation: Observation, reference: Trace) -> str:
 
 
 def _last_write(key: ObjectKey, steps: Sequence[StepTrace]) -> str:
+    """Describe the last write to an object in some steps, or say that the operator has changed nothing in it."""
     if writes := _writes_to(key, steps):
         return f"Last write to {describe(key)}: {str(writes[-1]).strip()}"
     for request in reversed(requests_in(steps)):

@@ -69,9 +69,12 @@ _LISTED: Final = 3
 
 
 def title_of(observations: Sequence[Observation]) -> str:
-    """Return a sentence without its period for the observations of one finding, the simplest first."""
+    """Return the title of a finding, without a period. The first of its ``observations`` has the simplest history.
+
+    A title has an *occasion* and an *outcome*: "After an edit of spec.size" and "the operator crashes".
+    """
     first = observations[0]
-    # The first observation names the occasion. The others add to it only if they have the same one.
+    # Only the observations with the same occasion as the first add their fields and objects to the title.
     alike = [other for other in observations if _occasion(other) == _occasion(first)]
     occasion = _occasion(first).format(inputs=_listed(map(_input, alike), "or"))
     return f"{occasion}, {_outcome(alike)}"
@@ -102,6 +105,7 @@ def _occasion(observation: Observation) -> str:
 
 
 def _input(observation: Observation) -> str:
+    """Return what stands for ``{inputs}``: the edited field or object, or what is unusual about a name."""
     history = observation.trace.history
     if isinstance(history, histories.Edit):
         return format_path(history.path) if keys.is_custom(history.sample) else keys.describe(history.sample)
@@ -109,6 +113,7 @@ def _input(observation: Observation) -> str:
 
 
 def _outcome(observations: Sequence[Observation]) -> str:
+    """Return the end of a title, which says what has followed, by the rule of the first observation."""
     differences = [observation.difference for observation in observations]
     first = differences[0]
     if first.rule is Rule.EXTRA and first.key and keys.is_pattern(first.key):
@@ -123,7 +128,7 @@ def _outcome(observations: Sequence[Observation]) -> str:
 
 
 def _listed(items: Iterable[str], conjunction: str) -> str:
-    """Join the distinct ones of some items as in ``a, b or c``. The last ones of a long list are only counted."""
+    """Join items, without duplicates, as in ``a, b or c``. A longer list ends as in ``a, b or 3 more``."""
     shown = list(dict.fromkeys(items))
     if len(shown) > _LISTED:
         shown[_LISTED - 1 :] = [f"{len(shown) - _LISTED + 1} more"]

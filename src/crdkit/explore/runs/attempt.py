@@ -19,6 +19,7 @@ _PAUSE_SECONDS: Final = 0.5
 _FIRST_UPDATE_SECONDS: Final = 2.0
 _MAX_UPDATE_SECONDS: Final = 16.0
 _RETRY_SECONDS: Final = 15.0
+"""How long to wait before a step that a webhook has denied is tried again."""
 _WEBHOOK_FAILURES: Final = ("failed calling webhook", "conversion webhook for", "denied the request")
 """How the API server says that it could not call a webhook, or that one has rejected a request."""
 
@@ -71,7 +72,8 @@ class Attempt:
     def update(self) -> bool:
         """Capture the trace if that is due, and return whether it was.
 
-        It is due when objects have changed, and otherwise ever more rarely, since errors can recur without a change.
+        A capture is due when objects have changed, and at the deadline. Otherwise it is due at growing intervals, since
+        errors can recur without a change. The first call in a step sets the deadline.
         """
         now = time.monotonic()
         has_changed = self.recorder.has_changed() or (self.fresh is not None and self.fresh.has_changed())
@@ -90,7 +92,7 @@ class Attempt:
 def wait_for_any(
     attempts: Sequence[Attempt], runs: Sequence[Run], supervisor: Supervisor, quiet: float
 ) -> list[Attempt]:
-    """Wait until the current step of one of some attempts has ended, and return all for which it has.
+    """Wait until the current step of at least one attempt has ended, and return the attempts whose step has.
 
     A step ends when the ``runs`` are at rest and the supervisor agrees, or after the recovery timeout.
     """
@@ -137,7 +139,8 @@ class SoleAttempt(Attempt):
     def perform(self, index: int, phase: Phase = Phase.SCENARIO) -> None:
         """Begin and perform a step of the scenario, without waiting for its effects.
 
-        If a webhook fails or denies a step that follows a fault or another step, try once more, as a user would.
+        If a webhook fails or denies the step, try once more, as a user would, provided that there is a reason to expect
+        success: a fault has fired, or the operator may still be busy with an earlier step after its start.
         """
         self.recorder.begin_scenario_step(index, phase)
         operator = self.run.operator

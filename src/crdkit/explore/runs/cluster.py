@@ -74,6 +74,7 @@ class Cluster:
                     raise
 
     def _install(self, setup: Setup) -> None:
+        """Add the simulation rules, and apply the objects that must exist before the operator starts."""
         if setup.scenario.pods:
             self.server.simulation.add_rules([{"behavior": setup.scenario.pods}])
         self.server.simulation.add_rules(setup.scenario.rules)
@@ -93,6 +94,7 @@ class Cluster:
                 yield str(error)
 
     def _command(self, setup: Setup, cleanup: ExitStack) -> RestartableCommand:
+        """Return the runner of the operator's command, as the scenario's ServiceAccount or as an administrator."""
         server = self.server
         if setup.scenario.service_account:
             namespace, _, name = setup.scenario.service_account.rpartition("/")

@@ -1,7 +1,11 @@
 """The procedure of edits: one run creates each edited sample, and another creates, edits and restores the original.
 
-The two runs use different clusters, so that the namespaces, and any hashes of them, are the same. Several edits can
-share a pair of runs, each with a copy of the samples in a namespace of its own.
+The run that creates the edited sample directly is called ``fresh``, and the run with the edit is called ``updated``.
+They use different clusters, so that the namespaces, and any hashes of them, are the same.
+
+Several edits can share a pair of runs, each with a *copy* of the samples in a namespace of its own. That works only
+while everything that the operator does can be attributed to one copy. Otherwise the batch raises `Inseparable`, and the
+explorer tries the remaining edits in smaller batches.
 """
 
 from __future__ import annotations
@@ -29,12 +33,13 @@ from crdkit.simulation.objects import annotations_of, labels_of, with_metadata
 from crdkit.testing import Rejected
 
 _LOG_DELAY_SECONDS: Final = 0.25
+"""How long to wait for a failed webhook's panic to appear in the output."""
 _FRESH_WAIT_SECONDS: Final = 10.0
 """How long a fresh create gets for a ``wait`` between two steps. With some edits, that wait never ends."""
 
 
 class Inseparable(Exception):
-    """Something has happened that cannot be attributed to one edit. The rest need runs of at most ``size`` edits."""
+    """Something cannot be attributed to one edit. The unfinished edits need new runs, with at most ``size`` in each."""
 
     def __init__(self, size: int) -> None:
         self.size = size
@@ -88,7 +93,10 @@ class _EditAttempt(Attempt):
         return True
 
     def why_untested(self) -> str:
-        """Return why a rejection of the edit says nothing about it, or "" if an update without a change is accepted."""
+        """Return why the server's rejection of the edit says nothing about the edit, or an empty string.
+
+        It says nothing if the server also rejects an empty patch, as when a webhook rejects every update.
+        """
         try:
             self.recorder.run.server.patch(*self._kind_and_name, [], namespace=self.namespace or self._home)
         except Rejected as error:
@@ -105,7 +113,8 @@ class _EditAttempt(Attempt):
     def _send(self, wanted: JsonObject) -> JsonObject:
         """Make the edit's field as it is in ``wanted``, as ``kubectl edit`` would. Return the object as it was before.
 
-        The whole manifest would also take away what a webhook has added to the items of a list.
+        Only that field is patched. To apply the whole manifest would also remove what a webhook has added to the items
+        of a list.
         """
         server = self.recorder.run.server
         namespace = self.namespace or self._home
@@ -120,7 +129,11 @@ class _EditAttempt(Attempt):
         return (metadata.get("name"), metadata["namespace"]) == (self.edit.sample.name, self._home)
 
     def _prerequisites(self, run: Run) -> list[JsonObject]:
-        """Return the setup's objects that must be applied again: for a copy of the namespace, or to be edited."""
+        """Return the objects of the setup to apply together with the samples.
+
+        A copy needs its Namespace, and the Secrets, ConfigMaps and ServiceAccounts that samples may refer to. In the
+        original namespace, an object of the setup is applied again only if it is the edited object.
+        """
         objects = run.setup.release.objects_for_samples(self._home)
         if not self.namespace:
             return list(filter(self._is_sample, objects))
@@ -130,7 +143,7 @@ class _EditAttempt(Attempt):
 
 
 class EditBatch:
-    """Some edits in one pair of runs. With ``in_copies``, each has its own namespace. Otherwise there must be one."""
+    """Some edits in one pair of runs. With ``in_copies``, each has its own namespace. Otherwise there is one edit."""
 
     def __init__(
         self, edits: Sequence[Edit], updated: Run, fresh: Run, supervisor: Supervisor, *, in_copies: bool
@@ -153,7 +166,8 @@ class EditBatch:
     def perform(self, usual_origins: Collection[str]) -> None:
         """Try the edits, and deliver the trace of each. Raises `Inseparable`, or `ExploreError` before any edit.
 
-        An exception from one of the functions ``usual_origins`` need not be attributed to an edit.
+        ``usual_origins`` are the functions that raise exceptions in the references too. Their exceptions need not be
+        attributed to an edit. If the operator crashes, a shared batch is halved, until one edit is left to blame.
         """
         try:
             self._create_fresh()
@@ -179,6 +193,7 @@ class EditBatch:
         self._start_times[run] = run.journal.seconds
 
     def _create_fresh(self) -> None:
+        """Create the edited samples directly. If only one operator may run at a time, kill this run's operator then."""
         run = self._fresh
         self._start(run, [attempt.fresh_recorder for attempt in self._open])
         for index in range(1, self._last_step + 1):
@@ -199,6 +214,7 @@ class EditBatch:
             run.settle(self._timing.quiet)
 
     def _wait_for_conditions(self, run: Run, recorders: Sequence[Recorder], seconds: float) -> None:
+        """Wait for up to ``seconds`` until the scenario's ``wait`` conditions hold for all recorders."""
         deadline = time.monotonic() + seconds
         while True:
             for recorder in recorders:
@@ -208,6 +224,7 @@ class EditBatch:
             run.settle(self._timing.quiet)
 
     def _edit(self, usual_origins: Collection[str]) -> None:
+        """Take each edit through its steps at its own pace: create the samples, make the edit, and undo it."""
         runs = [self._updated]
         if not self._updated.setup.is_exclusive:
             runs.append(self._fresh)
@@ -222,6 +239,7 @@ class EditBatch:
             ended = wait_for_any(self._open, runs, self._supervisor, self._timing.edit_quiet)
 
     def _advance(self, attempt: _EditAttempt) -> None:
+        """Begin the next step of an attempt, or finish the attempt. If its copy does not work, raise `Inseparable`."""
         step = attempt.recorder.steps[-1]
         if self._in_copies and step.phase is Phase.SCENARIO:
             lacks_job = step.index == self._last_step and attempt.edit.lacks_running_job(step.snapshot.compared)
@@ -238,7 +256,11 @@ class EditBatch:
             self._fail(attempt, attempt.recorder, error)
 
     def _check_separation(self, usual_origins: Collection[str]) -> None:
-        """Raise `Inseparable` if the operator has written or failed outside the copies of the samples."""
+        """Raise `Inseparable` if the operator has written or failed outside the copies of the samples.
+
+        Each trace has only the requests and lines about its own namespace. So a write to a cluster-scoped object, even
+        a rejected one, or a panic that names no copy, would be in no trace, and every edit would pass.
+        """
         if not self._in_copies:
             return
         for run, since in self._start_times.items():
@@ -257,6 +279,7 @@ class EditBatch:
         return line in self._webhook_output or line.origin in usual_origins or any(map(line.mentions, self._namespaces))
 
     def _fail(self, attempt: _EditAttempt, recorder: Recorder, error: Exception) -> None:
+        """Record the error that has ended a step, and deliver the attempt's trace."""
         failure = failure_of(error)
         if failure.code >= 500:
             journal = recorder.run.journal

@@ -1,4 +1,8 @@
-"""Performs the histories of the type `ExternalChange`. Each function raises `StepFailed` if it ends early."""
+"""Performs the histories of the type `ExternalChange`, each of which `traces.histories` describes.
+
+A step with the phase ``PREPARATION`` only sets the stage, and its objects are not compared. Each function raises
+`StepFailed` if it ends early.
+"""
 
 from __future__ import annotations
 
@@ -51,7 +55,10 @@ def perform(attempt: SoleAttempt, history: histories.ExternalChange) -> None:
 
 @contextmanager
 def _step(attempt: SoleAttempt, title: str, phase: Phase, index: int) -> Iterator[Run]:
-    """Record the block as a step, and wait for its effects. Nothing shows when they are complete, so wait longer."""
+    """Record the block as a step, and wait for its effects.
+
+    The wait uses the long quiet period of a reference, since no expected state shows when the effects are complete.
+    """
     attempt.recorder.begin(title, phase, index)
     with attempt.recording_failure():
         yield attempt.run
@@ -59,7 +66,7 @@ def _step(attempt: SoleAttempt, title: str, phase: Phase, index: int) -> Iterato
 
 
 def _apply(attempt: SoleAttempt, title: str, manifests: Sequence[Sequence[JsonObject]], last_phase: Phase) -> None:
-    """Apply some manifests in place of those of each step. All steps but the last are preparations."""
+    """Apply ``manifests[0]`` as step 1, ``manifests[1]`` as step 2, and so on. All but the last are preparations."""
     for index, objects in enumerate(manifests, 1):
         phase = last_phase if index == len(manifests) else Phase.PREPARATION
         with _step(attempt, title, phase, index) as run:
@@ -68,6 +75,7 @@ def _apply(attempt: SoleAttempt, title: str, manifests: Sequence[Sequence[JsonOb
 
 
 def _samples(attempt: SoleAttempt, last_step: int) -> list[Sequence[JsonObject]]:
+    """Return the objects that the scenario applies in each step from 1 to ``last_step``."""
     return [step.applied for step in attempt.run.setup.scenario.steps[1 : last_step + 1]]
 
 
@@ -137,6 +145,7 @@ def _delete_namespace(attempt: SoleAttempt, history: histories.NamespaceDeletion
 
 
 def _delete_with_cascade(attempt: SoleAttempt, history: histories.CascadingDeletion) -> None:
+    """Delete the samples and orphan their children, or delete them in the foreground while one child is held back."""
     attempt.follow(history.step)
     with _step(attempt, "the deletion", Phase.EXTERNAL_CHANGE, history.step) as run:
         samples = [obj for obj in run.journal.objects.values() if key_of(obj) in history.samples]
@@ -159,6 +168,7 @@ def _set_finalizer(run: Run, key: ObjectKey, *, is_present: bool) -> None:
 
 
 def _withhold(attempt: SoleAttempt, history: histories.LateDependency) -> None:
+    """Create the samples without one of their dependencies, and create the dependency afterwards."""
     attempt.follow(0)
     with _step(attempt, f"removing {describe(history.key)}", Phase.PREPARATION, 0) as run:
         run.cluster.delete([history.manifest])
@@ -170,6 +180,7 @@ def _withhold(attempt: SoleAttempt, history: histories.LateDependency) -> None:
 
 
 def _take_name(attempt: SoleAttempt, history: histories.ExistingObject) -> None:
+    """Create a user's object with the name of a child, and then create and delete the samples."""
     attempt.follow(0)
     with _step(attempt, "creating the user's object", Phase.PREPARATION, 0) as run:
         run.server.apply(to_manifest(history.changed))

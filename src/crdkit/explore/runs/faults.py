@@ -1,4 +1,9 @@
-"""The procedure of a history with a fault."""
+"""The procedure of a history with a fault.
+
+`histories.FAULT_TYPES` describes each type of fault. Most are injected into the server, and fire when the operator
+sends the history's request. With ``stale`` and ``rewind``, the restarted operator gets an outdated list, as it can from
+an API server whose cache is behind.
+"""
 
 from __future__ import annotations
 
@@ -12,14 +17,19 @@ from crdkit.explore.traces.histories import InjectedFault
 from crdkit.explore.traces.trace import Phase
 
 _LAG_SECONDS: Final = 1.0
+"""By how long the faults ``lag`` and ``stale`` delay the events of a watch."""
 _REWIND_LAG_SECONDS: Final = 3.0
-"""How long an operator sees the past. It must have started its controllers in that time."""
+"""For how long a rewound operator has only the outdated list. It must start its controllers within that time."""
 _CODES: Final = {"error": 500, "discovery": 503}
 _KILLING: Final = ("kill", "down", "stale")
 
 
 def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
-    """Follow the scenario with a fault in one of its steps. Raises `StepFailed` if the history ends early."""
+    """Follow the scenario with a fault in one of its steps. Raises `StepFailed` if the history ends early.
+
+    The later steps are performed only if the fault has fired. With ``down``, the operator stays dead until the action
+    of the next step has been performed.
+    """
     if history.type == "rewind":
         _rewind(attempt, history)
         return
@@ -93,4 +103,5 @@ def _stale_view(history: InjectedFault, revision: int, lag: float) -> list[Fault
 
 
 def _all_of_resource(history: InjectedFault, verb: str) -> RequestMatcher:
+    """Return a matcher for all requests with a verb for the history's resource."""
     return RequestMatcher(verb=verb, group=history.target.group, resource=history.target.resource)

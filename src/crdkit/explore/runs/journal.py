@@ -1,4 +1,8 @@
-"""Follows the objects of a cluster, and the requests and the output of its operator during a run."""
+"""Follows the objects of a cluster, and the requests and the output of its operator during a run.
+
+The journal only collects, over the whole run. A `Recorder` cuts its content into steps. Events and *locks*, the objects
+of leader election, are kept apart, since they change all the time and would keep a run from coming to rest.
+"""
 
 from __future__ import annotations
 
@@ -114,7 +118,7 @@ class Journal:
         return Activity(observation.is_busy or has_changed or has_written, has_changed)
 
     def add_output(self, data: bytes) -> None:
-        """Take in what the operator has printed."""
+        """Take in what the operator has printed, and mark the lines that report a panic or an exception."""
         *lines, rest = (self._partial_line + data).split(b"\n")
         self._partial_line = rest[:_MAX_PARTIAL_BYTES]
         if not lines:
@@ -125,7 +129,7 @@ class Journal:
         del self.output[-_MAX_STACK_LINES:]
         pending = recent + [Line(seconds, _COLOR.sub(b"", line).decode(errors="replace")) for line in lines]
         for found in logged_exceptions([line.text for line in pending]):
-            if found.end >= len(recent):  # An older one is known, and its log line may no longer be in view.
+            if found.end >= len(recent):  # An earlier call has marked the exceptions that end earlier.
                 pending[found.line] = pending[found.line]._replace(origin=found.origin, exception=found.text)
         for index, line in enumerate(pending):
             origin = line.origin
@@ -151,7 +155,11 @@ class Journal:
         )
 
     def _placeholders(self, objects: list[JsonObject]) -> dict[str, str]:
-        """Return a placeholder for each UID and address in some objects that the cluster has assigned."""
+        """Return a placeholder for each UID and address in some objects that the cluster has assigned.
+
+        Examples are ``<UID of a Secret>``, and ``<old UID of a Secret>`` if that Secret is gone. So two runs can be
+        compared, and a reference to a deleted object still shows.
+        """
         current = {identifier: obj["kind"] for obj in self.objects.values() for identifier in _identifiers(obj)}
         placeholders = {}
         for identifier in set(IDENTIFIER.findall(json.encode(objects).decode())):
@@ -163,6 +171,7 @@ class Journal:
         return placeholders
 
     def _on_request(self, recorded: RecordedRequest, locks: set[ObjectKey]) -> None:
+        """Record a request of the operator. For a lock, note only that it was written, unless a Lease is forbidden."""
         info = recorded.target
         if info.resource == "events":
             return
@@ -225,6 +234,7 @@ class Journal:
         return True
 
     def _note_messages(self, obj: JsonObject) -> None:
+        """Note the strings in a custom resource's status, or the message of a warning Event about a custom resource."""
         key = key_of(obj)
         texts = []
         if keys.is_event(obj) and obj.get("type") != "Normal":
@@ -240,6 +250,7 @@ class Journal:
                 self.messages.setdefault((key, message.text), message)
 
     def _note_write(self, storage_key: str, old: JsonObject | None, new: JsonObject | None) -> None:
+        """Note an object for snapshots. If it is from the setup, also keep it as it was before its first write."""
         if old and storage_key not in self._seen:
             self._originals.append(old)
         self._seen.add(storage_key)
@@ -259,6 +270,7 @@ class Journal:
         return False
 
     def _is_compared(self, obj: JsonObject) -> bool:
+        """Return whether verdicts compare an object: Kubernetes has not derived it, or the operator has written it."""
         key = key_of(obj)
         return not keys.is_derived(obj) or key in self._written or key._replace(name="") in self._written
 

@@ -15,7 +15,9 @@ from crdkit.explore.traces.requests import Request, Target
 from crdkit.simulation.supervision.runtime import KILLED
 
 _START_SECONDS: Final = 120.0
+"""How long a running operator gets for its first list or watch, and a previous release gets to stop."""
 _LAUNCH_SECONDS: Final = 10.0
+"""How long it may take until the operator has a process at all."""
 _MAX_RESTARTS: Final = 8
 
 
@@ -24,7 +26,11 @@ class Crashed(ExploreError):
 
 
 class Operator:
-    """The operator during one run. After a restart, it has the recovery timeout to lead and watch again."""
+    """The operator during one run.
+
+    After a restart, it counts as starting until it has its lock and its earlier watches again, or the recovery timeout
+    is over. Otherwise its silence would be taken for rest.
+    """
 
     def __init__(self, cluster: Cluster, setup: Setup) -> None:
         self._cluster = cluster
@@ -39,7 +45,10 @@ class Operator:
         self.exits: list[tuple[float, int]] = []
         """The time in the run and the status of each exit that has followed a fault, apart from kills."""
         self.has_work = False
-        """Whether a step after the start has begun. The watches that only such work needs may never be made again."""
+        """Whether a step after step 0 has begun.
+
+        Only the watches from before that are expected after a restart. A later watch may have served a single sample.
+        """
         self.is_starting = False
         self._is_killed = False
         self._restarts = 0
@@ -70,7 +79,7 @@ class Operator:
     def stop(self) -> None:
         """Stop the cluster's release, so that another can start. Raises `Rejected` or `ExploreError`."""
         for obj in self._cluster.release.starters(self._setup.kube):
-            if obj["kind"] in ("Deployment", "StatefulSet"):  # These stay, since an update of them can fail.
+            if obj["kind"] in ("Deployment", "StatefulSet"):  # Not deleted, so that a rejected update is found.
                 self._cluster.server.apply(obj | {"spec": obj["spec"] | {"replicas": 0}})
             elif "webhooks" not in obj:
                 self._cluster.delete([obj])
@@ -104,6 +113,7 @@ class Operator:
         self._missing_watches = set(self._watches)
 
     def _on_exit(self, status: int) -> None:
+        """Restart the operator after an exit that a fault or a kill explains. Otherwise raise `Crashed`."""
         # Some operators exit on purpose while they set up their certificates.
         is_deliberate = status == 0 and not self._cluster.command
         if not (self.has_met_fault or self._is_killed or is_deliberate):
@@ -123,6 +133,7 @@ class Operator:
         self._note_start()
 
     def _check_start(self) -> None:
+        """Clear `is_starting` once the operator watches and its webhooks respond, or raise `ExploreError` if late."""
         seconds = time.monotonic() - self._start_time
         running = self.programs.process_ids()
         timeout = self._setup.timing.recovery

@@ -1,4 +1,7 @@
-"""The procedures of the references, of drift and of an upgrade. Each raises `StepFailed` if it ends early."""
+"""The steps of three histories: a reference, the deletion of a child, and an upgrade.
+
+Each procedure raises `StepFailed` if it ends early.
+"""
 
 from __future__ import annotations
 
@@ -18,6 +21,7 @@ from crdkit.explore.traces.trace import Phase, Trace, missing_rules_among
 from crdkit.testing import Rejected
 
 _REVISIONS_APART: Final = 10
+"""The number of extra writes by which each reference run begins ahead of the previous reference run."""
 _KEPT_BY_UPGRADES: Final = (keys.CRD, keys.NAMESPACE)
 
 
@@ -43,10 +47,14 @@ class ReferenceAttempt(SoleAttempt):
 
 
 def follow_scenario(attempt: ReferenceAttempt, history: ReferenceRun) -> None:
-    """Perform all steps of the scenario."""
+    """Perform all steps of the scenario, as a reference.
+
+    The references show which values are random, so they must not agree by chance. Each therefore begins with another
+    resourceVersion and after another delay, in case the operator copies a resourceVersion or the time into an object.
+    """
     run = attempt.run
     timing = run.setup.timing
-    for number in range(history.number * _REVISIONS_APART):  # The runs would otherwise agree on resourceVersions.
+    for number in range(history.number * _REVISIONS_APART):
         run.server.apply({"apiVersion": "v1", "kind": "Event", "metadata": {"name": f"{number}"}, "involvedObject": {}})
     cpu_at_start = 0.0
     for index in range(len(run.setup.scenario.steps)):
@@ -131,9 +139,10 @@ def _storage_versions(run: Run) -> dict[str, str]:
 
 
 def _read_and_update(run: Run, stored: JsonObject, version: str) -> tuple[JsonObject, str]:
-    """Return a custom resource as a client reads it, and why it cannot be read or updated, if that is so.
+    """Return a custom resource as a client reads it, and why it cannot be read or updated, or an empty string.
 
-    The stored object has the old version and defaults, which no client sees.
+    The stored object has the version and the defaults of the previous release, which no client sees. The update is a
+    dry run. It fails, for example, if the new release's webhook rejects the old object.
     """
     key = key_of(stored)
     try:

@@ -1,4 +1,9 @@
-"""Cuts the journal of a run into the steps of a trace."""
+"""Cuts the journal of a run into the steps of a trace.
+
+If several edits share a run, each has a copy of the samples in its own namespace, and its own recorder. That recorder
+keeps only what concerns its namespace. It also *moves* what it keeps: it replaces the name of the namespace by that of
+the original, so that the trace can be compared with the reference.
+"""
 
 from __future__ import annotations
 
@@ -89,10 +94,11 @@ class Recorder:
         self.steps[-1].failure = failure._replace(message=self._moved(failure.message))
 
     def _is_own(self, seconds: float, namespace: str) -> bool:
+        """Return whether something that happened at a time and in a namespace belongs to the current step."""
         return seconds > self.steps[-1].began and self.namespace in ("", namespace)
 
     def _moved(self, text: str) -> str:
-        """Return a text with the namespace of the samples in place of that of their copy."""
+        """Return a text with the name of the original namespace in place of the name of the copy."""
         if not self.namespace:
             return text
         return text.replace(self.namespace, self.run.journal.aliases[self.namespace])

@@ -20,6 +20,7 @@ _STEP_SECONDS: Final = 60.0
 _COMMAND_SECONDS: Final = 300.0
 _POLL_SECONDS: Final = 0.125
 _IDLE_CPU_SHARE: Final = 0.04
+"""The share of a quiet period for which an idle operator may use the CPU, for example to renew its Lease."""
 
 
 class Run:
@@ -90,7 +91,13 @@ class Run:
             self.poll(_POLL_SECONDS)
 
     def settle(self, quiet: float) -> None:
-        """Wait until the operator has been idle for ``quiet`` seconds, or is unlikely ever to be."""
+        """Wait until the operator has been idle for ``quiet`` seconds, or is unlikely ever to be.
+
+        Idle means that nothing is written, and that the operator uses next to no CPU time. An operator that polls or
+        computes all the time is never idle, so the wait also ends once the objects have stayed the same for
+        `Timing.busy`. If the objects never stop changing, it ends after a time limit. `is_idle` and `is_settled` say
+        which happened.
+        """
         timing = self.setup.timing
         began = time.monotonic()
         last_activity = began

@@ -55,7 +55,8 @@ def previous_pods(
 ) -> tuple[Release, list[str]]:
     """Return the previous release, and ``--exec`` values that run its ``programs`` in its own images only.
 
-    An image that both releases name, as with the tag ``latest``, is renamed. Raises `ExploreError`.
+    The image decides which program a pod runs. So an image that both releases name, as with the tag ``latest``, is
+    renamed in the previous release. Raises `ExploreError`.
     """
     manifests = deep_copy(list(manifests))
     current_images = {container.get("image") for container in _containers(current.manifests)}

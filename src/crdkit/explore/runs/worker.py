@@ -54,10 +54,10 @@ class JobEnded(NamedTuple):
     """Says that a worker is free again, and what has become of the histories without a trace."""
 
     error: str = ""
-    """Why they could not be tried."""
+    """Why the histories without a trace could not be tried."""
     is_internal_error: bool = False
     batch_size: int = 0
-    """If it is not 0, they must be tried again in jobs of at most this size."""
+    """If it is not 0, the histories without a trace must be tried again, in jobs of at most this size."""
 
 
 Message = Question | Trace | JobEnded
@@ -120,6 +120,7 @@ class Worker:
         return JobEnded()
 
     def _perform_alone(self, history: History) -> None:
+        """Perform a history that has a run to itself, which is any history but an edit, and deliver its trace."""
         release = self._setup.release
         if isinstance(history, Upgrade) and self._setup.previous:
             release = self._setup.previous
@@ -161,5 +162,6 @@ class Worker:
             self._idle.append(cluster)
 
     def _sleep(self, seconds: float) -> None:
+        """Sleep, but raise `EOFError` at once if the explorer goes away."""
         if self._connection.poll(seconds):  # Nothing arrives unasked during a job, so this is the end of the stream.
             raise EOFError

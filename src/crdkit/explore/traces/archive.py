@@ -43,6 +43,7 @@ def load(path: Path) -> Exploration:
 
 
 def _encode(value: Any) -> Any:
+    """Return a value as JSON. A dataclass also gets the name of its class, by which `_decode_union` recognizes it."""
     if isinstance(value, enum.Enum):
         return value.value
     if isinstance(value, Key):
@@ -56,7 +57,7 @@ def _encode(value: Any) -> Any:
 
 
 def _decode(annotation: Any, value: Any) -> Any:
-    """Return the value with a type annotation that `_encode` has turned into JSON."""
+    """Turn JSON from `_encode` back into a value of the type ``annotation``. An absent field gets its default."""
     origin = typing.get_origin(annotation)
     arguments = typing.get_args(annotation)
     if origin in (types.UnionType, typing.Union):

@@ -31,12 +31,14 @@ _COUNTERS: Final = (
     STATUS / "kopf" / "dummy",
 )
 ORDERED_LISTS: Final = ("args", "command", "initContainers")
+"""The lists whose order has a meaning. In other lists of strings or of named items, the order is ignored."""
 _DATE: Final = re.compile(
     r"\b(\d{4})-?(\d\d)-?(\d\d)[T _-]?\d\d[:-]?\d\d(?:[:-]?\d\d)?(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?(?!\d)"
 )
 _UNIX_TIME: Final = re.compile(r"(?<![\d.])(\d{10})(?:\d{3}){0,3}(?:\.\d+)?(?!\d)")
 _DAY: Final = 86400
 TIME: Final = "<time>"
+"""The placeholder with which `without_times` replaces a time."""
 
 
 def without_bookkeeping(obj: JsonObject) -> JsonObject:
@@ -46,7 +48,10 @@ def without_bookkeeping(obj: JsonObject) -> JsonObject:
 
 
 def flatten(obj: JsonObject) -> Fields:
-    """Return the fields of an object. Most empty values count as absent."""
+    """Return the fields of an object, such as ``spec.ports[http].port`` with the value ``80``.
+
+    Most empty values count as absent, since clients add and drop them freely.
+    """
     return dict(_flatten(obj, ROOT))
 
 
@@ -89,7 +94,12 @@ def json_patch(stored: JsonObject, wanted: JsonObject, path: FieldPath) -> list[
 
 
 def without_times(value: str, now: float) -> str:
-    """Replace the dates since the day before ``now``, and the Unix times within a day of it, with a placeholder."""
+    """Replace the times in a value that an operator has probably taken from its clock with a placeholder.
+
+    These are the dates with a time of day from the day before ``now`` until the year 2199, which includes the expiry of
+    a new certificate, and the Unix times within a day of ``now``. Pepr puts such a Unix time into a label. An older
+    date is probably the user's, and another number with ten digits may be a size, such as 1073741824.
+    """
     yesterday = time.strftime("%Y%m%d", time.gmtime(now - _DAY))
 
     def replace_date(match: re.Match[str]) -> str:
@@ -119,9 +129,10 @@ def _flatten(value: Any, path: FieldPath) -> Iterator[tuple[FieldPath, str]]:
 
 
 def _differs_from_absent(empty: Any, path: FieldPath) -> bool:
-    """Return whether an empty value has a meaning, as ``storageClassName: ""`` has, or ``{}`` as a selector or rule.
+    """Return whether an empty value means something else than an absent field.
 
-    `compare` decides that from a schema, which a trace lacks.
+    An empty string does, as in ``storageClassName: ""``. So does ``{}`` as a list item or in a field whose name ends in
+    ``selector`` or ``Selector``, where it matches everything. This is a guess, since a trace has no schemas.
     """
     if empty == {}:
         return isinstance(path[-1], int) or str(path[-1]).endswith("elector")

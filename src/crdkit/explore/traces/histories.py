@@ -1,7 +1,8 @@
 """The histories that the checks try. ``str()`` describes each in a sentence.
 
-A history's ``id`` is the value of ``--only`` that selects it. Histories with the same ``topic`` often differ
-for the same cause.
+A history's ``id`` is the value of ``--only`` that selects it. Histories with the same ``topic``, such as two faults at
+the same request, often differ for the same cause. ``step`` is the number of a step of the scenario. The *samples* are
+the user's custom resources, and a *reference* is a run without any fault or edit.
 """
 
 from __future__ import annotations
@@ -36,6 +37,7 @@ _FIELDS_IN_IDS: Final = (
     re.compile(r"edits:[^:]+:[^:]+:(.+?)(?::[\w*]+){0,2}"),
     re.compile(r"drift:change:[^:]+:[^\[]+:(.+)", re.DOTALL),
 )
+"""The two forms of ID that contain the path of a field, which is the first group."""
 
 
 class _History:
@@ -44,7 +46,7 @@ class _History:
     ends_as_reference: ClassVar[bool] = False
     """Whether an external change must end with the objects of the reference."""
     obstructs: ClassVar[bool] = False
-    """Whether something may be in the operator's way for good, so that it is right to keep trying."""
+    """Whether the history may block the operator for good, as a taken name does, so that endless retries are right."""
     renames: ClassVar[bool] = False
     """Whether the samples get other names or another namespace."""
     changes_samples: ClassVar[bool] = False
@@ -112,7 +114,7 @@ class Edit(_History):
         return self.sample, self.path[-length:]
 
     def lacks_running_job(self, existing: Iterable[ObjectKey]) -> bool:
-        """Return whether the edit needs a running Job, although none of its Jobs is among some objects."""
+        """Return whether the edit is meant to meet a running Job, but no such Job is among the ``existing`` keys."""
         has_job = any(fits(key, job) for key in existing for job in self.running_jobs)
         return bool(self.running_jobs) and not has_job
 
@@ -349,7 +351,7 @@ class Renaming(_History):
 
     @property
     def is_plain(self) -> bool:
-        """Whether the name is not unusual. What goes wrong with this name has nothing to do with names."""
+        """Whether the new name is an ordinary one. A failure with it is not due to the form of the name."""
         return not self.description
 
     def __str__(self) -> str:
@@ -402,7 +404,10 @@ class Upgrade(_History):
 
 
 def normalized_id(text: str) -> str:
-    """Return the ID of a history with one spelling for its field, if it has one. Raises `MalformedPath`."""
+    """Return the ID of a history with the path of its field in one standard spelling. Raises `MalformedPath`.
+
+    A user may write ``data[title]`` or ``data.title``, and both must select the same history.
+    """
     for pattern in _FIELDS_IN_IDS:
         if match := pattern.fullmatch(text):
             path = FieldPath(str(step) if isinstance(step, paths.Key) else step for step in paths.parse(match[1]))

@@ -19,7 +19,8 @@ _LOG_PREFIX: Final = "Log: "
 class Ignore:
     """Patterns of the forms ``OBJECT``, ``OBJECT: FIELD``, ``Log: LINE`` and ``HISTORY``. Raises `MalformedPath`.
 
-    A field is a pattern for `paths.matches`. The others are shell-style patterns without character classes.
+    Examples are ``Secret default/db``, ``Deployment: spec.replicas``, ``Log: *timeout*`` and ``faults:kill:*``. A field
+    is a pattern for `paths.matches`. Objects, lines and histories are shell-style patterns without character classes.
     """
 
     def __init__(self, entries: Sequence[str] = ()) -> None:
@@ -32,7 +33,7 @@ class Ignore:
             if entry.startswith(_LOG_PREFIX):
                 self._lines[entry] = entry.removeprefix(_LOG_PREFIX)
                 continue
-            if ":" in objects:  # The name of an object can have a colon too.
+            if ":" in objects:  # Such an entry may be an object too, as in "ClusterRole system:web".
                 self._histories[entry] = normalized_id(entry)
             if entry.partition(":")[0] not in CHECKS:
                 self._fields[entry] = (objects, paths.parse(field) if field else ROOT)

@@ -32,7 +32,7 @@ _DERIVED_MARKERS: Final = ("endpoints.kubernetes.io/managed-by", "pv.kubernetes.
 
 
 def key_of(obj: JsonObject) -> ObjectKey:
-    """Return the key of a stored object. That of a cluster-scoped object has an empty namespace."""
+    """Return the key of a stored object. The key of a cluster-scoped object has an empty namespace."""
     metadata = obj["metadata"]
     return ObjectKey(group_kind(obj), metadata.get("namespace", ""), metadata["name"])
 
@@ -85,7 +85,10 @@ def is_lock(obj: JsonObject) -> bool:
 
 
 def is_derived(obj: JsonObject) -> bool:
-    """Return whether a built-in controller makes an object from another."""
+    """Return whether a built-in controller makes an object from another, as it makes a ReplicaSet from a Deployment.
+
+    Such an object is not compared, since it would only repeat the differences of its source.
+    """
     kind = group_kind(obj)
     owner = controller_of(obj)
     if kind in _MADE_BY_WORKLOADS and owner:
@@ -102,7 +105,7 @@ def is_derived(obj: JsonObject) -> bool:
 
 
 def has_name(text: str, name: str) -> bool:
-    """Return whether a text contains a name, other than as part of a longer word."""
+    """Return whether a text contains a name as a whole word: ``web`` is in ``web-config``, but not in ``webhook``."""
     start = text.find(name)
     while name and start >= 0:
         end = start + len(name)

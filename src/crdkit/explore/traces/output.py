@@ -15,6 +15,7 @@ _ERROR_LEVEL: Final = re.compile(
     r"\b(?:ERROR|SEVERE|CRITICAL|FATAL)\b|^(?:error|fail|crit):|\[error *+\]|^Exception in thread"
     r'|^E\d{4} |(?:level|severity)"?[=:] ?"?(?:error|50\b)'
 )
+"""The level of an error, as in ``ERROR``, ``fail:``, ``[error]``, klog's ``E0115`` or pino's ``"level":50``."""
 _CONFLICTS: Final = ("the object has been modified", "already exists")
 """How the API server reports the conflicts that every operator retries."""
 _PANICS: Final = ("Observed a panic", "panic: ", "panic serving")
@@ -47,7 +48,7 @@ def is_webhook_failure(failure: Failure) -> bool:
 
 
 def summarize(text: str) -> str:
-    """Return a line of output, shortened. Of its fields in JSON, only those that say what has failed remain."""
+    """Return a line of output, shortened. If it has fields in JSON, only those such as ``msg`` and ``error`` remain."""
     heading = ""
     content = text
     if not text.startswith("{"):
@@ -68,7 +69,10 @@ def root_cause(summary: str) -> str:
 
 
 def signature_of(text: str) -> str:
-    """Return what the lines that one statement logs have in common: their words, without numbers and IDs."""
+    """Return what the lines that one statement logs have in common: their words, without numbers and IDs.
+
+    For example, "retry 3 failed after 20ms" and "retry 4 failed after 41ms" both give "retry failed after".
+    """
     return " ".join(_WORD.findall(_VARYING.sub("", _UUID.sub("", summarize(text)))))
 
 
@@ -93,7 +97,8 @@ def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:
 def panic_origin(texts: Sequence[str]) -> str:
     """Return the function that has caused the panic in the first of some lines, or "" if no stack trace follows.
 
-    The trace can also be part of the first line, with escaped line breaks.
+    That is the innermost function that is not part of Go's runtime. The stack trace can also be part of the first line,
+    with escaped line breaks.
     """
     own = [texts[0], *takewhile(lambda text: not is_panic(text), texts[1:])]
     _, _, stack = "\n".join(own).replace("\\n", "\n").partition(" [running")
@@ -104,7 +109,7 @@ def panic_origin(texts: Sequence[str]) -> str:
             break
         function = call.rpartition("(")[0].strip()
         if function == "panic":
-            functions.clear()  # Those before it have only recovered from the panic, or logged it.
+            functions.clear()  # The functions listed so far have only recovered from the panic, or logged it.
         elif not function.startswith("runtime."):
             functions.append(function)
     return functions[0].rpartition("/")[2] if functions else ""

@@ -14,6 +14,7 @@ REPEATS: Final = 3
 STREAMS: Final = ("exec", "portforward", "proxy")
 """The subresources that reach the application in a pod."""
 _HARMLESS_CODES: Final = (404, 409, 410, 429)
+"""The codes that every operator meets in normal work: not found, a conflict, an expired watch and throttling."""
 
 
 class Target(NamedTuple):
@@ -70,7 +71,11 @@ class Request(NamedTuple):
 
     @property
     def is_rejected(self) -> bool:
-        """Whether the request failed for a reason that a retry does not remove."""
+        """Whether the request failed for a reason that a retry does not remove.
+
+        Injected faults and discovery requests do not count. A 404 counts only for a create, where it means that the
+        namespace or the CRD is missing.
+        """
         if self.code < 400 or self.fault or not self.target.resource:
             return False
         return self.code not in _HARMLESS_CODES or (self.code == 404 and self.target.verb == "create")
@@ -82,13 +87,14 @@ class Request(NamedTuple):
 
     @property
     def is_for_unknown_kind(self) -> bool:
-        """Whether the cluster has no such resource in any version, so that the key has its name in place of a kind."""
+        """Whether the cluster has no such resource in any version. The key then has the resource's name as its kind."""
         return bool(self.target.resource) and self.key.group_kind.kind == self.target.resource
 
     def may_concern(self, key: ObjectKey) -> bool:
         """Return whether the request may be about an object, whose name can be a pattern such as ``web-*``.
 
-        A deletecollection has no name, and nor has a create that authorization rejects before it reads the body.
+        A request without a name may be about any object of its kind in its namespace. A deletecollection has no name,
+        and nor has a create that authorization rejects before the server reads the body.
         """
         if not (self.key.name and key.name):
             return self.key._replace(name="") == key._replace(name="")
@@ -100,9 +106,10 @@ class Request(NamedTuple):
 
 
 def rejections(requests: Iterable[Request]) -> dict[Request, int]:
-    """Return the last request for each target that is still being rejected, and in how many seconds it has been.
+    """Return the last request for each target whose latest request was rejected, with a measure of persistence.
 
-    A quick series of retries thus counts once, since it may only be waiting for a cache.
+    The measure is the number of different seconds in which the target has been rejected since its last other response.
+    A quick series of retries thus counts once, since the operator may only be waiting for a cache.
     """
     latest: dict[Target, Request] = {}
     seconds: dict[Target, set[int]] = {}

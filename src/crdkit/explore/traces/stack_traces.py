@@ -1,4 +1,9 @@
-"""Finds the exceptions in an operator's output, by the stack traces of Python, Node.js, Java and .NET."""
+"""Finds the exceptions in an operator's output, by the stack traces of Python, Node.js, Java and .NET.
+
+Python prints the frames first and the exception last. The other languages print the exception first, and then a line
+``at FUNCTION`` for each frame. The *heading* of a stack trace is the log line that it belongs to, such as ``ERROR
+Handler failed``. Its *origin* is the innermost function that is not in a library.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +15,7 @@ _TRACEBACK: Final = "Traceback (most recent call last):"
 _CHAINED: Final = ("During handling of the above exception", "The above exception was the direct cause")
 _PYTHON_FRAME: Final = re.compile(r'\s*+File "([^"]++)", line (\d++), in (\S++)')
 _GROUP_MARGIN: Final = re.compile(r"^ ++[|+] ")
+"""The margin that Python prints before each line of an exception group."""
 _FRAME: Final = re.compile(r"\s++at (?=.*[():])(\S.*+)")
 _EXCEPTION: Final = re.compile(r"\b[\w.$]{0,200}(?:Error|Exception)\b.*+")
 _PATH: Final = re.compile(r"[^\s(]++")
@@ -24,6 +30,7 @@ _LIBRARIES: Final = (
     *("java.base/", "io.fabric8.", "io.javaoperatorsdk.operator.processing.", "io.vertx.", "io.netty."),
     "System.",
 )
+"""Parts of the frames that are in a runtime or a framework, and so say little about where the operator's bug is."""
 _MAX_MESSAGE_LINES: Final = 10
 _MAX_LENGTH: Final = 400
 
@@ -33,7 +40,7 @@ class LoggedException(NamedTuple):
 
     line: int
     end: int
-    """The line with which the exception has become recognizable."""
+    """The line at which the exception could first be recognized. Like ``line``, it is an index into the output."""
     text: str
     origin: str
 
@@ -58,6 +65,7 @@ def _level_of(text: str) -> str:
 
 
 def _embedded(text: str) -> list[LoggedException]:
+    """Return the exceptions whose stack traces are inside the JSON strings of one line."""
     found: list[LoggedException] = []
     for string in _JSON_STRING.findall(text):
         found += _exceptions(string.replace('\\"', '"').replace("\\t", "\t").split("\\n"))
@@ -65,6 +73,7 @@ def _embedded(text: str) -> list[LoggedException]:
 
 
 def _exceptions(texts: Sequence[str]) -> Iterator[LoggedException]:
+    """Yield the exceptions in some lines. A chained exception gets the heading of the first in its chain."""
     heading = 0
     for index, text in enumerate(texts):
         if text.endswith(_TRACEBACK):
@@ -83,7 +92,7 @@ def _heading(texts: Sequence[str], start: int) -> int:
         if texts[index].startswith("Exception in thread"):
             return index
         if level := _level_of(texts[index]):
-            # An uncaught exception follows whatever was logged last, which is usually of these levels.
+            # A debug or info line is no heading. It is just what was logged last before an uncaught exception.
             return start if level in ("debug", "info") else index
     return start
 
@@ -115,6 +124,7 @@ def _stack(texts: Sequence[str], start: int, heading: int) -> Iterator[LoggedExc
 
 
 def _origin(frames: Sequence[str]) -> str:
+    """Return the first frame that is not in a library, or else the first frame. ``frames`` begin with the innermost."""
     own = [frame for frame in frames if not any(library in frame for library in _LIBRARIES)]
     frame = next(iter(own or frames), "")[:_MAX_LENGTH]
     # The directory may be a temporary one, which differs between runs.

@@ -29,7 +29,9 @@ class Phase(enum.Enum):
     """A step at the end of which the operator is not running."""
     EDIT = "edit"
     UNDO = "undo"
+    """The edit is taken back."""
     DELETION = "deletion"
+    """Someone deletes one of the operator's objects."""
     PREPARATION = "preparation"
     """A step that only prepares an external change."""
     EXTERNAL_CHANGE = "external change"
@@ -84,9 +86,12 @@ class Snapshot:
 
     objects: list[JsonObject] = field(default_factory=list)
     compared: frozenset[ObjectKey] = frozenset()
-    """The objects apart from those that only built-in controllers have derived from others."""
+    """The objects that verdicts compare: all but those that Kubernetes derives from others, such as ReplicaSets.
+
+    A derived object is compared too if the operator has written it.
+    """
     deleted: list[JsonObject] = field(default_factory=list)
-    """The kind and the names of such an object, for each time that it has been deleted."""
+    """The kind and the names of a compared object, for each deletion since the start of the run."""
     originals: list[JsonObject] = field(default_factory=list)
     """The objects of the setup that have been written, as they were before."""
     with_status: frozenset[ObjectKey] = frozenset()
@@ -108,7 +113,7 @@ class StepTrace:
     began: float = 0
     ended: float = 0
     unobserved: float = 0
-    """For how long before the end nobody has looked at the operator's requests, while another run was followed."""
+    """For how long before the end the run was not polled for requests, because its worker followed another run."""
     last_change: float = 0
     """When an object last changed in more than its timestamps."""
     snapshot: Snapshot = field(default_factory=Snapshot)
@@ -117,7 +122,7 @@ class StepTrace:
     """The operator's requests, apart from those about Events and locks."""
     output: list[Line] = field(default_factory=list)
     messages: list[Message] = field(default_factory=list)
-    """The new messages about custom resources, also those that a status no longer has."""
+    """The messages about custom resources that first appeared in this step, even if a status has dropped them since."""
     changes: list[tuple[ObjectKey, int]] = field(default_factory=list)
     """How often each object has changed in more than its timestamps."""
     unmet: list[str] = field(default_factory=list)
@@ -125,7 +130,7 @@ class StepTrace:
     unusable: list[tuple[ObjectKey, str]] = field(default_factory=list)
     """After an upgrade, the custom resources that a client cannot read or update, with the reason."""
     exits: list[int] = field(default_factory=list)
-    """The status of each exit after a fault that crdkit has not caused. The operator was restarted."""
+    """The status of each exit that the operator has made by itself after a fault. It was restarted each time."""
     failure: Failure | None = None
     is_idle: bool = True
     """Whether the operator had stopped writing and computing."""
@@ -151,7 +156,7 @@ class Trace:
     fresh: list[StepTrace] = field(default_factory=list)
     """For an edit, the steps of a second run, which creates the edited sample directly."""
     is_copy: bool = False
-    """Whether the samples were copied to another namespace. The trace shows their own in its place."""
+    """Whether the run used a copy of the samples in another namespace. The trace has the original's name for it."""
     has_fired: bool = False
     """Whether a request has met the injected fault."""
     is_cut_short: bool = False
@@ -195,7 +200,7 @@ class Exploration:
     installed: frozenset[ObjectKey] = frozenset()
     """The objects in the manifests of the releases, each with an empty namespace."""
     ignore: list[str] = field(default_factory=list)
-    """The scenario's own entries."""
+    """The entries of ``ignore`` in the scenario, without those of ``--ignore``."""
     only: list[str] = field(default_factory=list)
     settings: JsonObject = field(default_factory=dict)
     """The keys of a scenario that repeats the setup. Its paths are absolute."""

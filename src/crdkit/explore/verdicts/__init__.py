@@ -1,16 +1,36 @@
-"""Evaluates traces. Nothing here runs a program or reads a clock, so a saved exploration gives the same verdicts.
+"""Turns traces into confirmed differences: what an operator does in a history, and does not do in a fresh install.
 
-crdkit has no specification of the operator, so this package reports what has happened and does not decide what the
-operator should have done.
+The input is an `Exploration`, whose terms (history, trace, step, reference) `crdkit.explore` defines. Nothing here runs
+a program or reads a clock, so a saved exploration gives the same verdicts. crdkit has no specification of the operator,
+so this package reports what has happened, and does not decide what the operator should have done.
 
-`reference` learns from the runs without any fault or edit what a fresh install looks like, and which names and values
-vary between runs. `fresh_install` finds what those runs show by themselves, and `soundness` finds the problems of the
-setup that make it pointless to go on.
+The evaluation has five steps:
 
-Each step of another run gets a `comparison` with a fresh install, which yields its `differences`. The `exemptions`
-remove those that are noise. `errors` has the short list of differences that are errors, and all others are warnings.
-`verdict` does this for one trace.
+- `reference` learns from the reference runs what a fresh install looks like. `soundness` finds the problems of the
+  setup that make it pointless to go on, and `fresh_install` finds the bugs that the reference runs show by themselves.
+- `comparison` and `external_changes` list the differences of each step of another trace. Their sources are
+  `differences` (objects, as `state` presents them), `activity` (requests, exits and the log) and `invariants`.
+- `exemptions` removes the differences that are noise, and `errors` marks the few that are errors. Every other
+  difference is a warning.
+- `verdict` collects the remaining differences of one trace.
+- `evaluator` decides from the verdicts of all traces which differences are confirmed.
 
-The `evaluator` puts the verdicts of all runs together. It confirms a difference once a run has waited in vain for the
-difference to go away and, for a warning, once two runs have shown it. `waiting` decides when a step may end.
+While runs are under way, `waiting` uses the same evaluation to decide when a step may end.
+
+Terms:
+
+- The *masks* are the names and fields that vary between reference runs, such as a generated password.
+- A *state* is the objects after one step, with placeholders for UIDs and random names, so that two runs can be equal.
+- A *difference* is one thing that a step has and a working fresh install lacks, such as "Service default/web:
+  spec.ports[http].port: 80, but 8080 in a fresh install". Its *rule* is its sort, here `Rule.DIFFERENT`.
+- The *place* of a difference is its rule, object and field, without the values. Its *symptom* is the place without any
+  names: "the port of some Service differs".
+- An *exemption* is a named rule by which a difference is no finding, such as ``random-value``.
+- An *observation* is a difference that no exemption has removed, together with its trace and step.
+- A difference has *lasted* if a run has waited for the whole recovery timeout and it was still there, or if waiting
+  cannot undo it, as with a crash.
+- A *timeout reference* is a reference run that waits for the whole recovery timeout too. It shows what the operator
+  changes by itself in that time, for example on a timer.
+- An observation is *confirmed* once it has lasted. A crash or a warning must also be seen in two runs, and a warning
+  that could go away must be absent from the timeout reference. Only confirmed observations make a finding.
 """

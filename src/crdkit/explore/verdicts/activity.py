@@ -1,4 +1,8 @@
-"""Finds what one step of a run shows by itself, in its requests, its objects, its exit status and its output."""
+"""Finds what one step of a run shows by itself, in its requests, its objects, its exit status and its output.
+
+None of these checks needs a second run, so they serve both the references and the other histories. They return raw
+differences, and the caller decides which of them matter in its step.
+"""
 
 from __future__ import annotations
 
@@ -16,8 +20,9 @@ from crdkit.explore.verdicts.state import State
 from crdkit.simulation.objects import is_deleted
 
 _HOT_LOOP_RATE: Final = 1.5
-"""Writes of one object per second. A timer rarely fires more than once."""
+"""The writes of one object per second that count as a loop. A timer rarely fires more than once a second."""
 _HOT_LOOP_SECONDS: Final = 3.0
+"""The length of the period at the end of a step in which writes are counted."""
 _EXIT_TO_RETRY: Final = (0, 1, 255)
 """The statuses with which programs give up on purpose, the last as klog's Fatal does. A Go panic exits with 2."""
 
@@ -34,9 +39,10 @@ def failure_difference(failure: Failure) -> Difference:
 
 
 def crashes_after_fault(step: StepTrace, *, may_exit_to_retry: bool) -> list[Difference]:
-    """Return the first exit after which the operator was restarted, as a crash.
+    """Return a crash for the first exit of the operator in a step, or nothing if it has not exited.
 
-    In the step that ``may_exit_to_retry``, an orderly exit does not count. The kubelet's restart is a way to try again.
+    In the step with the fault, the operator ``may_exit_to_retry``: to give up with an ordinary status, and be restarted
+    by the kubelet, is a valid way to handle a failed request.
     """
     statuses = [status for status in step.exits if not (may_exit_to_retry and status in _EXIT_TO_RETRY)]
     return [Difference(Rule.CRASH, None, f"the operator exited with status {status}") for status in statuses[:1]]
@@ -45,9 +51,11 @@ def crashes_after_fault(step: StepTrace, *, may_exit_to_retry: bool) -> list[Dif
 def endless_writes(
     step: StepTrace, state: State, rate: float = _HOT_LOOP_RATE, *, is_obstructed: bool = False
 ) -> list[Difference]:
-    """Return the object that the operator keeps changing, or writes more than ``rate`` times a second, if any.
+    """Return a difference for one object that the operator never stops writing, or nothing if there is none.
 
-    An operator that ``is_obstructed``, or whose write is rejected, is right to keep trying. Only changes count then.
+    That is an object that gets more than ``rate`` writes a second at the end of the step, or the `restless_key`. Writes
+    that change nothing count too, unless the operator is right to keep trying: its writes are being rejected, or it
+    ``is_obstructed``, for example by a user's object that has the name of a child.
     """
     if step.is_idle:
         return []
@@ -55,7 +63,7 @@ def endless_writes(
     recent = [request for request in step.requests if request.is_write and request.seconds > since]
     if is_obstructed or rejections(recent):
         recent = [request for request in recent if request.changed]
-    # Requests get their time when a run looks at them, so those that have piled up count once.
+    # A request gets its time when the run polls for it. A burst that one poll finds is counted as one write.
     moments: dict[tuple[ObjectKey, Target], set[float]] = {}
     for request in recent:
         moments.setdefault((request.key, request.target), set()).add(round(request.seconds, 1))
@@ -81,7 +89,11 @@ def is_computing(step: StepTrace) -> bool:
 
 
 def failed_requests(step: StepTrace, state: State) -> dict[Request, int]:
-    """Return the last request for each target that has never succeeded, and in how many seconds it has failed."""
+    """Return the requests that still fail at the end of a step, and whose failure still matters.
+
+    The keys are the last request for each verb and object. The values are the number of different seconds in which that
+    request has failed, which tells a persistent failure from one quick series of retries.
+    """
     failed = rejections(step.requests)
     existing = set(map(keys.key_of, state.snapshot.objects))
     # A write to an object that exists gets 404 if the version or the subresource is not served.
@@ -95,7 +107,11 @@ def failed_requests(step: StepTrace, state: State) -> dict[Request, int]:
 
 
 def _is_obsolete(failed: Request, step: StepTrace, state: State) -> bool:
-    """Return whether another write has taken the place of a failed one, or its object no longer needs one."""
+    """Return whether a failed request no longer matters.
+
+    That is so if its namespace is gone or going, if its custom resource or the object that it was to delete is gone, or
+    if a later write to the same object has succeeded in its place.
+    """
     key = _stable(failed.key, state)
     namespace = ObjectKey(keys.NAMESPACE, "", key.namespace)
     if namespace in state.deletions and namespace not in state.objects:
@@ -116,11 +132,16 @@ def _is_obsolete(failed: Request, step: StepTrace, state: State) -> bool:
 
 
 def _is_unserved(request: Request) -> bool:
+    """Return whether a 404 is about the URL. For a missing object, the server says ``KIND "NAME" not found``."""
     return request.code == 404 and '" not found' not in request.message
 
 
 def request_difference(request: Request, state: State) -> Difference:
-    """Return the difference for one of the `failed_requests`. Its signature is the first invalid field, if any."""
+    """Return the difference for one of the `failed_requests`.
+
+    Its signature is the first field in the API server's ``... is invalid: FIELD: ...``, so that writes which are
+    rejected for different fields make different findings.
+    """
     rule = Rule.REJECTED_WRITE if request.is_write and request.is_invalid_or_forbidden else Rule.FAILED_REQUEST
     invalid_field = request.message.partition(" is invalid: ")[2].lstrip("[").partition(":")[0]
     detail = f'"{request.target}" gets {request.code}: {_message(request)}'
@@ -128,6 +149,7 @@ def request_difference(request: Request, state: State) -> Difference:
 
 
 def _message(request: Request) -> str:
+    """Return why a request has failed. The server's message for a 404 does not say what is missing."""
     if request.is_for_unknown_kind:
         return "the cluster has no such resource"
     if _is_unserved(request):
@@ -138,7 +160,7 @@ def _message(request: Request) -> str:
 
 
 def terminating_objects(state: State) -> Iterator[Difference]:
-    """Yield the objects whose deletion has not ended, apart from a Namespace that only waits for some of them."""
+    """Yield the objects whose deletion has not ended. A Namespace is left out if it holds another such object."""
     found = {key: obj for key in sorted(state.keys) for obj in state.objects[key] if is_deleted(obj)}
     namespaces = {key.namespace for key in found}
     for key, obj in found.items():
@@ -148,7 +170,10 @@ def terminating_objects(state: State) -> Iterator[Difference]:
 
 
 def unfinished_handlers(state: State, previous: State) -> Iterator[Difference]:
-    """Yield the kopf handlers that have been tried in a step without success. kopf keeps older records too."""
+    """Yield the kopf handlers that have been tried in a step without success.
+
+    A handler whose record is the same as in the ``previous`` state was not tried in this step.
+    """
     earlier = previous.unfinished_handlers()
     for (key, handler), record in state.unfinished_handlers().items():
         if earlier.get((key, handler)) != record:

@@ -1,4 +1,11 @@
-"""`Comparison`, which sets one step of a trace against a fresh install, and finds all differences."""
+"""`Comparison`, which sets one step of a trace against a fresh install, and finds all differences.
+
+What counts as the fresh install depends on the phase of the step. After an edit, it is a second run that has created
+the edited sample directly. After the edit is undone, it is the same run before the edit. Otherwise it is the reference
+after the same step of the scenario.
+
+The differences are raw: the exemptions, and the decision which differences are errors, come later.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +27,7 @@ from crdkit.explore.verdicts.state import State, TraceStates
 from crdkit.simulation.objects import uid_of
 
 _SIGNS_OF_NO_CREATE: Final = (Rule.MISSING, Rule.NOT_READY, Rule.UNFINISHED)
+"""The rules which show that the operator has not finished creating the objects for a sample."""
 
 
 class Comparison:
@@ -37,7 +45,10 @@ class Comparison:
         self.expected = reference.states[self.step.index]
         """The state of a fresh install."""
         self.counterpart: State | None = None
-        """The expected state before the step, if the step is a change such as an edit. Otherwise None."""
+        """If the step is a change such as an edit, the state that would be right without the change. Otherwise None.
+
+        A field that is the same here and in `expected` does not depend on the change.
+        """
         match self.step.phase:
             case Phase.EDIT:
                 self.expected = states.fresh
@@ -64,7 +75,11 @@ class Comparison:
 
     @cached_property
     def differences(self) -> list[Difference]:
-        """All differences of the step, before any exemption."""
+        """All differences of the step, before any exemption.
+
+        A failed step has only its failure and its stack traces, since its objects are in no defined state. A step that
+        only leads up to an edit or an external change gets just the few checks that make sense there.
+        """
         step = self.step
         if step.failure:
             return [activity.failure_difference(step.failure), *self._stack_traces()]
@@ -90,9 +105,10 @@ class Comparison:
         return found
 
     def _errors_of_fresh_create(self) -> list[Difference]:
-        """Return the forbidden and the endless writes that follow the create of the edited sample.
+        """Return the forbidden and the endless writes of the run that has created the edited sample directly.
 
-        An operator with a separate handler for creates may have them there, and not after the edit.
+        That run is otherwise only the standard of comparison. But an operator with a separate handler for creates may
+        have a bug there that the edit itself does not reach.
         """
         found = []
         for step in self.trace.fresh[-1:]:
@@ -103,18 +119,25 @@ class Comparison:
         return [own._replace(detail=f"{own.detail}, in a fresh install of the edited sample") for own in found]
 
     def _violations(self) -> list[Difference]:
-        """Return the violations of invariants at the end of the step."""
+        """Return the violations of invariants at the end of the step, without the leftovers that are allowed.
+
+        Everything may be left if the user has asked for orphans. Otherwise only the objects may be left that the
+        reference has right after its start. After a fault, the operator may create those later, as if for a sample.
+        """
         found = invariants.violations(self.trace.steps[: self.position + 1], self.states.steps[: self.position + 1])
-        # After a fault, the operator may make in a later step what it usually makes for itself at its start.
         allowed = self.actual.keys if self.trace.history.keeps_children else self.reference.states[0].keys
         return [violation for violation in found if violation.rule is not Rule.LEFTOVER or violation.key not in allowed]
 
     def state_differences(self) -> Iterable[Difference]:
-        """Return the differences of the objects that matter for the history."""
+        """Return the differences of the objects. `ExternalChangeComparison` narrows them down for its histories."""
         return self.object_differences()
 
     def _failed_requests(self, others: Sequence[Difference]) -> list[Difference]:
-        """Return the requests that fail again and again, and the failed writes that explain some other differences."""
+        """Return the requests that fail again and again, and the failed writes that explain one of the ``others``.
+
+        A single failure is usually harmless. It counts if its object also differs, as when an operator tries once to
+        update an immutable field, and gives up.
+        """
         differing = {other.key for other in others if not other.is_in_status and other.rule is not Rule.RECREATED}
         if self.trace.history.renames and any(other.rule is Rule.MISSING for other in others):
             differing |= {request.key for request in self.step.requests}  # The missing object has another name.
@@ -126,7 +149,11 @@ class Comparison:
         return found
 
     def object_differences(self) -> list[Difference]:
-        """Return the differences between the objects and those of a fresh install."""
+        """Return the differences between the objects and those of a fresh install, and what the step has destroyed.
+
+        If the history has deleted an object, its replacement and that of its dependents are expected. If the object has
+        not come back, that is reported in place of the many differences that follow from it.
+        """
         history = self.trace.history
         deleted = history.key if isinstance(history, Deletion) and self.step.phase is Phase.DELETION else None
         found = list(differences.object_differences(self.expected, self.actual))
@@ -134,7 +161,7 @@ class Comparison:
             found = [difference for difference in found if not self._is_as_in_reference(difference)]
         compared = self.previous if self.is_change else self.expected
         recreated = differences.recreated(self.actual, compared, self.previous)
-        # To replace an object is how an immutable field is changed, and the result is that of a fresh install.
+        # After a change, an operator may replace an object to alter an immutable field, unless the object holds data.
         losses = [loss for loss in recreated if loss.is_about(*WITH_DATA) or not self.is_change]
         losses += self._regenerated()
         collected = self._with_dependents(deleted)
@@ -143,17 +170,18 @@ class Comparison:
         found += differences.unready_workloads(self.expected, self.actual)
         found += activity.unfinished_handlers(self.actual, self.previous)
         if any(difference.rule is Rule.MISSING and difference.key == deleted for difference in found):
-            # The other differences follow from this one, but a lost object is never left out.
+            # Further losses are still reported, since a deletion must not take data or unrelated objects with it.
             others = [other for other in self.losses_in(found) if other.key not in collected]
             return [Difference(Rule.NOT_RESTORED, deleted, "is not created again"), *others]
         return found
 
     def losses_in(self, found: Sequence[Difference]) -> list[Difference]:
-        """Return those of some differences that are about data, or about an object that the step has deleted."""
+        """Return the differences in ``found`` that are about a kind with data, or about an object lost in this step."""
         missing = {other.key for other in found if other.rule is Rule.MISSING} & self.previous.keys
         return [other for other in found if other.is_about(*WITH_DATA) or other.key in missing]
 
     def _is_as_in_reference(self, difference: Difference) -> bool:
+        """Return whether a field that differs has the value which the reference has after the same step."""
         state = self.reference.states[self.step.index]
         if difference.rule is not Rule.DIFFERENT or difference.key not in state.objects:
             return False
@@ -177,7 +205,10 @@ class Comparison:
         return collected
 
     def _regenerated(self) -> list[Difference]:
-        """Return the random values that the step has replaced, unless the scenario asks for that."""
+        """Return the random values in Secrets that the step has replaced.
+
+        A value that the reference replaces in the same step is left out: the scenario may ask for a new password.
+        """
         states = self.reference.states
         index = self.step.index
         intended = set()
@@ -206,9 +237,9 @@ class Comparison:
         return found
 
     def _stack_traces(self) -> list[Difference]:
-        """Return the panics of the step, and the exceptions of an edit or a crash.
+        """Return the Go panics of the step. Exceptions count too, but only after an edit, its undoing or a crash.
 
-        Elsewhere, most operators log an exception for each request that the history makes fail.
+        In other steps, most operators log an exception for each request that the history makes fail.
         """
         steps = [self.step]
         if self.step.phase is Phase.EDIT:

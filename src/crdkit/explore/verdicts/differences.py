@@ -1,4 +1,9 @@
-"""`Difference`, and the differences between the objects of two runs, before any exemption."""
+"""`Difference`, the record of one thing that a step has and a working fresh install lacks, and its classification.
+
+A difference has a `Rule`, which says what sort of thing was seen, and may have an `Error`, which says that it fails the
+command. Two runs seldom differ in exactly the same words, so differences are matched by their `Difference.place` or,
+more loosely, their `Difference.symptom`.
+"""
 
 from __future__ import annotations
 
@@ -23,11 +28,14 @@ _MIN_RANDOM_LENGTH: Final = 8
 """Shorter values may be equal by chance."""
 _DELETION_TIMESTAMP: Final = METADATA / "deletionTimestamp"
 _MAPS: Final = ("labels", "annotations", "matchLabels", "nodeSelector", "resources")
-"""The fields that an operator copies as a whole, whatever is in them."""
+"""The fields that operators usually copy as a whole, so that a wrong ``labels.a`` and ``labels.b`` are one symptom."""
 
 
 class Rule(enum.Enum):
-    """The ways in which a run can differ, from likely causes to likely consequences."""
+    """The ways in which a run can differ. Likely causes come before likely consequences, and reports keep that order.
+
+    ``report/titles.py`` has a sentence for each rule.
+    """
 
     CRASH = "crash"
     WEBHOOK_FAILED = "webhook-failed"
@@ -84,7 +92,10 @@ CONVENTIONS: Final = (
     Rule.STALE_PODS,
     Rule.RESTARTED,
 )
-"""The rules from which many operators depart on purpose, and then usually for all their objects."""
+"""The rules that many operators break on purpose, such as by not repairing manual changes.
+
+An operator then usually does so for all its objects, so reports have one finding for each of these rules.
+"""
 WITH_DATA: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE)
 """The kinds whose deletion loses data."""
 FROM_LOG: Final = (Rule.PANIC, Rule.EXCEPTION, Rule.REPEATED_ERROR)
@@ -102,6 +113,7 @@ _IRREVERSIBLE: Final = (
     Rule.REGENERATED,
     Rule.RESTARTED,
 )
+"""The rules about something that has happened, and that no waiting can undo."""
 _RULES: Final = list(Rule)
 
 
@@ -111,7 +123,7 @@ class Difference(NamedTuple):
     rule: Rule
     key: ObjectKey | None
     detail: str
-    """This may vary between runs that differ in the same way."""
+    """What was seen, for the report. It may vary between runs that differ in the same way."""
     path: FieldPath = ROOT
     expected: str | None = None
     actual: str | None = None
@@ -125,7 +137,7 @@ class Difference(NamedTuple):
 
     @property
     def place(self) -> tuple[Rule, ObjectKey | None, FieldPath, str]:
-        """The properties that are the same in each run that differs in this way."""
+        """The rule, object, field and signature, which are the same in each run that differs in this way."""
         return self.rule, self.key, self.path, self.signature
 
     @property
@@ -156,7 +168,11 @@ class Difference(NamedTuple):
 
     @property
     def is_record(self) -> bool:
-        """Whether the difference is in what an operator records about its work, rather than in the work."""
+        """Whether the difference is in what an operator records about its work, and not in the work itself.
+
+        Examples are a status, an annotation of a custom resource and a logged exception. They are usually consequences
+        of another difference, so reports put them last.
+        """
         if self.rule in (Rule.EXCEPTION, Rule.UNFINISHED, Rule.WAIT) or self.is_in_status:
             return True
         return self.key is not None and keys.is_custom(self.key) and self.path[:2] == ("metadata", "annotations")
@@ -168,7 +184,10 @@ class Difference(NamedTuple):
 
     @property
     def rank(self) -> tuple[bool, bool, int, bool]:
-        """A sort key that puts errors first, and then the likely cause of the other differences of a step."""
+        """A sort key that puts errors first, and then the likely cause of the other differences of a step.
+
+        Claims, pods and annotations come last within a rule, since they usually follow from a workload or a Secret.
+        """
         is_secondary = self.is_about(keys.CLAIM, keys.POD) or self.path[-2:-1] == ("annotations",)
         return self.error is None, self.is_record, _RULES.index(self.rule), is_secondary
 
@@ -190,7 +209,10 @@ def _general_path(path: FieldPath) -> FieldPath:
 
 
 def object_differences(expected: State, actual: State) -> Iterator[Difference]:
-    """Yield the missing, extra and different objects of a run, apart from those that are terminating in either."""
+    """Yield the objects that a run lacks or has in excess, and the fields in which the other objects differ.
+
+    An object that is terminating in either state is skipped, since `activity.terminating_objects` reports that.
+    """
     for key in sorted(expected.keys | actual.keys | expected.deletions.keys() | actual.deletions.keys()):
         if key in actual.objects and expected.contents(key) == actual.contents(key):
             continue
@@ -209,7 +231,11 @@ def object_differences(expected: State, actual: State) -> Iterator[Difference]:
 
 
 def _versions(key: ObjectKey, state: State, other: State) -> list[Fields]:
-    """Return the fields of the objects with a key. Only the ``other`` run knows one that this run has left alone."""
+    """Return the fields of each object that ``state`` has for a key. A key with a random name can have several.
+
+    A snapshot has only the objects that its run has written. If this run has left an object of the setup alone, the
+    object is taken from the ``other`` run, as it was before that run wrote it.
+    """
     if key in state.objects or key in state.deletions:
         return state.fields(key)
     return other.original(key)
@@ -223,25 +249,33 @@ def _field_differences(key: ObjectKey, wanted: Fields, found: Fields) -> Iterato
 
 
 def merged_items(differences: Iterable[Difference], expected: State, actual: State) -> list[Difference]:
-    """Return some differences with only one for each named list item that one run lacks, such as a condition."""
+    """Return some differences, with those about the fields of one absent list item merged into a single difference.
+
+    For example, a missing condition Ready is one difference, and not one each for its type, status and reason.
+    """
     merged = []
     items: dict[tuple[ObjectKey | None, FieldPath], list[Difference]] = {}
     for difference in differences:
-        item = _absent_item(difference, actual if difference.actual is None else expected)
+        lacking = actual if difference.actual is None else expected
+        item = _absent_item(difference, lacking)
         if item:
             items.setdefault((difference.key, item), []).append(difference)
         else:
             merged.append(difference)
     for (key, item), members in items.items():
         fields = ", ".join(f"{format_path(own.path[len(item) :])}: {own.actual or own.expected}" for own in members)
-        wanted = members[0].expected and f"{{{fields}}}"
-        found = members[0].actual and f"{{{fields}}}"
+        wanted = None if members[0].expected is None else f"{{{fields}}}"
+        found = None if members[0].actual is None else f"{{{fields}}}"
         merged.append(Difference(Rule.DIFFERENT, key, contrast(found, wanted), item, wanted, found))
     return merged
 
 
 def _absent_item(difference: Difference, state: State) -> FieldPath | None:
-    """Return the outermost named list item around the field of a difference that an object in a state lacks."""
+    """Return the path of the outermost named list item that contains a difference's field and that ``state`` lacks.
+
+    For ``status.conditions[Ready].reason``, that is ``status.conditions[Ready]`` if there is no such condition. Return
+    None if the object in ``state`` has every item on the path.
+    """
     if difference.rule is not Rule.DIFFERENT or difference.key is None or difference.key not in state.objects:
         return None
     fields = state.fields(difference.key)[0]
@@ -253,7 +287,7 @@ def _absent_item(difference: Difference, state: State) -> FieldPath | None:
 
 
 def contrast(actual: str | None, expected: str | None) -> str:
-    """Return both values of a field. Of long ones, it shows the text around the first difference."""
+    """Return the text "A, but B in a fresh install". Long values are cut to the part around their first difference."""
     pairs = zip(actual or "", expected or "", strict=False)
     same = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
     start = same - _MAX_VALUE_LENGTH // 4 if same > _MAX_VALUE_LENGTH // 2 else 0
@@ -272,9 +306,10 @@ def _excerpt(value: str | None, start: int) -> str:
 
 
 def recreated(actual: State, other: State, previous: State) -> Iterator[Difference]:
-    """Yield the objects that are in the ``actual`` and the ``other`` state, but were deleted more often in the first.
+    """Yield the objects that exist in both ``actual`` and ``other``, but have been deleted more often in ``actual``.
 
-    Of objects with random names, one from the ``previous`` state of the run must have given way to a new one.
+    For a random name such as ``web-*``, a deletion may only have removed a surplus object. So one of the objects that
+    the run had before the step, in ``previous``, must also be gone, and a new object must have appeared.
     """
     for key in sorted(actual.deletions - other.deletions):
         if key not in actual.objects or key not in other.objects:
@@ -286,9 +321,11 @@ def recreated(actual: State, other: State, previous: State) -> Iterator[Differen
 
 
 def regenerated(before: State, after: State, now: float) -> Iterator[Difference]:
-    """Yield the random values in Secrets that have been lost. ``now`` is the Unix time of the runs.
+    """Yield the random values in Secrets that a step has replaced. ``now`` is the Unix time of the runs.
 
-    A value such as a connection string may change, as long as it keeps its random parts.
+    A new password can lock an application out of its data. The exemption ``random-value`` hides that in a comparison of
+    two runs, so this compares one run ``before`` and ``after`` the step. A value such as a connection string may
+    change, as long as it keeps its random words.
     """
     for key, path in sorted_fields(after.masks.values):
         common = after.masks.values[key, path]
@@ -297,14 +334,19 @@ def regenerated(before: State, after: State, now: float) -> Iterator[Difference]
         if key.group_kind != keys.SECRET or path[0] != "data" or old is None or new is None:
             continue
         random_words = words(without_times(old, now)) - common
-        if common:  # Short words are probably settings that an edit has changed.
+        if common:  # In a text with fixed parts, a short word is probably a setting that an edit has changed.
             random_words = frozenset(word for word in random_words if len(word) >= _MIN_RANDOM_LENGTH)
         if not random_words <= words(without_times(new, now)):
             yield Difference(Rule.REGENERATED, key, "has a new random value", path, old, new)
 
 
 def inconsistencies(expected: State, actual: State, now: float) -> Iterator[Difference]:
-    """Yield the fields that lack the random value of another field, although they have it in the expected state."""
+    """Yield the fields that contain a copy of another field's random value in a fresh install, but not in this run.
+
+    For example, a Secret has a password, and a ConfigMap has it in a URL. After a restart, the operator generates a
+    second password for the ConfigMap alone. Each value may be random, but the two must agree. Short values and times
+    are skipped, since they can be equal by chance. Two equal fields are reported once, and not once in each direction.
+    """
     values = {}
     for key, path in sorted_fields(expected.masks.values):
         wanted = expected.value(key, path)
@@ -325,7 +367,7 @@ def inconsistencies(expected: State, actual: State, now: float) -> Iterator[Diff
 
 
 def _has_copy(value: str, original: str) -> bool:
-    """Return whether the value of a field contains that of another, as it is or in base64."""
+    """Return whether the JSON ``value`` contains the JSON ``original``, as it is or in base64."""
     encoded = base64.b64encode(str(json.decode(original.encode())).encode()).decode()
     return original.strip('"') in value or encoded in value
 

@@ -1,4 +1,8 @@
-"""Decides which differences are errors. The list is `Error`, and every other difference is a warning."""
+"""Decides which differences are errors. The list is `Error`, and every other difference is a warning.
+
+An error fails the command, so it must be something that one run shows by itself, and that hardly any author intends. A
+field that differs from a fresh install is never an error, since it may be a design choice.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +27,11 @@ _DELETIONS: Final = (Rule.RECREATED, Rule.MISSING, Rule.NOT_ORPHANED)
 
 
 def error_of(difference: Difference, comparison: Comparison) -> Error | None:
-    """Return the error that one difference of a step shows, or None if the difference is a warning."""
+    """Return the error that one difference of a step shows, or None if the difference is a warning.
+
+    A deletion that never ends is only a warning after an injected fault or with an injected container, since crdkit's
+    own interference may be what holds it up.
+    """
     if difference.rule in _ALWAYS:
         return _ALWAYS[difference.rule]
     if difference.rule is Rule.REJECTED_WRITE and not _is_due_to_input(difference, comparison):
@@ -38,13 +46,15 @@ def error_of(difference: Difference, comparison: Comparison) -> Error | None:
 
 
 def _is_due_to_input(difference: Difference, comparison: Comparison) -> bool:
-    """Return whether the server has rejected a write for what crdkit or the scenario has given the operator."""
+    """Return whether a rejected write is due to what crdkit or the scenario has given the operator, and so no error."""
     trace = comparison.trace
     if comparison.step.phase is Phase.SCENARIO:  # A later step may supply what is lacking, such as a ServiceAccount.
         return _succeeds_later(difference, comparison)
-    if isinstance(trace.history, ExistingObject | Neighbor):  # The copy of a sample has its node port too.
+    if isinstance(trace.history, ExistingObject | Neighbor):
+        # crdkit has set up a collision. For example, a copy of a sample may ask for a node port that is taken.
         return _has_invalid_write(difference, [comparison.step], comparison.actual)
-    # An edit can be invalid, as ``1Gi-edited`` is for a quantity that the CRD calls a string.
+    # If a fresh install of the edited sample has the invalid write too, crdkit has made up a bad value. An example is
+    # ``1Gi-edited`` for a quantity that the CRD declares as a plain string.
     return comparison.step.phase is Phase.EDIT and _has_invalid_write(difference, trace.fresh, comparison.expected)
 
 
@@ -59,16 +69,21 @@ def _succeeds_later(difference: Difference, comparison: Comparison) -> bool:
 
 
 def _has_invalid_write(difference: Difference, steps: Sequence[StepTrace], state: State) -> bool:
-    """Return whether some steps have an invalid write to the kind of object that a difference is about."""
+    """Return whether a request for the difference's kind of object has failed in some steps, other than with 403.
+
+    A 403 does not count, because a missing permission is the operator's own fault, whatever the input.
+    """
     failed = [request for step in steps for request in activity.failed_requests(step, state)]
     return any(request.code != 403 and difference.is_about(request.key.group_kind) for request in failed)
 
 
 def _was_made_for_deleted_resource(difference: Difference, comparison: Comparison) -> bool:
-    """Return whether an object without data has existed beside a custom resource, and has its name or its UID.
+    """Return whether a leftover clearly belonged to a deleted custom resource, and should have gone with it.
 
-    Other objects may be shared by all custom resources. To delete data would be an error itself, and a claim's data is
-    of no use without the Secret that has its password.
+    It must have existed before the step, and have the name or the UID of a custom resource in its metadata. Any other
+    object may be shared by all custom resources. Claims, volumes and Namespaces may be kept on purpose, as Prefect's
+    operator keeps the claim of its database. While a claim remains, so may Secrets, since the data is of no use without
+    its password.
     """
     has_data = bool(comparison.actual.of_kind(keys.CLAIM))
     if difference.is_about(*WITH_DATA) or (has_data and difference.is_about(keys.SECRET)):

@@ -1,4 +1,12 @@
-"""`Evaluator`, which evaluates the traces of an exploration together, and confirms their differences."""
+"""`Evaluator`, which evaluates the traces of an exploration together, and confirms their differences.
+
+One run can differ from a fresh install by chance, or because the operator was merely slow. So an observation (a
+difference that no exemption has removed) is a finding only once it is *confirmed*. `Doubt` lists what can be lacking
+for that, and the explorer starts the runs that would supply it.
+
+A *timeout reference* is a run without any fault or edit that waits for the whole recovery timeout. The *identity* and
+the *wait key* of an observation are explained in `Observation`.
+"""
 
 from __future__ import annotations
 
@@ -30,6 +38,7 @@ class Status(enum.StrEnum):
     FAILED = "failed"
     """The history shows an error."""
     DIFFERED = "differed"
+    """The history shows a warning, and no error."""
     PASSED = "passed"
     UNCONFIRMED = "not confirmed"
     INCONCLUSIVE = "inconclusive"
@@ -50,7 +59,7 @@ class Doubt(enum.StrEnum):
 
 @record(frozen=False, eq=False)
 class Result:
-    """The outcome of all attempts at a history. Each of its observations has another identity."""
+    """The outcome of all attempts at a history. No two of its observations have the same identity."""
 
     history: History
     verdicts: list[Verdict] = field(default_factory=list)
@@ -67,7 +76,11 @@ class Result:
 
     @property
     def doubtful(self) -> dict[Observation, Doubt]:
-        """The unconfirmed observations, apart from the warnings that only accompany an error in their step."""
+        """The unconfirmed observations that are worth a rerun, and a mention as "not confirmed".
+
+        An unconfirmed warning in a step with a confirmed error is not among them. It is probably a consequence of the
+        error, like a missing Service after a rejected create, and is shown as a detail of that finding.
+        """
         failed_steps = {own.step.title for own in self.confirmed if own.difference.error}
         return {
             own: doubt
@@ -77,12 +90,12 @@ class Result:
 
     @property
     def reported(self) -> list[Observation]:
-        """The observations that findings show: all but the `doubtful` ones."""
+        """The observations that findings show: all that are confirmed, and the warnings beside a confirmed error."""
         doubtful = self.doubtful
         return [*self.confirmed, *(own for own in self.unconfirmed if own not in doubtful)]
 
     def accept(self, is_accepted: Callable[[Observation], bool]) -> None:
-        """Remove the observations that the user has accepted."""
+        """Remove the observations that the user has accepted. An incomplete history stays inconclusive."""
         accepted = list(filter(is_accepted, (*self.confirmed, *self.unconfirmed)))
         self.confirmed = [own for own in self.confirmed if own not in accepted]
         self.unconfirmed = {own: doubt for own, doubt in self.unconfirmed.items() if own not in accepted}
@@ -128,7 +141,10 @@ class Evaluator:
 
     @property
     def reference(self) -> Reference:
-        """The results of the reference runs, which must have been added. Raises `ExploreError` if none was made."""
+        """What the reference runs have shown. It is computed on first use, so they must all have been added by then.
+
+        Raises `ExploreError` if there is no reference run, or if one could not be performed.
+        """
         if self._reference is None:
             traces = [trace for trace in self.exploration.traces if isinstance(trace.history, ReferenceRun)]
             errors = [trace.error for trace in traces if trace.error]
@@ -147,7 +163,10 @@ class Evaluator:
             self._learn_from(trace)
 
     def _learn_from(self, trace: Trace) -> None:
-        """Take in what a trace shows about fresh installs."""
+        """Add to the reference what a later trace shows about fresh installs, and then discard the cached verdicts.
+
+        A timeout reference always adds to it. The trace of a planned history does so only if it shows a new race.
+        """
         if isinstance(trace.history, TimeoutReference):
             self.reference.add_timeout_reference(trace, trace.history)
         elif isinstance(trace.history, ReferenceRun) or not self.reference.note_races(trace):
@@ -156,7 +175,10 @@ class Evaluator:
         self._verdicts.clear()
 
     def evaluate(self, trace: Trace) -> Verdict:
-        """Compare a trace, which may be unfinished, with a fresh install."""
+        """Compare a trace, which may be unfinished, with a fresh install.
+
+        A bug in crdkit's rules makes only this history inconclusive, so that the other results are not lost.
+        """
         reference = self.reference
         try:
             verdict = evaluate(trace, reference, self.policy, self._masks(trace))
@@ -168,7 +190,12 @@ class Evaluator:
         return verdict
 
     def _masks(self, trace: Trace) -> Masks:
-        """Return the reference's masks, and for an edit also what varies between its fresh creates."""
+        """Return the names and fields that count as random in a trace.
+
+        An edit can bring new random values, such as the password of a component that it turns on. They are learned by
+        comparing the fresh installs of the edited sample in several attempts. Attempts in a copy of the namespace are
+        not compared with attempts in the original, or every hash of the namespace would look random.
+        """
         if not isinstance(trace.history, Edit):
             return self.reference.masks
         others = [other for other in self.attempts(trace.history.id) if other is not trace]
@@ -186,6 +213,7 @@ class Evaluator:
         return self._verdicts[history_id]
 
     def _reference_verdicts(self) -> list[Verdict]:
+        """Return the verdict on each reference run. Those with which histories are compared come first."""
         traces = [*self.reference.traces, *self.reference.other_traces]
         if len(self._verdicts.get("reference", ())) != len(traces):
             self._verdicts["reference"] = [evaluate_reference(trace, self.reference, self.policy) for trace in traces]
@@ -194,7 +222,11 @@ class Evaluator:
         return self._verdicts["reference"]
 
     def results(self) -> list[Result]:
-        """Return the outcome of each planned history, after that of the references if they show anything."""
+        """Return the outcome of each planned history. If the references have observations, a result for them is first.
+
+        Each observation is confirmed, or unconfirmed with a doubt, or dropped because a later attempt has shown that
+        the operator was only slow.
+        """
         results = [Result(history) for history in self.exploration.plan]
         references = self._reference_verdicts()
         if any(verdict.observations for verdict in references):
@@ -217,7 +249,13 @@ class Evaluator:
         return results
 
     def _doubt(self, observation: Observation) -> Doubt | None:
-        """Return why an observation is not confirmed, or None if it is."""
+        """Return why an observation is not confirmed, or None if it is.
+
+        Every difference must have lasted: this run, or another with the same wait key, has waited for it in vain. That
+        is enough for an error, except that a crash must be seen twice. A warning about a fresh install must be in every
+        reference run. Any other warning must be seen twice and, if it could go away, a timeout reference must have had
+        the chance to show that the operator does the same without the history.
+        """
         difference = observation.difference
         sightings = self.sightings[observation.identity]
         # No further run follows a broken reference, but the reference has itself waited for a failed request.
@@ -241,7 +279,10 @@ class Evaluator:
 
 
 def _has_gone_away(observation: Observation, last: Verdict) -> bool:
-    """Return whether a run has not waited for a difference, and the last attempt at its history lacks it."""
+    """Return whether an observation was only a delay: its run did not wait, and the last attempt lacks it.
+
+    An incomplete attempt proves no absence. Nor does a reference run, since it is not a rerun of the others.
+    """
     if observation.has_lasted or last.incomplete or last.trace.history.check == "reference":
         return False
     return all(other.identity != observation.identity for other in last.observations)

@@ -1,5 +1,7 @@
 """The exemptions, which remove the differences that vary between runs or that every operator has.
 
+Each function says whether an exemption applies to one difference. In a difference, ``expected`` is the value of a fresh
+install, and ``actual`` is the value in the history. The *masks* are the fields that vary between the reference runs.
 The page ``docs/reference/exemptions.md`` is generated from the table at the end.
 """
 
@@ -62,7 +64,10 @@ def _is_ignored(difference: Difference, context: Context) -> bool:
 
 
 def _is_timestamp(difference: Difference, context: Context) -> bool:
-    """Return whether two values differ only in times that the operator has taken from its clock."""
+    """Return whether two values differ only in times that the operator has taken from its clock.
+
+    For example, the ``lastTransitionTime`` of a LeaderWorkerSet's conditions is different in each run.
+    """
     if not _has_two_values(difference) or _is_given(difference, context):
         return False
     now = context.comparison.trace.start_time
@@ -70,7 +75,13 @@ def _is_timestamp(difference: Difference, context: Context) -> bool:
 
 
 def _is_random(difference: Difference, context: Context) -> bool:
-    """Return whether a field also differs between runs with the same input."""
+    """Return whether a field differs only in the parts that also vary between reference runs.
+
+    CrateDB's operator generates a password, which may differ as a whole. Azimuth's CaaS operator puts a generated SSH
+    key into a file in a ConfigMap. Such a value must keep its number of lines and the words that all references share,
+    so that a lost setting beside the key is still found. It must not have the UID of a deleted object either. A field
+    that only some references have is always exempted.
+    """
     if difference.rule is not Rule.DIFFERENT or difference.key is None or _is_given(difference, context):
         return False
     masks = context.comparison.actual.masks
@@ -81,7 +92,8 @@ def _is_random(difference: Difference, context: Context) -> bool:
     if common is None or difference.is_outdated:
         return False
     if difference.expected is None or difference.actual is None:
-        # An extra annotation is the hash of a Secret that a change has left, for example.
+        # A random field must not be absent, except in metadata. An extra annotation in a template is allowed too:
+        # it may be the hash of a Secret, which an earlier change has left there.
         return path[0] == "metadata" or (difference.expected is None and path[-2:-1] == ("annotations",))
     expected = _fixed_words(difference.expected, common, context.comparison.trace.start_time)
     return expected == _fixed_words(difference.actual, common, context.comparison.trace.start_time)
@@ -93,9 +105,11 @@ def _fixed_words(value: str, common: frozenset[str], now: float) -> tuple[frozen
 
 
 def _is_allocated_port(difference: Difference, context: Context) -> bool:
-    """Return whether two node ports differ, neither of which the user has chosen."""
-    is_node_port = difference.is_about(keys.SERVICE) and difference.path[-1:] and difference.path[-1] in _NODE_PORTS
-    return bool(is_node_port) and _has_two_values(difference) and not _is_given(difference, context)
+    """Return whether two node ports differ that the server has allocated, and that the user has not chosen."""
+    if not _has_two_values(difference):
+        return False
+    is_node_port = difference.is_about(keys.SERVICE) and difference.path[-1] in _NODE_PORTS
+    return is_node_port and not _is_given(difference, context)
 
 
 def _has_two_values(difference: Difference) -> bool:
@@ -103,13 +117,17 @@ def _has_two_values(difference: Difference) -> bool:
 
 
 def _is_given(difference: Difference, context: Context) -> bool:
-    """Return whether one of the values of a field is one that the user has set."""
+    """Return whether the user has set the expected or the actual value. Such a value is never excused as random."""
     values = [value for value in (difference.expected, difference.actual) if value]
     return any(len(value) >= _MIN_GIVEN_LENGTH and value in context.given for value in values)
 
 
 def _is_list_order(difference: Difference, context: Context) -> bool:
-    """Return whether a field is in a list whose items have no names, and are only in another order."""
+    """Return whether a field is in a list whose items have no names, and are only in another order.
+
+    For example, an operator builds ``tolerations`` from a Go map. Lists whose order matters, such as ``args``, are not
+    exempted. `flatten` already ignores the order of items with names.
+    """
     if difference.rule is not Rule.DIFFERENT or difference.key is None:
         return False
     comparison = context.comparison
@@ -123,7 +141,7 @@ def _is_list_order(difference: Difference, context: Context) -> bool:
 
 
 def _items(state: State, key: ObjectKey, path: FieldPath) -> Counter[frozenset[tuple[FieldPath, str]]]:
-    """Return the items of a list, each as the set of its fields."""
+    """Return how often each item occurs in the list at a path. An item is represented by the set of its fields."""
     items: dict[Step, set[tuple[FieldPath, str]]] = {}
     for fields in state.fields(key)[:1]:
         for other, value in fields.items():
@@ -133,7 +151,10 @@ def _items(state: State, key: ObjectKey, path: FieldPath) -> Counter[frozenset[t
 
 
 def _is_condition_log(difference: Difference, context: Context) -> bool:
-    """Return whether a field is in conditions that list one type twice, as those of Percona's operators do."""
+    """Return whether a field is in conditions that list one type twice, as those of Percona's operators do.
+
+    Percona XtraDB Cluster's operator appends a condition for each change of state, so the list depends on timing.
+    """
     if difference.path[:2] != ("status", "conditions"):
         return False
     for state in (context.comparison.expected, context.comparison.actual):
@@ -146,7 +167,18 @@ def _is_condition_log(difference: Difference, context: Context) -> bool:
 
 
 def _is_also_in_reference(difference: Difference, context: Context) -> bool:
-    """Return whether a run without any fault or edit has a difference too."""
+    """Return whether a run without any fault or edit has the difference too, so that the history is not its cause.
+
+    There are three cases:
+
+    - The references have the same finding. Prefect's operator leaves a claim behind after every deletion, which is
+      reported once, and not for each history.
+    - Only some references have the object.
+    - Runs without any fault or edit differ among themselves in the same place, through a timer or a race. Amalthea
+      copies a StatefulSet's ``currentRevision`` to its own status in only some runs.
+
+    The last case does not excuse a field that an edit or an upgrade should have changed.
+    """
     comparison = context.comparison
     reference = comparison.reference
     if reference.has_symptom(difference):
@@ -158,21 +190,29 @@ def _is_also_in_reference(difference: Difference, context: Context) -> bool:
     is_undone = comparison.step.phase is Phase.UNDO
     if comparison.counterpart is None or (is_undone and difference.actual in reference.places[difference.place]):
         return True
-    # If an object or a field depends on the change, the reference says nothing about it.
+    # The step is a change. The field is exempted only if its expected value is the same without the change.
     if difference.rule is Rule.DIFFERENT:
         return comparison.counterpart.value(difference.key, difference.path) == difference.expected
-    return comparison.step.phase is not Phase.EDIT  # The fresh create has waited as long itself.
+    # An edit is compared with a run that has waited equally long, so a timer explains no missing or extra object.
+    return comparison.step.phase is not Phase.EDIT
 
 
 def _is_rejected_change(difference: Difference, context: Context) -> bool:
-    """Return whether the server or a webhook has rejected what the history does."""
+    """Return whether the server or a webhook has rejected what the history does.
+
+    For example, the CRD of Ceph's CSI operator allows only certain names for a Driver, and rejects a renamed sample.
+    """
     comparison = context.comparison
     is_change = comparison.step.phase in _CHANGES or comparison.trace.history.changes_samples
     return difference.rule is Rule.STEP_REJECTED and is_change
 
 
 def _is_default_value(difference: Difference, context: Context) -> bool:
-    """Return whether a field in the edited sample's spec is absent in one run, and zero or its default in the other."""
+    """Return whether a field in the edited sample's spec is absent in one run, and zero or its default in the other.
+
+    For example, an edit removes ``paused: false``, and a Go operator writes it back. A LeaderWorkerSet has differed in
+    this way by an empty item in ``volumeClaimTemplates``.
+    """
     comparison = context.comparison
     values = [value for value in (difference.expected, difference.actual) if value is not None]
     if difference.key != comparison.sample or difference.path[:1] != ("spec",) or len(values) != 1:
@@ -192,12 +232,18 @@ def _default_of(crd: JsonObject, path: FieldPath) -> Json:
 
 
 def _is_revision_history(difference: Difference, context: Context) -> bool:
-    """Return whether ControllerRevisions differ, while the run has at least one."""
+    """Return whether ControllerRevisions differ, while the run has at least one.
+
+    LeaderWorkerSet's controller keeps a revision for the spec before an edit, which a fresh install never had.
+    """
     return difference.is_about(keys.REVISION) and bool(context.comparison.actual.of_kind(keys.REVISION))
 
 
 def _is_kept_claim(difference: Difference, context: Context) -> bool:
-    """Return whether a claim is left that the operator has not created, such as that of a StatefulSet's pod."""
+    """Return whether a claim is left that the operator has not created, such as that of a StatefulSet's pod.
+
+    CrateDB's operator runs StatefulSets, and Kubernetes keeps their claims after an edit has removed the pods.
+    """
     comparison = context.comparison
     if difference.rule is not Rule.EXTRA or not difference.is_about(keys.CLAIM):
         return False
@@ -205,7 +251,11 @@ def _is_kept_claim(difference: Difference, context: Context) -> bool:
 
 
 def _is_claim_that_cannot_shrink(difference: Difference, context: Context) -> bool:
-    """Return whether a difference is due to a claim that has kept a size which is larger than the expected one."""
+    """Return whether a difference is due to a claim that has kept a size which is larger than the expected one.
+
+    In an exploration of an Odoo operator, a claim has stayed at 3Gi where a fresh install has 2Gi, since Kubernetes
+    never shrinks a volume. The server's rejection of an attempt to shrink a claim is exempted too.
+    """
     comparison = context.comparison
     if not (comparison.is_change and difference.is_about(keys.CLAIM, keys.VOLUME)):
         return False
@@ -217,6 +267,7 @@ def _is_claim_that_cannot_shrink(difference: Difference, context: Context) -> bo
 
 
 def _is_larger(difference: Difference) -> bool:
+    """Return whether the actual value, a quantity, is greater than the expected one."""
     if difference.actual is None or difference.expected is None:
         return False
     actual, expected = (parse_quantity(value.strip('"')) for value in (difference.actual, difference.expected))
@@ -224,20 +275,29 @@ def _is_larger(difference: Difference) -> bool:
 
 
 def _is_skipped_work(difference: Difference, context: Context) -> bool:
-    """Return whether the operator was down while the samples came and went, and one of their leftovers is missing."""
+    """Return whether an object is missing because the samples came and went while the operator was down.
+
+    Ceph's CSI operator creates a CSIDriver for a Driver, and leaves it when the Driver is deleted. An operator that
+    never saw the Driver rightly has no CSIDriver. So the object must be one that the reference creates in the step with
+    the outage, and none of the custom resources that the user creates in that step may remain.
+    """
     comparison = context.comparison
     skipped = next((step.index for step in comparison.trace.steps if step.phase is Phase.DOWN), 0)
     if difference.rule is not Rule.MISSING or not skipped:
         return False
-    earlier, before = comparison.reference.states[skipped - 1 : skipped + 1]
-    created = before.keys - earlier.keys
-    samples = created - before.created_by(comparison.reference.traces[0].steps)
+    before, after = comparison.reference.states[skipped - 1 : skipped + 1]
+    created = after.keys - before.keys
+    samples = created - after.created_by(comparison.reference.traces[0].steps)
     remaining = [key for key in samples if keys.is_custom(key) and key in comparison.expected.objects]
     return difference.key in created and not remaining and any(map(keys.is_custom, samples))
 
 
 def _is_installed_manifest(difference: Difference, context: Context) -> bool:
-    """Return whether, after an upgrade, an object from the manifests differs that the operator has not written."""
+    """Return whether, after an upgrade, an object from the manifests differs that the operator has not written.
+
+    For example, the operator's own Deployment keeps a default that the server filled in for the previous release. The
+    restart of such a workload is always exempted. A custom resource that can no longer be read is never exempted.
+    """
     comparison = context.comparison
     if comparison.step.phase is not Phase.UPGRADE or difference.key is None or difference.rule is Rule.UNUSABLE:
         return False

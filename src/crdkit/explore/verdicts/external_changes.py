@@ -1,4 +1,10 @@
-"""`ExternalChangeComparison`, which has what is compared after each `ExternalChange`."""
+"""`ExternalChangeComparison`, which decides what must hold after each `ExternalChange`.
+
+In these histories, someone else changes the surroundings of the samples: a user edits a child by hand, a webhook
+injects a container, or a copy of the samples (a *neighbor*) appears. The objects then rightly differ from a fresh
+install. So each history has its own, narrower rule for the objects. The checks of requests, crashes and invariants are
+those of `Comparison`, and they are all that applies to the deletion of a namespace.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +32,7 @@ from crdkit.explore.verdicts.state import TraceStates, words
 from crdkit.simulation.objects import annotations_of, is_deleted, name_of, namespace_of, uid_of
 
 _SLOW_LOOP_RATE: Final = 0.5
-"""Writes of one object per second, by an operator that is idle in a fresh install."""
+"""The writes of one object per second that count as a loop, if the operator is idle in a fresh install."""
 
 
 class ExternalChangeComparison(Comparison):
@@ -34,6 +40,7 @@ class ExternalChangeComparison(Comparison):
 
     @override
     def state_differences(self) -> Iterator[Difference]:
+        """Yield the differences of the objects that the history's own rule forbids."""
         match history := self.trace.history:
             case histories.ManualChange() if _has_change(self.actual.first(history.key), history):
                 yield Difference(Rule.NOT_REPAIRED, history.key, f"keeps the change of {format_path(history.path)}")
@@ -61,7 +68,11 @@ class ExternalChangeComparison(Comparison):
                 yield from self._lacking_objects()
 
     def _fights(self) -> Iterator[Difference]:
-        """Yield the signs that the operator is never satisfied with an object to which another client has added."""
+        """Yield the signs that the operator is never satisfied with an object to which another client has added.
+
+        The signs are that it keeps writing an object, or that a custom resource is no longer Ready. For example, an
+        operator compares a whole pod template with its own, and always finds the injected container.
+        """
         usually_rests = self.reference.traces[0].steps[self.step.index].is_idle
         if usually_rests and self.step.is_settled and not activity.is_computing(self.step):
             yield from activity.endless_writes(self.step, self.actual, _SLOW_LOOP_RATE)
@@ -70,6 +81,7 @@ class ExternalChangeComparison(Comparison):
                 yield found
 
     def _removed_additions(self, history: histories.Addition) -> Iterator[Difference]:
+        """Yield the objects that have lost the added annotation or container, unless their owner was replaced."""
         for key in sorted(history.keys & self.previous.keys & self.actual.keys):
             obj = self.actual.first(key)
             template = value_at(obj, "spec", "template") if keys.has_rollouts(obj) else obj
@@ -81,7 +93,7 @@ class ExternalChangeComparison(Comparison):
                 yield Difference(Rule.ADDITION_REMOVED, key, f"loses the {history.added}")
 
     def _is_replaced_with_owner(self, key: ObjectKey) -> bool:
-        """Return whether the owner of an object is a new one, as a pod is after a rollout."""
+        """Return whether an object has other owners than before the step, as after a rollout."""
         old = self.previous.owners(self.previous.first(key))
         new = self.actual.owners(self.actual.first(key))
         return list(map(uid_of, old)) != list(map(uid_of, new))
@@ -95,7 +107,11 @@ class ExternalChangeComparison(Comparison):
                 yield Difference(Rule.CREATED_DURING_DELETION, key, f"is created {count} times during the deletion")
 
     def _deleted_orphans(self, history: histories.CascadingDeletion) -> Iterator[Difference]:
-        """Yield the children that are gone although the user has asked to keep them."""
+        """Yield the children that are gone although the user has deleted their owner with ``--cascade=orphan``.
+
+        A child counts only if the operator has written to it in this step, since otherwise the operator is not the
+        cause.
+        """
         for key in sorted(self.previous.keys - self.actual.keys - history.samples):
             verbs = {request.target.verb for request in _writes([self.step]) if request.may_concern(key)}
             if not self.previous.owners(self.previous.first(key)):
@@ -108,6 +124,7 @@ class ExternalChangeComparison(Comparison):
                 )
 
     def _taken_over(self, history: histories.ExistingObject) -> Iterator[Difference]:
+        """Yield a difference if the operator has deleted or overwritten the user's object that has a child's name."""
         original = self.states.steps[1].first(history.key)
         obj = self.actual.first(history.key)
         if not obj or uid_of(obj) != uid_of(original) or is_deleted(obj):
@@ -119,7 +136,12 @@ class ExternalChangeComparison(Comparison):
             yield Difference(Rule.TAKEN_OVER, history.key, detail)
 
     def _is_due_to(self, neighbor: histories.Neighbor, difference: Difference) -> bool:
-        """Return whether a neighbor has changed or deleted an object of the samples, other than by adding to it."""
+        """Return whether a difference shows that the neighbor has damaged an object of the original samples.
+
+        The neighbor may have objects of its own, and may add to shared objects, such as a subject to a RoleBinding. It
+        must not delete or replace an object of the samples, or take a value out of it. A wrong value is blamed on the
+        neighbor if it was right before the step, if it is in an owner reference, or if it has the neighbor's name.
+        """
         key = difference.key
         if key not in self.expected.objects or difference.rule is Rule.EXTRA:
             return False
@@ -140,7 +162,10 @@ class ExternalChangeComparison(Comparison):
         return "ownerReferences" in difference.path or _mentions_any(difference.actual, names)
 
     def _is_in_other_item(self, difference: Difference) -> bool:
-        """Return whether the expected value is in the same list, whose items an addition has given other keys."""
+        """Return whether the expected value is still in the same list, but in an item with another index or key.
+
+        For example, the neighbor's subject now comes first in a RoleBinding, and has moved the sample's subject down.
+        """
         assert difference.key is not None
         if difference.actual is not None and not has_index(difference.path):
             return False
@@ -149,7 +174,11 @@ class ExternalChangeComparison(Comparison):
         return any(value == difference.expected and without_items(path) == place for path, value in fields.items())
 
     def _references_to_samples(self, neighbor: histories.Neighbor) -> Iterator[Difference]:
-        """Yield the fields of the neighbor's new objects that name a sample, where they named it while it was alone."""
+        """Yield the fields in the neighbor's new objects that refer to an original sample, and not to the neighbor.
+
+        For example, the Deployment of ``blog2`` mounts the ConfigMap of ``blog``. The expected value is what the same
+        field had earlier in the run, while the neighbor was alone.
+        """
         copies = list(map(name_of, neighbor.custom_resources))
         samples = {key.name for key in self.expected.keys if keys.is_custom(key)}
         alone = self.states.steps[neighbor.step]
@@ -167,7 +196,10 @@ class ExternalChangeComparison(Comparison):
                     yield Difference(Rule.DIFFERENT, key, contrast(value, expected), path, expected, value)
 
     def _lacking_objects(self) -> Iterator[Difference]:
-        """Yield the workloads without all their pods, or else an object of each kind that the reference has more of."""
+        """Yield the workloads that cannot create their pods, or else one missing object for each kind that has too few.
+
+        Objects are only counted, since another name or an injected container rightly changes their names and fields.
+        """
         if len(self.actual.workloads_without_pods()) > len(self.expected.workloads_without_pods()):
             for key in self.actual.workloads_without_pods():
                 yield Difference(Rule.NOT_READY, key, "its pods cannot be created")
@@ -199,4 +231,5 @@ def _writes(steps: Iterable[StepTrace]) -> list[Request]:
 
 
 def _has_change(obj: JsonObject, history: histories.ManualChange | histories.ExistingObject) -> bool:
+    """Return whether an object still has the value that crdkit has put into the history's field."""
     return bool(paths.get(obj, history.path) == paths.get(history.changed, history.path))

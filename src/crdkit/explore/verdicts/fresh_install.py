@@ -1,4 +1,8 @@
-"""Finds what a run without any fault or edit shows by itself. A comparison with that run could never find it."""
+"""Finds the bugs that a run without any fault or edit, a *reference*, shows by itself.
+
+Other histories are compared with the reference, so they could never reveal what it gets wrong too. For example, Ceph's
+CSI operator has left a finalizer on a ClientProfile in every run.
+"""
 
 from __future__ import annotations
 
@@ -16,10 +20,16 @@ from crdkit.explore.verdicts.state import TraceStates
 _FREQUENT: Final = 5
 """The number of times that an error must be logged to count as repeated."""
 _REST_SECONDS: Final = 1.0
+"""For how long after the last change of an object an error may still be part of the work in progress."""
 
 
 def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Difference]:
-    """Return the crash, the stack traces, the failed requests and the unfinished work in one step of a reference."""
+    """Return the crash, the stack traces, the failed requests and the unfinished work in one step of a reference.
+
+    A failed step counts only if the operator has crashed or panicked, and the setup is not the likely cause. Other
+    failures are left to `soundness`. A failed write counts at once. A failed read, or a failed connection to a pod,
+    must recur. A claim, volume or Namespace that the operator has deleted and created again counts too.
+    """
     step = states.trace.steps[position]
     state = states.steps[position]
     found = activity.stack_traces([step], ignore)
@@ -45,7 +55,7 @@ def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Diff
 
 
 def may_repeat_error(step: StepTrace, ignore: Ignore) -> bool:
-    """Return whether the operator has logged an error so often since its last change that it may never stop."""
+    """Return whether a frequent error has been logged again since the objects last changed, and may never stop."""
     for lines in logged_errors(step.output).values():
         if len(lines) >= _FREQUENT and lines[-1].seconds >= step.last_change and not ignore.matches_line(lines[-1]):
             return True
@@ -55,7 +65,7 @@ def may_repeat_error(step: StepTrace, ignore: Ignore) -> bool:
 def _repeated_errors(step: StepTrace, ignore: Ignore) -> Iterator[Difference]:
     """Yield the errors without a stack trace that the operator goes on logging after the objects have settled.
 
-    Go programs put their own words before an error, and often log it at each level, so its end identifies it.
+    Errors that end when the objects settle are normal: an operator often fails until a child is ready.
     """
     for lines in logged_errors(step.output).values():
         last = lines[-1]

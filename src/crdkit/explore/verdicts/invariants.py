@@ -1,6 +1,12 @@
-"""The rules that hold after every step of every run.
+"""The rules that must hold after every step of every run.
 
-A comparison with the reference cannot find what the reference gets wrong too, so these need no second run.
+A comparison with the reference cannot find what the reference gets wrong too, so these rules need no second run:
+
+- No *leftovers*: the deletion of a custom resource also removes the objects that were made for it.
+- No *overlapping selectors*: the Service or workload of one custom resource does not select the pods of another.
+- No *stale pods*: if the operator changes a value that pods read only at their start, it replaces the pods.
+
+A *sample* is a custom resource that the user has created.
 """
 
 from __future__ import annotations
@@ -39,18 +45,23 @@ def violations(steps: Sequence[StepTrace], states: Sequence[State]) -> list[Diff
 
 
 def mentions(value: Json, name: str) -> bool:
-    """Return whether a string within a value has a name, other than as part of a longer word."""
+    """Return whether any string within a JSON value contains a name, other than as part of a longer word."""
     return any(isinstance(text, str) and keys.has_name(text, name) for _, text in paths.scalars(value))
 
 
 def is_named_after(obj: JsonObject, owner: JsonObject) -> bool:
-    """Return whether the metadata of an object has the name or the UID of another."""
+    """Return whether the metadata of ``obj``, apart from its namespace, contains the name or the UID of ``owner``."""
     metadata = {name: value for name, value in obj["metadata"].items() if name != "namespace"}
     return mentions(metadata, name_of(owner)) or mentions(metadata, uid_of(owner))
 
 
 def is_clearly_for(obj: JsonObject, owner: JsonObject) -> bool:
-    """Return whether an object `is_named_after` another, whose name is no common word or product name."""
+    """Return whether an object was surely made for the custom resource ``owner``.
+
+    The owner's name in the object's metadata shows that, unless shared objects may have that name too. For example,
+    with a Redis named ``redis``, a ConfigMap ``redis-scripts`` may serve every Redis. If the name is a common word, the
+    beginning of the kind or a part of the API group, only the UID counts.
+    """
     kind = group_kind(owner)
     name = name_of(owner)
     if name in _COMMON_NAMES or kind.kind.lower().startswith(name) or keys.has_name(kind.group, name):
@@ -66,7 +77,12 @@ def samples_in(state: State, steps: Sequence[StepTrace], start: State) -> dict[O
 
 
 def _leftovers(steps: Sequence[StepTrace], states: Sequence[State]) -> Iterator[Difference]:
-    """Yield the objects that were made for the custom resources which the last step has deleted."""
+    """Yield the objects that still exist although the last step has deleted the sample that they were made for.
+
+    The candidates are the objects that the operator has created since its start, and those that had an owner before the
+    step. A candidate is fine if it has an owner now, is being deleted, or has a TTL. If other samples remain, it may be
+    shared, and so counts only if it is named after a deleted sample and after no remaining sample.
+    """
     previous, actual = states[-2:]
     remaining = samples_in(actual, steps, states[0])
     deleted = [obj for key, obj in samples_in(previous, steps, states[0]).items() if key not in actual.objects]
@@ -83,22 +99,27 @@ def _leftovers(steps: Sequence[StepTrace], states: Sequence[State]) -> Iterator[
         is_for_remaining = any(is_named_after(obj, sample) for sample in remaining.values())
         if not remaining or (namesakes and not is_for_remaining):
             sample = key_of((namesakes or deleted)[0])
-            # Only an object that is named after its custom resource has another name in another history.
+            # A symptom has no object name, since that varies with the sample's. A fixed name does tell leftovers apart.
             signature = "" if any(is_clearly_for(obj, other) for other in namesakes) else key.name
             detail = f"still exists after the deletion of {describe(sample)}"
             yield Difference(Rule.LEFTOVER, key, detail, signature=signature)
 
 
 def _overlapping_selectors(state: State, samples: Collection[JsonObject]) -> Iterator[Difference]:
-    """Yield the objects of one custom resource that select pods of another of the same kind."""
+    """Yield the objects of one sample that also select the pods of another sample of the same kind.
+
+    For example, the Services of two Websites both select ``app: website``, and so share their traffic.
+    """
     if len(samples) <= 1:
         return
     reported = set()  # The overlap is usually mutual, and the same fix covers both sides.
     pods = [(pod, other) for pod in state.of_kind(keys.POD) if (other := _sample_of(pod, state, samples))]
     for key in sorted(state.keys):
         selector = _pod_selector(state.first(key))
-        sample = selector and _sample_of(state.first(key), state, samples)
-        if not selector or not sample or _has_chosen(sample, selector):
+        if not selector:
+            continue
+        sample = _sample_of(state.first(key), state, samples)
+        if not sample or _has_chosen(sample, selector):
             continue
         for pod, other in pods:
             is_foreign = other is not sample and group_kind(other) == group_kind(sample)
@@ -110,17 +131,21 @@ def _overlapping_selectors(state: State, samples: Collection[JsonObject]) -> Ite
 
 
 def _sample_of(obj: JsonObject, state: State, samples: Collection[JsonObject]) -> JsonObject | None:
-    """Return the one sample that owns an object, or that its outermost owner is named after."""
+    """Return the sample that an object belongs to, or None if there is no such sample or more than one.
+
+    That is the object's outermost owner if it is a sample, or else the sample that this owner is named after.
+    """
     top = [obj, *state.owners(obj)][-1]
     found = [sample for sample in samples if sample is top]
     if not found:
         named = [sample for sample in samples if is_named_after(top, sample)]
-        # Beside "redis2", the name "redis" may be that of the application.
+        # An object of "redis2" may also mention "redis", as the name of the application. The longer name wins.
         found = [sample for sample in named if all(name_of(sample).startswith(name_of(other)) for other in named)]
     return found[0] if len(found) == 1 else None
 
 
 def _pod_selector(obj: JsonObject) -> JsonObject | None:
+    """Return the label selector by which a Service, a workload or a PodDisruptionBudget selects pods, or None."""
     selector: JsonObject | None = value_at(obj, "spec", "selector")
     if group_kind(obj) == keys.SERVICE and selector:
         return {"matchLabels": selector}
@@ -130,14 +155,17 @@ def _pod_selector(obj: JsonObject) -> JsonObject | None:
 
 
 def _has_chosen(sample: JsonObject, selector: JsonObject) -> bool:
-    """Return whether the user has written all labels of a selector into the spec of a custom resource."""
+    """Return whether the user has written all labels of a selector into a sample, so that an overlap is the user's."""
     given = {(path[-1], value) for path, value in paths.scalars(sample.get("spec", {})) if path}
     labels = set((selector.get("matchLabels") or {}).items())
     return bool(labels) and labels <= given
 
 
 def _stale_pods(step: StepTrace, previous: State, actual: State) -> Iterator[Difference]:
-    """Yield the workloads whose pods still run with a value that the operator has changed in a step."""
+    """Yield the workloads whose pods still run with a value that the operator has changed in a step.
+
+    For example, the operator updates a ConfigMap that a container reads with ``envFrom``, and starts no rollout.
+    """
     written = {request.key for request in step.requests if request.changed}
     older = {uid_of(pod): pod for pod in previous.of_kind(keys.POD) if pod["status"].get("phase") == "Running"}
     for pod in actual.of_kind(keys.POD):
@@ -154,6 +182,7 @@ def _stale_pods(step: StepTrace, previous: State, actual: State) -> Iterator[Dif
 
 
 def _has_changed(old: JsonObject, new: JsonObject, name: str) -> bool:
+    """Return whether the key ``name`` in the data of a ConfigMap or Secret has changed, or with `_ALL_KEYS` any key."""
     path = ("data",) if name == _ALL_KEYS else ("data", name)
     return bool(old and new) and (value_at(old, *path) or None) != (value_at(new, *path) or None)
 
@@ -161,7 +190,9 @@ def _has_changed(old: JsonObject, new: JsonObject, name: str) -> bool:
 def _values_read_at_start(pod: JsonObject) -> Iterator[tuple[ObjectKey, str]]:
     """Yield each ConfigMap or Secret, with the key or `_ALL_KEYS`, whose changes never reach a running container.
 
-    An init container counts if it can leave a file, such as a rendered configuration, for a running one.
+    The kubelet updates mounted files, but not environment variables or files that are mounted with ``subPath``. What an
+    init container reads counts too, if it shares an emptyDir with a running container: it may have rendered a
+    configuration file there.
     """
     volumes = {volume["name"]: volume for volume in items_at(pod, "spec", "volumes")}
     init_containers = items_at(pod, "spec", "initContainers")
@@ -183,7 +214,10 @@ def _values_read_at_start(pod: JsonObject) -> Iterator[tuple[ObjectKey, str]]:
 
 
 def _variables(container: JsonObject, field: str) -> Iterator[tuple[str, str]]:
-    """Yield the name and the key of each source of environment variables that is a ``configMap`` or a ``secret``."""
+    """Yield the object name and the key of each ConfigMap or Secret from which a container gets variables.
+
+    ``field`` is ``configMap`` or ``secret``, and chooses the kind.
+    """
     references = [value_at(entry, "valueFrom", f"{field}KeyRef") for entry in items_at(container, "env")]
     references += [entry.get(f"{field}Ref") for entry in items_at(container, "envFrom")]
     for reference in filter(None, references):
@@ -191,7 +225,10 @@ def _variables(container: JsonObject, field: str) -> Iterator[tuple[str, str]]:
 
 
 def _mounted_files(volume: JsonObject, field: str, sub_path: str) -> Iterator[tuple[str, str]]:
-    """Yield the name and the key of each source in a volume's ``field`` that provides ``sub_path``, or any file."""
+    """Yield the object name and the key of each ConfigMap or Secret that provides ``sub_path`` in a volume.
+
+    ``field`` is ``configMap`` or ``secret``, and chooses the kind. An empty ``sub_path`` stands for all files.
+    """
     for parent in (volume, *items_at(volume, "projected", "sources")):
         source = parent.get(field)
         if not source:

@@ -1,4 +1,11 @@
-"""`Reference`, which has what the runs without any fault or edit have shown."""
+"""`Reference`, which has what the runs without any fault or edit have shown.
+
+The scenario is run several times. What the runs agree on is the expected state after each step. What varies between
+them becomes the masks, and is not held against any history. Later runs add to this knowledge: a `TimeoutReference`
+shows what changes by itself during a long wait, and any run can reveal a race in its first steps.
+
+The *place* of a difference is its rule, object and field. Its *symptom* is the place without any names.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +28,7 @@ class Reference:
     def __init__(self, traces: Sequence[Trace], ignore: Ignore) -> None:
         complete = [trace for trace in traces if not trace.steps[-1].failure]
         self.other_traces: list[Trace] = []
-        """The runs with which nothing is compared: each `TimeoutReference`, and one that alone has ended early."""
+        """The reference runs with which nothing is compared: each `TimeoutReference`, and a run that alone failed."""
         if len(complete) >= 2:  # A busy machine can make one run fail.
             self.other_traces = [trace for trace in traces if trace.steps[-1].failure]
             traces = complete
@@ -29,7 +36,7 @@ class Reference:
         self.ignore = ignore
         self.masks = learn_masks(Masks(), [trace.steps for trace in traces])
         self.disputed: set[tuple[int, ObjectKey]] = set()
-        """The objects that only some of the runs have, each after the number of that step. They are not compared."""
+        """The objects that only some runs have after a step, as pairs of step and key. They are not compared."""
         self.states = [self._agreed_state(index) for index in range(min(len(trace.steps) for trace in traces))]
         """The state after each step of the scenario."""
         problems = [soundness.problems_of(trace, step, ignore) for trace in traces for step in trace.steps]
@@ -41,6 +48,7 @@ class Reference:
         self.places: dict[object, set[str | None]] = {}
         """The values at each place where runs without a fault or an edit differ, as when a timer sets a field."""
         self._symptoms: set[object] = set()
+        """The symptoms of the findings that the references have by themselves, and that do not go away."""
         self._passing_symptoms: dict[int, set[object]] = {}
         """The symptoms that may yet go away, by their step, until a `TimeoutReference` shows whether they do."""
         for trace in traces:
@@ -52,11 +60,15 @@ class Reference:
         return bool(self.problems) or not self.has_children
 
     def has_symptom(self, difference: Difference) -> bool:
-        """Return whether a reference shows the same by itself, if perhaps for another object of the same kind."""
+        """Return whether the references have the same finding by themselves, for any object of the same kind."""
         return any(difference.symptom in known for known in (self._symptoms, *self._passing_symptoms.values()))
 
     def add_timeout_reference(self, trace: Trace, history: TimeoutReference) -> None:
-        """Take in a reference that has waited for the whole recovery timeout, unless it has ended early."""
+        """Take in a reference that has waited for the whole recovery timeout, unless it has ended early.
+
+        Its symptoms replace those of the shorter runs that might have gone away. Wherever it differs from those runs,
+        the operator changes things by itself, which is noted in `places`.
+        """
         self.timeout_steps.add(history.step)
         self.other_traces.append(trace)
         if len(trace.steps) <= history.step or trace.steps[-1].failure:
@@ -67,9 +79,10 @@ class Reference:
             self._note_places(self._differences(step))
 
     def note_races(self, trace: Trace) -> bool:
-        """Look for fields that differ for good before any fault or edit. Return whether there is a new one.
+        """Note the fields in which a run has differed before its fault or edit. Return whether any of them is new.
 
-        The operator then has a race, in which the reference runs have agreed by chance.
+        Up to that point, the run is just another fresh install. If a field still differs at the timeout, the operator
+        has a race, and the reference runs have agreed only by chance. A copy in another namespace proves no race.
         """
         last = trace.steps[-1] if trace.steps else None
         if last is None or last.phase is not Phase.SCENARIO or not last.timed_out or trace.is_copy:
@@ -83,7 +96,7 @@ class Reference:
         return max(range(len(self.states)), key=lambda index: len(self.states[index].keys))
 
     def late_keys(self) -> dict[int, set[ObjectKey]]:
-        """Return the objects that the operator has created only in a `TimeoutReference`, by its step."""
+        """Return the objects that the operator creates so late that only a `TimeoutReference` has them, by step."""
         late = {}
         for trace in self.other_traces:
             if not (trace.steps and trace.steps[-1].timed_out):
@@ -115,6 +128,7 @@ class Reference:
             self.places.setdefault(difference.place, set()).add(difference.actual)
 
     def _note_symptoms(self, trace: Trace) -> None:
+        """Note the findings that a reference run has by itself, as lasting or as possibly passing."""
         states = TraceStates(trace, self.masks)
         for position, step in enumerate(trace.steps):
             for difference in fresh_install.differences(states, position, self.ignore):
@@ -124,6 +138,11 @@ class Reference:
                     self._passing_symptoms.setdefault(step.index, set()).add(difference.symptom)
 
     def _agreed_state(self, index: int) -> State:
+        """Return the first run's state after a step, and add the objects on which the runs disagree to `disputed`.
+
+        Each object gets the highest number of deletions that any run has, so that a history is not blamed for replacing
+        an object that some reference replaces too.
+        """
         states = [State(trace.steps[index].snapshot, self.masks) for trace in self.traces]
         originals = {key_of(obj) for state in states for obj in state.snapshot.originals}
         for key in {key for state in states for key in state.keys} - originals:
@@ -141,7 +160,7 @@ def _has_children(trace: Trace) -> bool:
 
 
 def learn_masks(masks: Masks, runs: Sequence[Sequence[StepTrace]]) -> Masks:
-    """Add the names and fields that vary between some runs of the same steps."""
+    """Return ``masks`` together with the names and fields that vary between some runs of the same steps."""
     names = []
     for steps in runs:
         written = {key for step in steps for key in (*step.snapshot.compared, *map(key_of, step.snapshot.deleted))}

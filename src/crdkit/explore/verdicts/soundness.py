@@ -1,4 +1,9 @@
-"""Finds the problems of the setup that keep a run without any fault or edit from being a working fresh install."""
+"""Finds the problems of the setup that keep a run without any fault or edit from being a working fresh install.
+
+A problem is something that the user must fix before exploring makes sense, such as a missing CRD or a pod that cannot
+be scheduled. It is no finding about the operator. All problems are collected, so that the user need not find them one
+at a time: CrateDB's operator once took six attempts to set up.
+"""
 
 from __future__ import annotations
 
@@ -20,14 +25,21 @@ REPEAT_SECONDS: Final = 15.0
 
 
 class Problem(NamedTuple):
-    """Why a step cannot serve as a reference, with a remedy. Unless the problem ``is_final``, it may yet go away."""
+    """Why a step cannot serve as a reference, with a remedy.
+
+    If the problem ``is_final``, the run stops waiting. Otherwise the problem may yet go away.
+    """
 
     description: str
     is_final: bool
 
 
 def problems_of(trace: Trace, step: StepTrace, ignore: Ignore) -> list[Problem]:
-    """Return all problems at the end of one step of a trace."""
+    """Return all problems at the end of one step of a trace.
+
+    These are the `lacking_parts`, pods that do not run, a step that has failed, an object that never stops changing,
+    and work that is unfinished. Unfinished work is final only once the step has timed out.
+    """
     state = State(step.snapshot, Masks())
     problems = [*lacking_parts(trace, step, ignore), *_failing_pods(step, state, ignore)]
     if step.failure:
@@ -36,6 +48,7 @@ def problems_of(trace: Trace, step: StepTrace, ignore: Ignore) -> list[Problem]:
         remedy = f"If that is intended, pass --ignore '{describe(key)}: FIELD'."
         problems.append(Problem(f"{describe(key)} keeps changing. {remedy}", is_final=True))
     unfinished = [wait.detail for wait in activity.unmet_waits(step)]
+    # CPU time is a sign of unfinished work only in an operator that was idle after its start.
     if activity.is_computing(step) and trace.steps[0].is_idle and not step.has_writes:
         unfinished.append("the operator is still using the CPU, and has changed nothing")
     for description in unfinished:
@@ -50,7 +63,11 @@ def lacking_parts(trace: Trace, step: StepTrace, ignore: Ignore) -> list[Problem
 
 
 def _lacking_resources(step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:
-    """Yield the CRDs and the namespaces that the operator keeps asking for in vain."""
+    """Yield a problem for each create that keeps getting 404, which means that its CRD or its namespace is missing.
+
+    A single 404 may be a probe for an optional CRD. So the create must have failed repeatedly, unless the step has
+    failed or a kopf handler is waiting for its next try.
+    """
     has_given_up = bool(step.failure or state.unfinished_handlers())  # kopf takes a minute to try again.
     for request, seconds in rejections(step.requests).items():
         if request.code == 404 and (seconds >= REPEATS or has_given_up) and not ignore.matches(request.key):
@@ -62,7 +79,11 @@ def _lacking_resources(step: StepTrace, state: State, ignore: Ignore) -> Iterato
 
 
 def _lacking_rules(trace: Trace, step: StepTrace) -> Iterator[Problem]:
-    """Yield the commands and the ports of simulated pods that the operator has used, although no rule covers them."""
+    """Yield a problem for each command in a simulated pod, and each port of one, that no simulation rule covers.
+
+    Simulated pods run no application, so an operator that talks to them cannot finish. The trace lists the missing
+    rules of the whole run, and they are attributed to each step that has an exec or a port-forward.
+    """
     if any(request.target.subresource in ("exec", "portforward") for request in step.requests):
         remedy = "Add a rule with the command's output to rules in a scenario, or to --simulation-rules."
         for gap in trace.missing_rules:
@@ -70,7 +91,11 @@ def _lacking_rules(trace: Trace, step: StepTrace) -> Iterator[Problem]:
 
 
 def _failing_pods(step: StepTrace, state: State, ignore: Ignore) -> Iterator[Problem]:
-    """Yield the pods that crash or cannot start, unless the user has asked for that."""
+    """Yield a problem for each pod that crashes or cannot start, unless a rule or ``--ignore`` says that it may.
+
+    The operator may yet create what the pod lacks, such as its Secret. So the problem is final only after a timeout,
+    after `REPEAT_SECONDS` without any change, or after several restarts of a container.
+    """
     is_final = step.timed_out or step.ended - step.last_change > REPEAT_SECONDS
     for pod in state.of_kind(keys.POD):
         key = key_of(pod)
@@ -89,6 +114,7 @@ def _trouble_of(pod: JsonObject) -> str:
     scheduled = condition_of(pod["status"], "PodScheduled")
     if scheduled.get("reason") == "Unschedulable":
         message = scheduled.get("message", "")
+        # kube-scheduler gives the cause only in its message, as in "pod has unbound immediate PersistentVolumeClaims".
         lacking = "the claim or its StorageClass" if "persistentvolumeclaim" in message.lower() else "Nodes"
         return f"is unschedulable: {message} Add {lacking} to the setup."
     for status in _container_statuses(pod):

@@ -1,4 +1,11 @@
-"""`State`, the objects of a snapshot in a form that two runs can share, and `Masks`, which says what is random."""
+"""`State`, the objects of a snapshot in a form that two runs can share, and `Masks`, which says what is random.
+
+Two correct runs never have identical objects: UIDs, addresses, generated names and passwords differ. `Masks` learns
+from several reference runs which names and fields vary. `State` replaces UIDs, addresses and random names by
+placeholders. It leaves random values as they are, for the exemption ``random-value`` to deal with.
+
+The *stable key* of an object has a pattern in place of a random name, as in ``web-*`` for ``web-x7k2p``.
+"""
 
 from __future__ import annotations
 
@@ -25,14 +32,18 @@ from crdkit.simulation.objects import annotations_of, controller_of, uid_of
 CURRENT_GENERATION: Final = "<current generation>"
 OLD_GENERATION: Final = f"{OUTDATED}generation>"
 _WITH_CONTROLLER: Final = (GroupKind("", "Node"), keys.CRD, GroupKind("policy", "PodDisruptionBudget"))
+"""The kinds, besides workloads, whose status Kubernetes itself writes."""
 _TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
+"""The volume with a random name that admission adds to a pod for its ServiceAccount's token."""
 _SEPARATOR: Final = re.compile(r'\\[nt"]|[\s,;&@"]')
+"""What separates the words in a JSON string: white space, also if it is escaped, quotes, and ``,;&@``."""
 _PEM_CONTENT: Final = re.compile(r"(-----BEGIN [A-Z0-9 ]{1,40}+-----)([0-9A-Za-z+/\\ ]++[=\\nr ]*+)(?=-----END)")
 """The first line of a PEM block, and its base64 content, which may be indented or have escaped line breaks."""
 _KOPF_PROGRESS: Final = ('"success":', '"failure":')
 """The keys of the record that kopf keeps about each handler of an object until all have finished."""
 _YEAR: Final = re.compile(r"(?<=[-.])20\d\d")
 _GENERATED_LENGTH: Final = 5
+"""The number of random characters that the server appends to a generateName."""
 
 
 @record
@@ -40,10 +51,11 @@ class Masks:
     """The names and fields that vary between runs with the same input."""
 
     fixed_names: frozenset[str] = frozenset()
+    """The names that every run has."""
     prefixes: frozenset[str] = frozenset()
     """The beginnings of random names. They do not apply to ``fixed_names``."""
     values: Mapping[tuple[ObjectKey, FieldPath], frozenset[str]] = field(default_factory=dict)
-    """The fields that always exist but have different values, each with the `words` that those have in common."""
+    """The fields that exist in every run but vary in their value, each with the `words` that all its values share."""
     subtrees: frozenset[tuple[ObjectKey, FieldPath]] = frozenset()
     """The fields that do not always exist, and the maps with random keys."""
 
@@ -64,7 +76,11 @@ class Masks:
         return key._replace(name=self.stable_name(key.name))
 
     def with_names(self, runs: Sequence[set[str]]) -> Masks:
-        """Add the random names, given the names of all objects that each of some runs has written."""
+        """Return masks that also know the random names, given the names of the objects that each run has written.
+
+        If one run has ``job-a1`` and the other has ``job-b2``, then ``job-`` is a prefix of random names. A prefix
+        counts only if every run has such a name, so that an object which one run merely lacks is not taken for random.
+        """
         fixed = set.intersection(*runs)
         everything = set.union(*runs)
         candidates = [{_shared_prefix(name, everything - run) for name in run - fixed} for run in runs]
@@ -72,7 +88,7 @@ class Masks:
         return Masks(self.fixed_names | fixed, self.prefixes | prefixes, self.values, self.subtrees)
 
     def with_fields(self, snapshots: Sequence[Snapshot]) -> Masks:
-        """Add the fields that vary, given the snapshot of each of some runs after the same step."""
+        """Return masks that also know the fields that vary, given each run's snapshot after the same step."""
         states = [State(snapshot, self) for snapshot in snapshots]
         values = dict(self.values)
         subtrees = set(self.subtrees)
@@ -99,7 +115,7 @@ class State:
         self.masks = masks
         self.objects: dict[ObjectKey, list[JsonObject]] = {}
         self.keys: set[ObjectKey] = set()
-        """The keys of the objects that are compared."""
+        """The stable keys of the objects that are compared. `objects` also has derived ones, such as ReplicaSets."""
         self.deletions = Counter(map(masks.stable_key, snapshot.deleted))
         self._contents: dict[ObjectKey, list[JsonObject]] = {}
         self._fields: dict[ObjectKey, list[Fields]] = {}
@@ -160,7 +176,7 @@ class State:
         return (self.keys & created) | {key for key in patterns if any(keys.fits(other, key) for other in created)}
 
     def owners(self, obj: JsonObject) -> list[JsonObject]:
-        """Return the owner of an object, the owner of that one, and so on, as far as they exist."""
+        """Return the owner of an object, that owner's owner, and so on, as far as they exist. Controllers go first."""
         chain = [obj]
         while True:
             references = [controller_of(chain[-1]), *chain[-1]["metadata"].get("ownerReferences", ())]
@@ -207,10 +223,15 @@ class State:
         return IDENTIFIER.sub(lambda match: self.snapshot.identifiers.get(match[0], match[0]), text)
 
     def _order(self, key: ObjectKey, fields: Fields) -> list[tuple[str, str]]:
+        """Return a sort key for the objects that share a key, from the fields that do not vary between runs."""
         fixed = [path for path in fields if (key, path) not in self.masks.values]
         return sorted((format_path(path), fields[path]) for path in fixed)
 
     def _content(self, obj: JsonObject) -> JsonObject:
+        """Return an object as it is compared: with placeholders, and without what depends only on timing.
+
+        A status that only Kubernetes has written is left out, apart from the phase of a pod.
+        """
         key = key_of(obj)
         content = without_bookkeeping(obj)
         if key not in self.snapshot.with_status:  # Only built-in controllers have written the status.
@@ -230,7 +251,7 @@ class State:
 
 
 class TraceStates:
-    """The states at the end of the steps of a trace, and at the end of the fresh create that an edit has."""
+    """The states at the end of the steps of a trace. For an edit, ``fresh`` is the install of the edited sample."""
 
     def __init__(self, trace: Trace, masks: Masks) -> None:
         self.trace = trace
@@ -279,9 +300,10 @@ def _relate_generations(obj: JsonObject, generation: int) -> None:
 
 
 def _shared_prefix(name: str, others: Iterable[str]) -> str:
-    """Return the longest beginning of a random name that ends in a separator and also begins another run's name.
+    """Return the longest beginning of a name that ends in ``-`` or ``.`` and also begins one of the ``others``.
 
-    It ends before a date, which the runs of one day have in common, but those of a baseline do not.
+    The prefix ends before a year. For ``backup-2027-01-15-x7k`` it is ``backup-``, since today's runs share the date,
+    but a baseline must still match tomorrow. Return an empty string if there is no such prefix.
     """
     date = _YEAR.search(name)
     for end in range(date.start() if date else len(name), 0, -1):
@@ -291,7 +313,11 @@ def _shared_prefix(name: str, others: Iterable[str]) -> str:
 
 
 def _varying_ancestor(path: FieldPath, versions: Sequence[Fields]) -> FieldPath:
-    """Return the map with random keys that contains a field which only some runs have, or else the field itself."""
+    """Return the path to mask for a field that only some ``versions`` of an object have.
+
+    That is usually the field itself. But if each version has a key of its own in a map around the field, as with
+    ``status.pods.web-x7k`` and ``status.pods.web-b2q``, the keys are random, and the result is the map ``status.pods``.
+    """
     for length in range(1, len(path)):
         parent = path[:length]
         children = [

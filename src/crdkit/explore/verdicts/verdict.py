@@ -1,4 +1,9 @@
-"""`evaluate`, which turns one trace into a `Verdict`."""
+"""`evaluate`, which turns one trace into a `Verdict`.
+
+Each step of the trace is compared with a fresh install. The differences that no exemption removes become observations.
+Whether an observation is confirmed depends on other traces too, and is decided in `evaluator`. The package's docstring
+defines these terms.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +31,9 @@ from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks, TraceStates
 
 _PREPARATIONS: Final = (Phase.SCENARIO, Phase.PREPARATION, Phase.PREVIOUS_RELEASE, Phase.DOWN)
+"""The phases that only lead up to what a history tests. A trace that ends in one of them has tested nothing."""
 _INVALID_SPEC: Final = re.compile(r'\S+ "[^"]*" is invalid: \[?spec\.')
+"""How the API server rejects a field of a spec, as in ``Website "a" is invalid: spec.host: ...``."""
 
 
 class Policy(NamedTuple):
@@ -56,10 +63,14 @@ class Observation:
 
     @property
     def scope(self) -> str:
-        """The value of ``--only`` that selects the histories in which a difference counts as the same.
+        """The value of ``--only`` that selects the histories in which this difference counts as the same observation.
 
-        Which fault leads to a difference often depends on a race, and so does which name or deletion shows an error.
-        A field that an operator adds to a status, such as the condition UpdateInProgress, follows most changes.
+        It is usually the ID of the history, so that only a rerun of that history can confirm the difference. It is the
+        whole check, such as ``faults``, where the particular history is a matter of chance:
+
+        - Which fault leads to a difference often depends on a race.
+        - So does which name or deletion shows an error. The error of an edit does belong to the edited field.
+        - A field that an operator adds to a status, such as a condition UpdateInProgress, follows most changes.
         """
         history = self.trace.history
         if self.is_in_fresh_install:
@@ -81,13 +92,21 @@ class Observation:
 
     @property
     def wait_key(self) -> object:
-        """A key for similar observations. If one has outlasted the recovery timeout, no run waits for another."""
+        """A key that similar observations share, so that only one run has to wait for the recovery timeout.
+
+        For example, once the Deployment's image has stayed wrong for the whole timeout after one fault, a run with
+        another fault and the same wrong field stops early. Warnings share a key within their check, and errors within
+        their `scope`.
+        """
         scope = self.scope if self.difference.error or self.is_in_fresh_install else self.trace.history.check
         return scope, self.step.index, self.difference.key, self.difference.symptom
 
     @property
     def has_lasted(self) -> bool:
-        """Whether this run shows that the difference does not go away."""
+        """Whether this run shows that the difference does not go away.
+
+        That is so if the step has timed out, if its objects have never stopped changing, or if waiting cannot help.
+        """
         return self.step.timed_out or not self.step.is_settled or not self.difference.can_go_away
 
 
@@ -99,11 +118,15 @@ class Verdict:
     observations: list[Observation] = field(default_factory=list)
     """In the order of the steps, and within a step by `Difference.rank`."""
     exempted: list[tuple[str, Difference]] = field(default_factory=list)
-    """The other differences, each after the name of its exemption."""
+    """The differences that exemptions have removed, as pairs of the exemption's name and the difference."""
     incomplete: str = ""
 
     def add(self, differences: Iterable[Difference], context: Context, exemptions: Sequence[Exemption]) -> None:
-        """Add the differences of the next step, apart from those that an earlier step has had already."""
+        """Sort the differences of the next step into `exempted` and `observations`.
+
+        A difference that an earlier step already had is left out, so that a wrong field is reported for the step that
+        has caused it, and not for every later step.
+        """
         comparison = context.comparison
         remaining = []
         for difference in differences:
@@ -113,12 +136,11 @@ class Verdict:
             else:
                 remaining.append(difference._replace(error=error_of(difference, comparison)))
         earlier = [observation.difference for observation in self.observations]
-        # If a fresh install has another value in a field by now, the field differs anew.
+        # The expected value is part of the key: if a later step should have changed the field, that is a new failure.
         repeated = {(other.place, other.error, other.expected) for other in earlier}
         known = set()
-        for difference in sorted(
-            merged_items(remaining, comparison.expected, comparison.actual), key=lambda own: own.rank
-        ):
+        merged = merged_items(remaining, comparison.expected, comparison.actual)
+        for difference in sorted(merged, key=lambda difference: difference.rank):
             identity = (difference.place, difference.error)
             is_new = identity not in known and (*identity, difference.expected) not in repeated
             known.add(identity)
@@ -127,7 +149,12 @@ class Verdict:
 
 
 def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -> Verdict:
-    """Evaluate a trace of a planned history, which may be unfinished. ``masks`` include those of the reference."""
+    """Compare each step of a planned history's trace, which may be unfinished, with a fresh install.
+
+    ``masks`` are those of the reference, and for an edit also what varies between fresh installs of the edited sample.
+    The evaluation ends at the first step that crdkit could not perform. Steps with the previous release, and steps
+    during which the operator is meant to be down, are not compared.
+    """
     verdict = Verdict(trace, incomplete=trace.error)
     if trace.error:
         return verdict
@@ -135,7 +162,8 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
     if isinstance(trace.history, Edit):
         given |= frozenset(encoded_scalars(trace.history.edited))
     compared = trace
-    if trace.fresh and trace.fresh[-1].failure:  # What stops the fresh create would stop the edit too.
+    if trace.fresh and trace.fresh[-1].failure:
+        # The edited sample cannot even be installed afresh. That failure is evaluated in place of the edit.
         failed = replace(trace.fresh[-1], phase=Phase.EDIT, title="creating the edited sample")
         compared = replace(trace, steps=[failed])
     states = TraceStates(compared, masks)
@@ -154,13 +182,16 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
 
 
 def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> Verdict:
-    """Evaluate what a reference run shows by itself."""
+    """Return the verdict on a reference run, which has only the differences that need no comparison.
+
+    No exemption applies but the user's ``--ignore``. In particular, ``also-in-reference`` would remove everything.
+    """
     verdict = Verdict(trace)
     states = TraceStates(trace, reference.masks)
     for position in range(min(len(trace.steps), len(reference.states))):
         context = Context(Comparison(states, position, reference), policy.ignore, policy.given, policy.installed)
         found = fresh_install.differences(states, position, policy.ignore)
-        # A timeout reference may have shown that some of these go away.
+        # The reference forgets a symptom once a timeout reference has shown that it goes away.
         lasting = [own for own in found if reference.has_symptom(own) or not own.can_go_away]
         verdict.add(lasting, context, [IGNORED])
     return verdict
@@ -173,7 +204,12 @@ def encoded_scalars(value: Json) -> Iterator[str]:
 
 
 def _why_not_performed(trace: Trace, position: int, ignore: Ignore) -> str:
-    """Return why crdkit could not perform a step as the history intends, or an empty string."""
+    """Return why crdkit could not perform a step as the history intends, or an empty string.
+
+    Such a step makes the history inconclusive, because its failure is not the fault of the operator under test. For
+    example, the previous release does not work, or the object that crdkit was to change is gone. Any other failed step,
+    and any crash of the current release, is a difference.
+    """
     step = trace.steps[position]
     if step.phase is Phase.PREVIOUS_RELEASE:
         problems = soundness.problems_of(trace, step, ignore)
@@ -182,8 +218,9 @@ def _why_not_performed(trace: Trace, position: int, ignore: Ignore) -> str:
         return ""
     if position and trace.steps[position - 1].phase is Phase.DOWN:
         return "the next step needs the operator"
-    # The schema can forbid the new name where another sample refers to it.
+    # crdkit also puts a new name into the specs that refer to the sample, and their schemas may forbid that name.
     is_invalid_copy = trace.history.renames and _INVALID_SPEC.match(step.failure.message)
+    # If the server rejects samples that the history has altered, the exemption rejected-change deals with that.
     is_unprepared = step.phase is Phase.PREPARATION and not (trace.history.changes_samples and step.failure.code)
     if step.phase.is_external and (step.failure.code == 404 or is_invalid_copy or is_unprepared):
         return f"{step.title} failed: {step.failure.message}"
@@ -191,6 +228,10 @@ def _why_not_performed(trace: Trace, position: int, ignore: Ignore) -> str:
 
 
 def _why_incomplete(verdict: Verdict, states: TraceStates, reference: Reference) -> str:
+    """Return why a trace has not tested what its history is meant to test, or an empty string if it has.
+
+    Without a reason, a trace that has no observations counts as passed.
+    """
     trace = states.trace
     history = trace.history
     if trace.is_cut_short:
@@ -209,7 +250,12 @@ def _why_incomplete(verdict: Verdict, states: TraceStates, reference: Reference)
 
 
 def _random_checksum(verdict: Verdict) -> str:
-    """Return why an edit of a dependency that the operator has not acted on proves nothing, or "" if it does."""
+    """Return why an edit of a Secret or a ConfigMap proves nothing, or an empty string.
+
+    An operator often restarts pods by putting a checksum of the Secret into an annotation of their template. If the
+    operator misses the edit, the old checksum is the only sign of that. But if the checksum also varies between runs,
+    the exemption ``random-value`` hides that sign, so the history must not pass.
+    """
     if any(step.phase is Phase.EDIT and step.has_writes for step in verdict.trace.steps):
         return ""
     for exemption, difference in verdict.exempted:

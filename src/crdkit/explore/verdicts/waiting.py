@@ -1,4 +1,12 @@
-"""Decides whether a run can stop waiting for the operator."""
+"""Decides whether a run can stop waiting for the operator.
+
+Whenever the operator is at rest, a run asks whether its current step may end. A step without differences may. A step
+with differences should wait for the whole recovery timeout, since the operator may only be backing off. To do that in
+every run would be too slow. So if one run has waited in vain, other runs with similar differences (the same
+`Observation.wait_key`) stop as soon as they are *stalled*, which means that their objects have stopped changing.
+
+A reference run has nothing to be compared with, and waits until the install looks complete.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +34,7 @@ class Waiting:
         self._traces: dict[str, Trace] = {}
         self._verdicts: dict[str, tuple[int, Verdict]] = {}
         self._pending: dict[tuple[str, int], set[object]] = {}
-        """The wait keys of the differences with which each run has last come to a halt, by its ID and step."""
+        """The wait keys of the differences that a run had when it last stalled, by history ID and number of steps."""
         self._passing: set[object] = set()
         """The wait keys of the differences that have gone away in some run. Those are always waited for."""
         self.needed_references: set[int] = set()
@@ -54,7 +62,10 @@ class Waiting:
         return may_end
 
     def unfinished_differences(self) -> list[Trace]:
-        """Return the unfinished traces of planned histories that differ so far, up to the last step that is at rest."""
+        """Return the unfinished traces that already differ, so that the time limit does not hide their differences.
+
+        The last step of a trace is cut off unless it has stalled, since the operator is still working on it.
+        """
         found = []
         for history_id, trace in self._traces.items():
             steps = trace.steps if self.is_stalled(history_id) else trace.steps[:-1]
@@ -69,6 +80,11 @@ class Waiting:
         return trace is not None and _is_stalled(trace.steps[-1]) and not activity.is_computing(trace.steps[-1])
 
     def _decide(self, trace: Trace, step: StepTrace) -> bool:
+        """Return whether the last ``step`` of a trace may end, and note which differences have gone away.
+
+        Without a difference that could go away, it may end unless a retry is due. With such differences, it must have
+        stalled, and each difference must have lasted in some run and gone away in none.
+        """
         history = trace.history
         if isinstance(history, ReferenceRun) or step.phase is Phase.PREVIOUS_RELEASE:
             return _is_installed(trace, step, self._evaluator.policy.ignore)
@@ -92,6 +108,7 @@ class Waiting:
         return pending <= self._evaluator.lasting - self._passing
 
     def _verdict(self, trace: Trace) -> Verdict:
+        """Return the verdict on an unfinished trace. It is cached until the trace or the reference changes."""
         revision, verdict = self._verdicts.get(trace.history.id, (-1, None))
         if verdict is None or revision != self._evaluator.revision:
             verdict = self._evaluator.evaluate(trace)
@@ -100,17 +117,24 @@ class Waiting:
 
 
 def _is_stalled(step: StepTrace) -> bool:
+    """Return whether more waiting looks useless: the objects have stopped changing, or have never come to rest."""
     return step.ended - step.last_change >= _GRACE_SECONDS or not step.is_settled
 
 
 def _is_installed(trace: Trace, step: StepTrace, ignore: Ignore) -> bool:
-    """Return whether a step of a fresh install is over. After a problem, the others are only collected."""
+    """Return whether a step of a fresh install may end.
+
+    It may not while there is a problem that could go away, a failure that could recur, unfinished work, or computing.
+    Unfinished work for which an earlier step has already timed out is not waited for again, nor is an operator that was
+    never idle. After a final problem, a step ends when it stalls, since the run only collects further problems.
+    """
     if any(problem.is_final for own in trace.steps for problem in soundness.problems_of(trace, own, ignore)):
         return _is_stalled(step)
     if soundness.problems_of(trace, step, ignore) or _may_fail_again(step, ignore):
         return False
     if step.index and rejections(step.requests) and not any(own.has_writes or own.timed_out for own in trace.steps):
-        return False  # With a Role for one namespace, kopf tries to list all namespaces for a minute before it begins.
+        # Amalthea has a Role for one namespace. kopf then tries to list all namespaces for a minute before it begins.
+        return False
     awaited = {place for own in trace.steps[:-1] if own.timed_out for place in _unfinished_work(own, ignore)}
     if _unfinished_work(step, ignore) - awaited:
         return False
@@ -138,7 +162,8 @@ def _may_fail_again(step: StepTrace, ignore: Ignore) -> bool:
 def _may_repeat_write(trace: Trace, step: StepTrace) -> bool:
     """Return whether the operator has yet to react to the lost response to a create or a delete.
 
-    Repeating such a write after a back-off can change the objects, though all looks well until then.
+    The objects look right, because the write did succeed. But the operator may repeat it after a back-off, and for
+    example create a second Job. The operator has yet to react if its last write is the one that met the fault.
     """
     history = trace.history
     if not isinstance(history, InjectedFault) or history.type != "lost":
