@@ -328,5 +328,9 @@ def _symptoms(result: Result) -> set[object]:
             symptoms.add(first.identity)
         elif difference.rule not in CONVENTIONS:
             symptoms.add((result.history.check, difference.rule, difference.key, difference.path[:1]))
-        symptoms.update(own.difference.rule for own in (first, *others) if own.difference.rule in CONVENTIONS)
+        symptoms.update(
+            observation.difference.rule
+            for observation in (first, *others)
+            if observation.difference.rule in CONVENTIONS
+        )
     return symptoms

@@ -56,7 +56,11 @@ def entries(results: Sequence[Result], exploration: Exploration) -> list[Finding
     It has the unconfirmed differences too, and an entry for each unfinished history. A later exploration may confirm
     such a difference, or finish such a history, although the operator has not changed.
     """
-    found = [entry_of(own, exploration) for result in results for own in (*result.confirmed, *result.unconfirmed)]
+    found = [
+        entry_of(observation, exploration)
+        for result in results
+        for observation in (*result.confirmed, *result.unconfirmed)
+    ]
     found += [_gap(result, exploration) for result in results if result.incomplete and not result.is_accepted]
     return list(dict.fromkeys(found))
 

@@ -65,23 +65,23 @@ def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
     consequences. In a step with only warnings, each rule in `_ONE_REMEDY` makes an occurrence, and the other warnings
     make one together. In a fresh install without a crash, each observation stands alone.
     """
-    ordered = sorted(observations, key=lambda own: (own.step.title, own.difference.rank))
-    for _, in_step in groupby(ordered, lambda own: own.step.title):
+    ordered = sorted(observations, key=lambda observation: (observation.step.title, observation.difference.rank))
+    for _, in_step in groupby(ordered, lambda observation: observation.step.title):
         members = list(in_step)
-        has_crash = any(own.difference.error is Error.CRASH for own in members)
+        has_crash = any(observation.difference.error is Error.CRASH for observation in members)
         if members[0].is_in_fresh_install and not has_crash:  # No edit or fault is their common cause.
             yield from map(Occurrence, members)
             continue
-        errors = [own for own in members if own.difference.error]
-        warnings = [own for own in members if not own.difference.error]
+        errors = [observation for observation in members if observation.difference.error]
+        warnings = [observation for observation in members if not observation.difference.error]
         if errors:
             yield Occurrence(errors[0], warnings)
             yield from map(Occurrence, errors[1:])
             continue
         for rule in _ONE_REMEDY:
-            if alike := [own for own in warnings if own.difference.rule is rule]:
+            if alike := [observation for observation in warnings if observation.difference.rule is rule]:
                 yield Occurrence(alike[0], alike[1:])
-        if others := [own for own in warnings if own.difference.rule not in _ONE_REMEDY]:
+        if others := [observation for observation in warnings if observation.difference.rule not in _ONE_REMEDY]:
             yield Occurrence(others[0], others[1:])
 
 

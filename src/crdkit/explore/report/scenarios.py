@@ -72,9 +72,9 @@ def _findings_of_references(report: ExplorationReport, finding: FindingGroup) ->
             continue
         if other.lead.difference.key is None:
             entries.update(other.accepting_entries)
-        for own in (own for occurrence in other.occurrences for own in occurrence.differences):
-            if own.key:  # Under another name of the sample, the object has another name too.
-                entries.add(f"{own.key.group_kind.kind}: {own.rule.value}")
+        for difference in (difference for occurrence in other.occurrences for difference in occurrence.differences):
+            if difference.key:  # Under another name of the sample, the object has another name too.
+                entries.add(f"{difference.key.group_kind.kind}: {difference.rule.value}")
     return sorted(entries)
 
 

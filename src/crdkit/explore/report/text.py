@@ -123,7 +123,9 @@ class Announcer:
 
     def notices(self, results: Iterable[Result]) -> Iterator[str]:
         """Yield two lines for each finding with an error that has not been announced."""
-        errors = ([own for own in result.confirmed if own.difference.error] for result in results)
+        errors = (
+            [observation for observation in result.confirmed if observation.difference.error] for result in results
+        )
         for occurrences in groups.group(errors):
             leads = [occurrence.lead for occurrence in occurrences]
             identities = {lead.identity for lead in leads}
@@ -137,7 +139,9 @@ def render(report: ExplorationReport) -> str:
     """Return the findings, what was not confirmed or not checked, and the exemptions that were used."""
     parts = list(map(describe_finding, report.findings))
     if report.gone:
-        parts.append(_joined(["Accepted in the baseline, but no longer found:", *(f"  {own}" for own in report.gone)]))
+        parts.append(
+            _joined(["Accepted in the baseline, but no longer found:", *(f"  {entry}" for entry in report.gone)])
+        )
     if unconfirmed := list(_unconfirmed_lines(report)):
         parts.append(_joined(["Not confirmed:", *unconfirmed]))
     if inconclusive := report.with_status(Status.INCONCLUSIVE):

@@ -49,16 +49,18 @@ def last_words(observation: Observation, references: Sequence[Trace]) -> list[st
     step = observation.step
     if observation.is_in_fresh_install and observation.difference.rule in FROM_LOG:
         return []  # The difference quotes them, and each other error has a finding of its own.
-    usual = [] if observation.is_in_fresh_install else [own for trace in references for own in trace.steps]
+    usual = (
+        [] if observation.is_in_fresh_install else [usual_step for trace in references for usual_step in trace.steps]
+    )
     errors = logged_errors(step.output)
-    usual_errors = logged_errors(line for own in usual for line in own.output)
+    usual_errors = logged_errors(line for usual_step in usual for line in usual_step.output)
     signatures = errors.keys() - usual_errors.keys() or errors.keys()
     lines = sorted(errors[signature][-1] for signature in signatures)[-_LAST_LINES:]
     if step.failure or not lines:  # Without an error, any line may say what the operator has decided.
         last = step.output[-_LAST_LINES:]
         lines = [line for line in lines[-1:] if line not in last] + last
     words = list(map(describe_line, lines))
-    usual_messages = {signature_of_message(message) for own in usual for message in own.messages}
+    usual_messages = {signature_of_message(message) for usual_step in usual for message in usual_step.messages}
     messages = [message for message in step.messages if signature_of_message(message) not in usual_messages]
     for message in sorted(messages, key=lambda message: " " in message.text)[-_LAST_MESSAGES:]:
         source = "An Event about" if message.is_event else "The status of"
@@ -79,10 +81,10 @@ def decisive_write(observation: Observation, reference: Trace) -> str:
     if key is None or observation.difference.rule in (Rule.REJECTED_WRITE, Rule.FAILED_REQUEST):
         return ""
     if observation.difference.rule in (Rule.LEFTOVER, Rule.TAKEN_OVER):
-        return _last_write(key, [own for own in trace.steps if own.began <= step.began])
+        return _last_write(key, [earlier for earlier in trace.steps if earlier.began <= step.began])
     if step.phase is not Phase.FAULT:
         return _last_write(key, [step])
-    steps = [own for own in trace.steps if own.phase is not Phase.SCENARIO and own.began <= step.began]
+    steps = [earlier for earlier in trace.steps if earlier.phase is not Phase.SCENARIO and earlier.began <= step.began]
     actual = _writes_to(key, steps)
     expected = _writes_to(key, reference.steps[steps[0].index : step.index + 1])
     if steps[0].title != reference.steps[steps[0].index].title:  # The scenario has no such step.

@@ -100,8 +100,8 @@ def panic_origin(texts: Sequence[str]) -> str:
     That is the innermost function that is not part of Go's runtime. The stack trace can also be part of the first line,
     with escaped line breaks.
     """
-    own = [texts[0], *takewhile(lambda text: not is_panic(text), texts[1:])]
-    _, _, stack = "\n".join(own).replace("\\n", "\n").partition(" [running")
+    first_panic = [texts[0], *takewhile(lambda text: not is_panic(text), texts[1:])]
+    _, _, stack = "\n".join(first_panic).replace("\\n", "\n").partition(" [running")
     lines = stack.split("\n")[1:]
     functions: list[str] = []
     for call, place in zip(lines[::2], lines[1::2], strict=False):

@@ -125,7 +125,7 @@ def _stack(texts: Sequence[str], start: int, heading: int) -> Iterator[LoggedExc
 
 def _origin(frames: Sequence[str]) -> str:
     """Return the first frame that is not in a library, or else the first frame. ``frames`` begin with the innermost."""
-    own = [frame for frame in frames if not any(library in frame for library in _LIBRARIES)]
-    frame = next(iter(own or frames), "")[:_MAX_LENGTH]
+    in_operator = [frame for frame in frames if not any(library in frame for library in _LIBRARIES)]
+    frame = next(iter(in_operator or frames), "")[:_MAX_LENGTH]
     # The directory may be a temporary one, which differs between runs.
     return _PATH.sub(lambda path: path[0].rpartition("/")[2], frame)

@@ -116,7 +116,10 @@ class Comparison:
             for request, seconds in activity.failed_requests(step, self.expected).items():
                 if request.is_write and request.code == 403 and seconds >= REPEATS:
                     found.append(activity.request_difference(request, self.expected))
-        return [own._replace(detail=f"{own.detail}, in a fresh install of the edited sample") for own in found]
+        return [
+            difference._replace(detail=f"{difference.detail}, in a fresh install of the edited sample")
+            for difference in found
+        ]
 
     def _violations(self) -> list[Difference]:
         """Return the violations of invariants at the end of the step, without the leftovers that are allowed.

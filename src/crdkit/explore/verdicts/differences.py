@@ -263,7 +263,9 @@ def merged_items(differences: Iterable[Difference], expected: State, actual: Sta
         else:
             merged.append(difference)
     for (key, item), members in items.items():
-        fields = ", ".join(f"{format_path(own.path[len(item) :])}: {own.actual or own.expected}" for own in members)
+        fields = ", ".join(
+            f"{format_path(member.path[len(item) :])}: {member.actual or member.expected}" for member in members
+        )
         wanted = None if members[0].expected is None else f"{{{fields}}}"
         found = None if members[0].actual is None else f"{{{fields}}}"
         merged.append(Difference(Rule.DIFFERENT, key, contrast(found, wanted), item, wanted, found))

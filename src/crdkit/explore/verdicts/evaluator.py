@@ -81,24 +81,28 @@ class Result:
         An unconfirmed warning in a step with a confirmed error is not among them. It is probably a consequence of the
         error, like a missing Service after a rejected create, and is shown as a detail of that finding.
         """
-        failed_steps = {own.step.title for own in self.confirmed if own.difference.error}
+        failed_steps = {observation.step.title for observation in self.confirmed if observation.difference.error}
         return {
-            own: doubt
-            for own, doubt in self.unconfirmed.items()
-            if own.difference.error or own.step.title not in failed_steps or own.is_in_fresh_install
+            observation: doubt
+            for observation, doubt in self.unconfirmed.items()
+            if observation.difference.error
+            or observation.step.title not in failed_steps
+            or observation.is_in_fresh_install
         }
 
     @property
     def reported(self) -> list[Observation]:
         """The observations that findings show: all that are confirmed, and the warnings beside a confirmed error."""
         doubtful = self.doubtful
-        return [*self.confirmed, *(own for own in self.unconfirmed if own not in doubtful)]
+        return [*self.confirmed, *(observation for observation in self.unconfirmed if observation not in doubtful)]
 
     def accept(self, is_accepted: Callable[[Observation], bool]) -> None:
         """Remove the observations that the user has accepted. An incomplete history stays inconclusive."""
         accepted = list(filter(is_accepted, (*self.confirmed, *self.unconfirmed)))
-        self.confirmed = [own for own in self.confirmed if own not in accepted]
-        self.unconfirmed = {own: doubt for own, doubt in self.unconfirmed.items() if own not in accepted}
+        self.confirmed = [observation for observation in self.confirmed if observation not in accepted]
+        self.unconfirmed = {
+            observation: doubt for observation, doubt in self.unconfirmed.items() if observation not in accepted
+        }
         if accepted and not self.incomplete:
             self.is_accepted = True
 
@@ -238,7 +242,9 @@ class Evaluator:
                 result.verdicts = references
             else:
                 result.verdicts = self.verdicts(result.history.id)
-        self.sightings = Counter(own.identity for result in results for own in _observations(result.verdicts))
+        self.sightings = Counter(
+            observation.identity for result in results for observation in _observations(result.verdicts)
+        )
         for result in results:
             for observation in _distinct(_observations(result.verdicts)):
                 doubt = self._doubt(observation)
@@ -275,7 +281,9 @@ class Evaluator:
 
     def _is_in_every_reference(self, observation: Observation) -> bool:
         verdicts = self._reference_verdicts()[: len(self.reference.traces)]
-        return all(any(other.identity == observation.identity for other in own.observations) for own in verdicts)
+        return all(
+            any(other.identity == observation.identity for other in verdict.observations) for verdict in verdicts
+        )
 
 
 def _has_gone_away(observation: Observation, last: Verdict) -> bool:

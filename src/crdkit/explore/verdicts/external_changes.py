@@ -215,11 +215,11 @@ def why_untested(states: TraceStates, reference: Reference) -> str:
     history = states.trace.history
     if not isinstance(history, histories.Neighbor | histories.NamespaceDeletion):
         return ""
-    own = _writes(states.trace.steps[1 : history.step + 1])
+    for_copy = _writes(states.trace.steps[1 : history.step + 1])
     usual = _writes(reference.traces[0].steps[1 : history.step + 1])
-    if any(request.is_create for request in usual) and not any(request.is_create for request in own):
+    if any(request.is_create for request in usual) and not any(request.is_create for request in for_copy):
         return "the operator has created nothing for the copy of the samples"
-    return "" if own else "the operator has not acted on the copy of the samples"
+    return "" if for_copy else "the operator has not acted on the copy of the samples"
 
 
 def _mentions_any(value: Json, names: Iterable[str]) -> bool:

@@ -48,7 +48,11 @@ def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Diff
     found += invariants.violations(states.trace.steps[: position + 1], states.steps[: position + 1])
     deletes = [request for request in step.requests if request.target.verb.startswith("delete") and request.changed]
     for replaced in recreated(state, states.before(position), states.before(position)):
-        if replaced.key and replaced.is_about(*WITH_DATA) and any(own.may_concern(replaced.key) for own in deletes):
+        if (
+            replaced.key
+            and replaced.is_about(*WITH_DATA)
+            and any(request.may_concern(replaced.key) for request in deletes)
+        ):
             found.append(replaced)
     found += _repeated_errors(step, ignore)
     return found

@@ -40,7 +40,7 @@ class Reference:
         self.states = [self._agreed_state(index) for index in range(min(len(trace.steps) for trace in traces))]
         """The state after each step of the scenario."""
         problems = [soundness.problems_of(trace, step, ignore) for trace in traces for step in trace.steps]
-        self.problems = list(dict.fromkeys(problem.description for own in problems for problem in own))
+        self.problems = list(dict.fromkeys(problem.description for in_step in problems for problem in in_step))
         """The problems of the setup, each with its remedy."""
         self.has_children = any(_has_children(trace) for trace in traces)
         self.timeout_steps: set[int] = set()
@@ -87,7 +87,11 @@ class Reference:
         last = trace.steps[-1] if trace.steps else None
         if last is None or last.phase is not Phase.SCENARIO or not last.timed_out or trace.is_copy:
             return False
-        new = [own for own in self._differences(last) if own.rule is Rule.DIFFERENT and own.place not in self.places]
+        new = [
+            found
+            for found in self._differences(last)
+            if found.rule is Rule.DIFFERENT and found.place not in self.places
+        ]
         self._note_places(new)
         return bool(new)
 

@@ -324,8 +324,8 @@ def _varying_ancestor(path: FieldPath, versions: Sequence[Fields]) -> FieldPath:
             {other[length] for other in fields if len(other) > length and other.is_within(parent)}
             for fields in versions
         ]
-        counts = Counter(child for own in children for child in own)
-        all_have_a_unique_key = all(any(counts[child] == 1 for child in own) for own in children)
+        counts = Counter(child for names in children for child in names)
+        all_have_a_unique_key = all(any(counts[child] == 1 for child in names) for names in children)
         if counts[path[length]] == 1 and all_have_a_unique_key:
             return parent
     return path

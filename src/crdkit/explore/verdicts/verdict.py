@@ -192,7 +192,9 @@ def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> Ve
         context = Context(Comparison(states, position, reference), policy.ignore, policy.given, policy.installed)
         found = fresh_install.differences(states, position, policy.ignore)
         # The reference forgets a symptom once a timeout reference has shown that it goes away.
-        lasting = [own for own in found if reference.has_symptom(own) or not own.can_go_away]
+        lasting = [
+            difference for difference in found if reference.has_symptom(difference) or not difference.can_go_away
+        ]
         verdict.add(lasting, context, [IGNORED])
     return verdict
 

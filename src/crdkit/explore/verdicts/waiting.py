@@ -91,7 +91,7 @@ class Waiting:
         if isinstance(history, TimeoutReference) and step.index == history.step:
             return False
         verdict = self._verdict(trace)
-        observations = [own for own in verdict.observations if own.step is step]
+        observations = [observation for observation in verdict.observations if observation.step is step]
         pending = {observation.wait_key for observation in observations if observation.difference.can_go_away}
         self._passing |= self._pending.get((history.id, len(trace.steps)), set()) - pending
         if not pending:
@@ -102,7 +102,7 @@ class Waiting:
         if not all(observation.difference.error for observation in observations):
             self.needed_references.add(step.index)
         self._pending[history.id, len(trace.steps)] = pending
-        has_waited = any(own.step.timed_out for own in verdict.observations)
+        has_waited = any(observation.step.timed_out for observation in verdict.observations)
         if has_waited and history.check != "reference" and not self._evaluator.verdicts(history.id):
             return True  # The history has to be run again anyway, and that run will wait in this step.
         return pending <= self._evaluator.lasting - self._passing
@@ -128,17 +128,17 @@ def _is_installed(trace: Trace, step: StepTrace, ignore: Ignore) -> bool:
     Unfinished work for which an earlier step has already timed out is not waited for again, nor is an operator that was
     never idle. After a final problem, a step ends when it stalls, since the run only collects further problems.
     """
-    if any(problem.is_final for own in trace.steps for problem in soundness.problems_of(trace, own, ignore)):
+    if any(problem.is_final for past in trace.steps for problem in soundness.problems_of(trace, past, ignore)):
         return _is_stalled(step)
     if soundness.problems_of(trace, step, ignore) or _may_fail_again(step, ignore):
         return False
-    if step.index and rejections(step.requests) and not any(own.has_writes or own.timed_out for own in trace.steps):
+    if step.index and rejections(step.requests) and not any(past.has_writes or past.timed_out for past in trace.steps):
         # Amalthea has a Role for one namespace. kopf then tries to list all namespaces for a minute before it begins.
         return False
-    awaited = {place for own in trace.steps[:-1] if own.timed_out for place in _unfinished_work(own, ignore)}
+    awaited = {place for past in trace.steps[:-1] if past.timed_out for place in _unfinished_work(past, ignore)}
     if _unfinished_work(step, ignore) - awaited:
         return False
-    never_rests = any(not own.is_idle for own in trace.steps[:-1])
+    never_rests = any(not past.is_idle for past in trace.steps[:-1])
     return never_rests or not activity.is_computing(step)
 
 
@@ -147,7 +147,7 @@ def _unfinished_work(step: StepTrace, ignore: Ignore) -> set[object]:
     state = State(step.snapshot, Masks())
     found = [*activity.terminating_objects(state), *activity.endless_writes(step, state)]
     found += activity.unfinished_handlers(state, State(Snapshot(), Masks()))
-    return {own.place for own in found if own.key and not ignore.matches(own.key, own.ignored_as)}
+    return {work.place for work in found if work.key and not ignore.matches(work.key, work.ignored_as)}
 
 
 def _may_fail_again(step: StepTrace, ignore: Ignore) -> bool:
