@@ -60,6 +60,7 @@ LOOP = [request("update", config("1"), seconds=19 + number / 10) for number in r
     ("details", "severity", "text"),
     [
         ({"output": [thrown()]}, "warning", "KeyError in create (main.py:7): 'size'"),
+        ({"output": [thrown('Exception in thread "main" java.io.IOException: closed')]}, "warning", "closed"),
         ({"output": [Line(1, "Observed a panic: nil map")]}, "warning", "a panic: Observed a panic: nil map"),
         ({"output": repeated("cannot reconcile: no database")}, "warning", "no database"),
         ({"requests": [CREATE, UNSERVED, STATUS]}, "warning", "does not serve that version"),
