@@ -2,12 +2,12 @@
 
 import pytest
 
-import crdkit
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.comparison import compare, compare_resources, removed_fields
 from crdkit.checkers.samples.sampler import Sampler
 from tests.support.checkers.conversions import QUANTITY
+from tests.support.checkers.crds import load_crd
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
@@ -29,7 +29,7 @@ ITEM = struct({"name": string(), "port": integer()}, required=["name"])
 
 
 def differences(schema, before, after):
-    root = Sampler(crdkit.load(manifest(version(struct({"x": schema})))), "v1").root
+    root = Sampler(load_crd(manifest(version(struct({"x": schema})))), "v1").root
     objects = [widget({} if value is ABSENT else {"x": value}) for value in (before, after)]
     return [(found.outcome.name, format_path(found.field)) for found in compare_resources(*objects, root.schema)]
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-import crdkit
 from crdkit.checkers.editor_schemas import resource_schemas
+from tests.support.checkers.crds import load_crd
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
@@ -25,7 +25,7 @@ HAS_A = {"required": ["a"]}
 
 
 def exported(root, **settings):
-    return dict(resource_schemas(crdkit.load(manifest(version(root=root, **settings))).stored.versions))
+    return dict(resource_schemas(load_crd(manifest(version(root=root, **settings))).stored.versions))
 
 
 def converted(spec):

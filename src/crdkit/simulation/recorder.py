@@ -33,6 +33,12 @@ _MAX_NAMES: Final = 3
 _MAX_MESSAGE_LENGTH: Final = 1024
 
 
+class MissingRule(str):
+    """The message for a gap that a simulation rule would close, such as a command without an exec handler."""
+
+    __slots__ = ()
+
+
 class Source(NamedTuple):
     """The ``component`` that reports an Event, as a ``user``. A kubelet also names its ``host``."""
 
@@ -61,7 +67,8 @@ class Recorder(Controller):
         for message, subjects in self._gaps.items():
             names = list(subjects)
             others = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
-            lines.append(f"{', '.join(names[:_MAX_NAMES])}{others}: {message}")
+            line = f"{', '.join(names[:_MAX_NAMES])}{others}: {message}"
+            lines.append(MissingRule(line) if isinstance(message, MissingRule) else line)
         return lines
 
     def record(

@@ -1,9 +1,9 @@
 """How `Choices` configure the generator."""
 
-import crdkit
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.checkers.samples.generator import Choices
 from crdkit.checkers.samples.sampler import Sampler
+from tests.support.checkers.crds import load_crd
 from tests.support.checkers.widgets import array, integer, manifest, mapping, string, struct, version
 
 
@@ -19,7 +19,7 @@ class Everything(Choices):
 
 
 def sampler_for(spec):
-    return Sampler(crdkit.load(manifest(version(spec))), "v1")
+    return Sampler(load_crd(manifest(version(spec))), "v1")
 
 
 def generate(spec, choices):

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-import crdkit
 from crdkit.apiextensions.schema.formats.strings import FORMATS
 from crdkit.checkers.samples.sampler import SampleError, sample
 from scripts import public_crds
+from tests.support.checkers.crds import load_crd
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
@@ -28,7 +28,7 @@ AB = {"a": integer(), "b": integer()}
 
 
 def load(spec):
-    return crdkit.load(manifest(version(root=struct({"spec": spec}, required=["spec"]))))
+    return load_crd(manifest(version(root=struct({"spec": spec}, required=["spec"]))))
 
 
 @pytest.mark.parametrize(
@@ -83,18 +83,18 @@ def test_minimal_has_required_fields_and_full_has_all():
     ids=str,
 )
 def test_documented_and_non_empty_values_are_preferred(spec, expected):
-    assert sample(crdkit.load(manifest(version(spec))))["spec"] == expected
+    assert sample(load_crd(manifest(version(spec))))["spec"] == expected
 
 
 def test_version_must_be_served():
-    crd = crdkit.load(manifest(version(), version(name="v2")))
+    crd = load_crd(manifest(version(), version(name="v2")))
     assert [sample(crd, it)["apiVersion"] for it in (None, "example.com/v1")] == ["example.com/v2", "example.com/v1"]
     with pytest.raises(SampleError, match="serves no version"):
-        sample(crdkit.load(manifest(version(served=False))))
+        sample(load_crd(manifest(version(served=False))))
 
 
 def test_name_follows_root_rules():
-    crd = crdkit.load(manifest(version(root=struct({}, "self.metadata.name == 'cluster'"))))
+    crd = load_crd(manifest(version(root=struct({}, "self.metadata.name == 'cluster'"))))
     assert sample(crd)["metadata"] == {"name": "cluster"}
 
 
@@ -115,5 +115,5 @@ def test_search_gives_up(spec):
 @pytest.mark.parametrize("project", ["gateway-api-standard", "karpenter-aws", "flux-source"])
 def test_public_crds(project):
     for file in (public_crds.DIRECTORY / project / "crds").iterdir():
-        crd = crdkit.load(file)
+        crd = load_crd(file)
         assert crd.admit(sample(crd, full=True), field_validation="Strict").errors == []

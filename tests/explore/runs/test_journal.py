@@ -7,12 +7,14 @@ from collections.abc import Iterator
 import pytest
 from kubernetes import client, config
 
+from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.explore.runs.journal import Journal
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe
 from crdkit.explore.verdicts.differences import object_differences
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.testing import Server
+from crdkit.testing.monitor import MonitoredServer
 
 RBAC = """
 apiVersion: rbac.authorization.k8s.io/v1
@@ -33,7 +35,7 @@ spec:
 
 @pytest.fixture
 def server() -> Iterator[Server]:
-    with Server(simulate=True) as started:
+    with MonitoredServer(DEFAULT) as started:
         started.apply(RBAC)
         started.checkpoint()
         yield started

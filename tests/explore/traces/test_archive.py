@@ -49,13 +49,3 @@ def test_another_file_is_rejected(tmp_path: Path, data: bytes) -> None:
     (tmp_path / "traces").write_bytes(data)
     with pytest.raises(ValueError, match="expected a file from --save"):
         archive.load(tmp_path / "traces")
-
-
-def test_a_file_without_the_field_missing_rules_gets_it_from_its_gaps(tmp_path: Path) -> None:
-    missing = ['Pod a: no exec handler is registered for the command "ls"', "Pod a: no local port is registered for 80"]
-    exploration = evaluator([kite()]).exploration
-    exploration.traces[0].gaps = [*missing, "Pod a: a NetworkPolicy is not simulated"]
-    path = tmp_path / "traces"
-    archive.save(exploration, path)
-    path.write_bytes(gzip.compress(gzip.decompress(path.read_bytes()).replace(b'"missing_rules"', b'"unknown"')))
-    assert archive.load(path).traces[0].missing_rules == missing

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import crdkit
 from crdkit.checkers.diff.changes import Verdict
 from crdkit.checkers.diff.release.crds import diff_crds
+from tests.support.checkers.crds import load_crd
 from tests.support.checkers.widgets import (
     manifest,
     version,
@@ -12,7 +12,7 @@ from tests.support.checkers.widgets import (
 
 
 def verdict(old_source, new_source):
-    old, new = crdkit.load(old_source), crdkit.load(new_source)
+    old, new = load_crd(old_source), load_crd(new_source)
     changes = diff_crds(old, new)
     for change in changes:
         if change.version:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import crdkit
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.diff.release.crds import diff_crds
+from tests.support.checkers.crds import load_crd
 from tests.support.checkers.widgets import manifest
 
 STATUS = {"status": {}}
@@ -13,7 +13,7 @@ SELECTOR = {"labelSelectorPath": ".spec.b"}
 
 
 def changes(old, new, **options):
-    return diff_crds(crdkit.load(old), crdkit.load(new), **options)
+    return diff_crds(load_crd(old), load_crd(new), **options)
 
 
 def described(old, new, **options):

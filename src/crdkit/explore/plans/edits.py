@@ -16,7 +16,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.crd import InternalCRD
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
@@ -171,10 +171,10 @@ def _data_variations(manifest: JsonObject) -> Iterator[tuple[Variation, JsonObje
             yield Variation(ROOT / "data" / name, edited["data"][name]), edited
 
 
-def _in_one_version(crd: JsonObject, api_version: str, kube: KubeVersion) -> CRD:
+def _in_one_version(crd: JsonObject, api_version: str, kube: KubeVersion) -> InternalCRD:
     """Return a CRD with only one of its versions, since no conversion webhook can be called offline."""
     name = api_version.rpartition("/")[2]
     versions = [version | {"storage": True} for version in crd["spec"]["versions"] if version["name"] == name]
     metadata = {key: crd["metadata"].get(key) for key in ("name", "annotations")}
     spec = crd["spec"] | {"versions": versions, "conversion": None}
-    return CRD.from_manifest(crd | {"metadata": metadata, "spec": spec, "status": None}, kube)
+    return InternalCRD.from_manifest(crd | {"metadata": metadata, "spec": spec, "status": None}, kube)

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver import kubeconfig
-from crdkit.apiserver.auth.user import MASTERS, User
+from crdkit.apiserver.auth.user import MASTERS
 from crdkit.apiserver.settings import LOOPBACK
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.explore.runs.journal import Journal
@@ -21,7 +21,8 @@ from crdkit.explore.traces.ignore import Ignore
 from crdkit.simulation.programs.options import parse_commands, parse_routes, resolve_routes
 from crdkit.simulation.supervision.environment import isolated_environment
 from crdkit.simulation.supervision.restartable import RestartableCommand
-from crdkit.testing import Rejected, Server
+from crdkit.testing import Rejected, User
+from crdkit.testing.monitor import MonitoredServer
 
 _OPERATOR: Final = User("operator", (MASTERS,))
 
@@ -32,9 +33,8 @@ class Cluster:
     def __init__(self, setup: Setup, release: Release) -> None:
         self.release = release
         self._token = secrets.token_hex()
-        self.server = Server(
-            kube_version=setup.kube,
-            simulate=True,
+        self.server = MonitoredServer(
+            setup.kube,
             simulation_rules=setup.rules,
             exec=parse_commands(setup.programs),
             exec_allow=parse_routes(setup.routes) if setup.programs else None,

@@ -29,8 +29,8 @@ from crdkit.explore.traces.secrets import decoded
 from crdkit.explore.traces.stack_traces import logged_exceptions
 from crdkit.explore.traces.trace import OUTDATED, Line, Message, Snapshot
 from crdkit.simulation.objects import digest, is_ready
-from crdkit.testing import Rejected, Server
-from crdkit.testing.monitor import Monitor
+from crdkit.testing import Rejected
+from crdkit.testing.monitor import Monitor, MonitoredServer
 
 _MAX_LINE_LENGTH: Final = 2000
 _MAX_LINES: Final = 20_000
@@ -57,7 +57,7 @@ class Change(NamedTuple):
 class Journal:
     """Follows a server. Call `begin` after each reset, and `update` regularly."""
 
-    def __init__(self, server: Server, monitor: Monitor, ignore: Ignore) -> None:
+    def __init__(self, server: MonitoredServer, monitor: Monitor, ignore: Ignore) -> None:
         self._server = server
         self._monitor = monitor
         self._ignore = ignore

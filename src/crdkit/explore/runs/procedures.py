@@ -17,7 +17,8 @@ from crdkit.explore.runs.run import Run
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Deletion, ReferenceRun, Upgrade
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Phase, Trace, missing_rules_among
+from crdkit.explore.traces.trace import Phase, Trace
+from crdkit.simulation.recorder import MissingRule
 from crdkit.testing import Rejected
 
 _REVISIONS_APART: Final = 10
@@ -39,8 +40,8 @@ class ReferenceAttempt(SoleAttempt):
             gaps += simulation.setup_warnings()
         return replace(
             super().trace(),
-            gaps=gaps,
-            missing_rules=missing_rules_among(gaps),
+            gaps=list(map(str, gaps)),
+            missing_rules=[str(gap) for gap in gaps if isinstance(gap, MissingRule)],
             crds=list(self.crds),
             cpu_seconds=self.cpu_seconds,
         )

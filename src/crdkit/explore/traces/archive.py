@@ -14,7 +14,7 @@ from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import FieldPath, Key
-from crdkit.explore.traces.trace import Exploration, missing_rules_among
+from crdkit.explore.traces.trace import Exploration
 
 _FORMAT: Final = "crdkit explore traces, version 4"
 _TYPE_KEY: Final = "class"
@@ -34,9 +34,6 @@ def load(path: Path) -> Exploration:
         if content["format"] != _FORMAT:
             raise ValueError(content["format"])  # noqa: TRY301 (reported like any other wrong content)
         exploration: Exploration = _decode(Exploration, content["exploration"])
-        for trace, saved in zip(exploration.traces, content["exploration"]["traces"], strict=True):
-            if "missing_rules" not in saved:  # The file was saved before traces had this field.
-                trace.missing_rules = missing_rules_among(trace.gaps)
     except (OSError, EOFError, zlib.error, ValueError, LookupError, TypeError, AttributeError) as error:
         raise ValueError("expected a file from --save of this version of crdkit") from error
     return exploration

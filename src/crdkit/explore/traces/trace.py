@@ -15,7 +15,6 @@ from crdkit.explore.traces.requests import Request
 
 OUTDATED: Final = "<old "
 """The beginning of each placeholder for a value that is no longer current, such as ``<old UID of a Secret>``."""
-_NO_RULE: Final = ("no exec handler is registered", "no local port is registered")
 
 
 class Phase(enum.Enum):
@@ -168,7 +167,7 @@ class Trace:
     gaps: list[str] = field(default_factory=list)
     """For a reference, what the operator relies on although it is not simulated."""
     missing_rules: list[str] = field(default_factory=list)
-    """Those of the ``gaps`` that a simulation rule would close: a command run in a pod, or a port that was opened."""
+    """The ``gaps`` that a simulation rule would close: a command run in a pod, or a port that was opened."""
     crds: list[JsonObject] = field(default_factory=list)
     """For a reference, the CRDs of the samples. Snapshots have only a hash of each schema."""
     cpu_seconds: float = 0
@@ -219,12 +218,3 @@ class Exploration:
 def requests_in(steps: Iterable[StepTrace]) -> list[Request]:
     """Return the operator's requests in some steps, in order."""
     return [request for step in steps for request in step.requests]
-
-
-def missing_rules_among(gaps: Iterable[str]) -> list[str]:
-    """Return the value of `Trace.missing_rules` for the lines that the simulation has reported as gaps.
-
-    The simulation reports a gap only as a sentence, and older saved files have only those sentences. So they are
-    classified here, when a trace is recorded or loaded, and no verdict depends on their wording.
-    """
-    return [gap for gap in gaps if any(message in gap for message in _NO_RULE)]

@@ -38,7 +38,7 @@ from crdkit.simulation.kubelet.machine import DEFAULT_BEHAVIOR, Machine
 from crdkit.simulation.kubelet.nodes import NODE_NAME, node_user
 from crdkit.simulation.kubelet.script import ExecHandler, LogEntry
 from crdkit.simulation.objects import CLAIM, NODE, POD, controller_of, is_deleted, name_of, seconds_of, uid_of
-from crdkit.simulation.recorder import NOT_SIMULATED, Source
+from crdkit.simulation.recorder import NOT_SIMULATED, MissingRule, Source
 
 # Operators dial these addresses, so they are in a reserved range (RFC 1112) where no real machine is.
 _POD_NETWORK: Final = IPv4Network("240.128.0.0/9")
@@ -366,7 +366,8 @@ class PodKubelet(Machine):
         for pod_port, local_port in self.script.ports.newest_first(pod):
             if pod_port == port:
                 return await asyncio.open_connection("127.0.0.1", local_port)
-        self.warn(pod, NOT_SIMULATED, message := f"no local port is registered for the port {port}")
+        message = MissingRule(f"no local port is registered for the port {port}")
+        self.warn(pod, NOT_SIMULATED, message)
         raise LookupError(message)
 
     # Addresses

@@ -22,7 +22,7 @@ from crdkit.apiserver.resources.builtin.streaming import log_options
 from crdkit.simulation.kubelet.containers import Container, containers_of
 from crdkit.simulation.kubelet.script import ExecSession
 from crdkit.simulation.objects import POD, SERVICE, integer, name_of, namespace_of, uid_of
-from crdkit.simulation.recorder import NOT_SIMULATED
+from crdkit.simulation.recorder import NOT_SIMULATED, MissingRule
 from crdkit.simulation.simulation import Simulation
 from crdkit.simulation.streaming import logs
 
@@ -127,7 +127,7 @@ class PodStreams:
             message = f"no exec handler is registered for the command {fmt.quote(' '.join(command)[:200])}"
             if limitation := kubelet.limitation(pod):
                 message += f", and {limitation}"
-            self._report(pod, message)
+            self._report(pod, MissingRule(message))
             raise StatusError(failure(501, "NotImplemented", message))
 
         async def run(channels: Mapping[str, Channel]) -> JsonObject:

@@ -19,7 +19,7 @@ from crdkit.apiserver.http_client import open_exchange, unverified_tls_context
 from crdkit.apiserver.proxy.forwarding import Forwarder, quote_path
 from crdkit.simulation.kubelet.kubelet import PodKubelet
 from crdkit.simulation.objects import POD, SERVICE, integer, name_of
-from crdkit.simulation.recorder import NOT_SIMULATED
+from crdkit.simulation.recorder import NOT_SIMULATED, MissingRule
 from crdkit.simulation.services import ready_endpoints
 
 
@@ -102,9 +102,10 @@ def _endpoint(kubelet: PodKubelet, service: JsonObject, full_name: str, port: st
 def _check_is_simulated(kubelet: PodKubelet, request: HttpRequest, destination: _Destination) -> None:
     if kubelet.can_connect(destination.pod, destination.port):
         return
-    reason = kubelet.limitation(destination.pod) or f"no local port is registered for the port {destination.port}"
+    limitation = kubelet.limitation(destination.pod)
+    reason = limitation or f"no local port is registered for the port {destination.port}"
     message = f"{request.info.resource}/proxy is not simulated: {reason}"
-    kubelet.warn(destination.pod, NOT_SIMULATED, message)
+    kubelet.warn(destination.pod, NOT_SIMULATED, message if limitation else MissingRule(message))
     raise StatusError(failure(501, "NotImplemented", message))
 
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-import crdkit
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.diff.release.crds import diff_crds, diff_versions
 from scripts import public_crds
+from tests.support.checkers.crds import load_crd
 from tests.support.checkers.schema_changes import STATUS, schema_verdict, verdict
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
@@ -203,14 +203,14 @@ def test_crd_changes(first, second, forward, backward):
 
 @pytest.mark.parametrize(("stored", "expected"), [(["v1"], "compatible"), (["v1", "v2"], "breaking")])
 def test_stored_versions_decide_whether_a_version_can_be_removed(stored, expected):
-    old = crdkit.load(manifest(version(), version(name="v2", served=False)))
-    changes = diff_crds(old, crdkit.load(manifest()), stored_versions=stored, checks_objects=True)
+    old = load_crd(manifest(version(), version(name="v2", served=False)))
+    changes = diff_crds(old, load_crd(manifest()), stored_versions=stored, checks_objects=True)
     assert [change.verdict for change in changes] == [expected]
 
 
 def test_a_proof_is_not_credited_to_another_change():
     new = struct({"a": integer("self % 1009 != 500 + 77"), "b": integer()}, required=["b"])
-    changes = diff_crds(*(crdkit.load(manifest(version(spec))) for spec in (struct(AB), new)))
+    changes = diff_crds(*(load_crd(manifest(version(spec))) for spec in (struct(AB), new)))
     assert {format_path(change.path): change.verdict for change in changes} == {
         "spec.a": "review",
         "spec.b": "breaking",
@@ -218,7 +218,7 @@ def test_a_proof_is_not_credited_to_another_change():
 
 
 def test_two_versions_of_one_crd():
-    (change,) = diff_versions(crdkit.load(manifest(*TWO_VERSIONS)), "v2", "v1")
+    (change,) = diff_versions(load_crd(manifest(*TWO_VERSIONS)), "v2", "v1")
     assert (format_path(change.path), change.proof.outcome, change.proof.example["spec"]) == (
         "spec.b",
         "pruned: spec.b",
