@@ -62,9 +62,10 @@ def _drop_tuple_placeholder(*arguments: list[str]) -> None:
     lines[:] = [line for line in lines if not line.startswith("Alias for field number")]
 
 
-def _hide_crd_constructor(_app: Sphinx, _kind: str, name: str, *_: object) -> tuple[str, None] | None:
-    """Omit the internal parameters of `crdkit.CRD`, whose instances come from `crdkit.load`."""
-    return ("()", None) if name == "crdkit.CRD" else None
+def _hide_constructors(_app: Sphinx, kind: str, name: str, *_: object) -> tuple[str, None] | None:
+    """Omit the internal parameters of the classes whose instances only crdkit creates."""
+    is_public = name in ("crdkit.testing.Server", "crdkit.testing.User")
+    return ("()", None) if kind in ("class", "exception") and not is_public else None
 
 
 def _hide_readme(_app: Sphinx, name: str, source: list[str]) -> None:
@@ -80,5 +81,5 @@ def setup(app: Sphinx) -> None:
     app.connect("sphinx-click-process-description", _format_option_names)
     app.connect("sphinx-click-process-options", _format_option_names)
     app.connect("autodoc-process-docstring", _drop_tuple_placeholder)
-    app.connect("autodoc-process-signature", _hide_crd_constructor)
+    app.connect("autodoc-process-signature", _hide_constructors)
     app.connect("source-read", _hide_readme)

@@ -55,10 +55,11 @@ def options_of(name: str) -> set[str]:
 
 def test_the_commands_that_start_a_server_share_their_options() -> None:
     shared = {"--feature-gates", "--simulate", "--enable-admission-plugins", "--token-file", "--access-log"}
-    only_for_serve = {"--host", "--http", "--memory", "--etcd-endpoints", "--shutdown-timeout"}
+    only_for_serve = {"--host", "--http", "--memory", "--etcd-endpoints", "--requestheader-allowed-names"}
     assert options_of("serve") >= shared | only_for_serve
-    for name in ("ui", "run", "envtest"):
+    for name in ("run", "envtest"):
         assert options_of(name) & (shared | only_for_serve) == shared
+    assert options_of("ui") & (shared | only_for_serve) == {"--feature-gates", "--simulate"}
 
 
 @pytest.mark.parametrize("name", LEAVES)

@@ -151,7 +151,7 @@ def test_serve_back_up_and_restore() -> None:
         ("validate crd.yaml kite.yaml service.yaml", 0, "3 objects checked"),
         ("validate crd.yaml invalid.yaml", 1, MESSAGE),
         ("lint crd.yaml", 0, "0 errors"),
-        ("cost crd.yaml --all", 0, "self.lines <= 4"),
+        ("cost crd.yaml -o json", 0, "self.lines <= 4"),
         ("diff crd.yaml new.yaml", 1, "spec.color"),
         ("test kites.test.yaml", 0, "1 passed"),
         ("generate sample crd.yaml --full", 0, "color:"),

@@ -20,6 +20,7 @@ class Requirement(StrEnum):
     JDK = "a JDK"
     KUBECTL = "kubectl"
     LANGUAGE_SERVER = "yaml-language-server"
+    PYRIGHT = "pyright"
     STRACE = "strace"
 
     GO = "Go and its module proxy"
@@ -56,6 +57,7 @@ INSTALLABLE: Final = frozenset(
         Requirement.JDK,
         Requirement.KUBECTL,
         Requirement.LANGUAGE_SERVER,
+        Requirement.PYRIGHT,
         Requirement.STRACE,
     }
 )

@@ -74,11 +74,13 @@ _MODULES: Final = {
 }
 
 
-def __getattr__(name: str) -> Any:
-    """Import public names such as `Server` on first use, so that pytest runs that do not need them start quickly."""
-    if name not in _MODULES:
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    return getattr(importlib.import_module(_MODULES[name]), name)
+if not TYPE_CHECKING:  # A type checker would accept any misspelled name if it saw this function.
+
+    def __getattr__(name: str) -> Any:
+        """Import a name such as `Server` on first use, so that a pytest run that does not need it starts quickly."""
+        if name not in _MODULES:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return getattr(importlib.import_module(_MODULES[name]), name)
 
 
 def __dir__() -> list[str]:

@@ -104,7 +104,7 @@ def field(value: Any, path: str) -> Any:
 def create(server: Server, value: dict[str, Any] | None) -> None:
     server.apply(OPEN_CRD)
     if value:
-        assert server.request("POST", server.resolve(value["kind"]).path("default"), value).code == 201
+        assert server.request("POST", server._resolve(value["kind"]).path("default"), value).code == 201
 
 
 @needs_kubectl

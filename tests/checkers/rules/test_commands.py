@@ -73,10 +73,10 @@ class TestCost:
             0,
             (
                 f"{file}: jobs.example.com v1: 1 expression, 0.0% of the schema budget\n"
-                "  1 cheap expression not shown (use --all)\n"
+                "  1 cheap expression not shown (-o json lists all)\n"
             ),
         )
-        assert "spec.steps[*].name rule 1: self.contains('xyz')" in crdkit("cost", file, "--all").stdout
+        assert "self.contains('xyz')" in crdkit("cost", file, "-o", "json").stdout
 
     def test_warns_about_the_runtime_limit(self, tmp_path: Path) -> None:
         rules = [{"rule": "self.all(a, self.all(b, a + b >= 0))"}]

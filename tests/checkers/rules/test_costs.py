@@ -108,7 +108,7 @@ def test_text_has_errors_first_and_then_the_most_expensive_rules():
         "    found no size limits that make it fit",
         "  line 2: a rule 1: true",
         "    100,000: 1.0% of the per-rule budget, 0.1% of the schema budget",
-        "  1 cheap expression not shown (use --all)",
+        "  1 cheap expression not shown (-o json lists all)",
     ]
 
 

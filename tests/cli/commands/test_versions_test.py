@@ -88,9 +88,9 @@ def test_every_format_has_the_example_and_the_steps(output):
     assert "steps: create the object in v1; " in result.stdout
 
 
-def test_a_baseline_accepts_each_field_by_itself_with_any_seed():
+def test_a_baseline_accepts_each_field_by_itself():
     assert run("versions test lossy.json --write-baseline known.json").exit_code == 0
-    assert run("versions test lossy.json --baseline known.json --seed 7").exit_code == 0
+    assert run("versions test lossy.json --baseline known.json").exit_code == 0
     write("lossy.json", crd_with(struct({"tls": struct(LOGIN["properties"] | ZONED["properties"])}), struct({})))
     result = run("versions test lossy.json --baseline known.json")
     assert (result.exit_code, "spec.tls.zone" in result.stdout, "spec.tls.host" in result.stdout) == (1, True, False)
@@ -117,12 +117,12 @@ def test_one_cause_in_two_crds_is_one_finding_and_one_entry():
 def test_the_json_report_is_a_baseline_that_holds_after_an_unrelated_edit():
     Path("known.json").write_text(run("versions test lossy.json -o json").stdout)
     write("lossy.json", crd_with(struct({"age": integer(), "tls": LOGIN}), struct({"age": integer()})))
-    assert run("versions test lossy.json --baseline known.json --fail-on warning --seed 3").exit_code == 0
+    assert run("versions test lossy.json --baseline known.json --fail-on warning").exit_code == 0
 
 
 def test_a_baseline_for_some_values_does_not_accept_the_loss_of_all():
     run(f"versions test good.json --using {__name__}:clamp --write-baseline known.json")
-    assert run(f"versions test good.json --using {__name__}:clamp --baseline known.json --seed 1").exit_code == 0
+    assert run(f"versions test good.json --using {__name__}:clamp --baseline known.json").exit_code == 0
     assert run(f"versions test good.json --using {__name__}:forget --baseline known.json").exit_code == 1
 
 

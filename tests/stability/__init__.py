@@ -1,0 +1,1 @@
+"""Runs the code blocks of the documentation. See docs/development/documentation.md."""

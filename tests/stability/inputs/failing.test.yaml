@@ -1,0 +1,3 @@
+crd: old.yaml
+cases:
+- {name: five lines, object: {spec: {lines: 5}}}

@@ -1,0 +1,3 @@
+crd: old.yaml
+cases:
+- {name: two lines, object: {spec: {lines: 2}}}
