@@ -7,6 +7,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.samples.distinct_values import SYNTAXES
 from crdkit.checkers.samples.sampler import Sampler
+from crdkit.checkers.versions.tester.cases import untested
 from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator
 from crdkit.checkers.versions.tester.round_trips import write_errors
@@ -41,7 +42,7 @@ def test_no_two_values_in_a_full_object_are_equal(generator):
 def test_single_fields_complete_what_random_objects_have_missed(generator):
     specs = []
     for node in generator.paths:
-        for generate in generator.untested(node):
+        for generate in untested(generator, node):
             obj = generate()
             generator.record(obj)
             specs.append(obj.get("spec", {}))
@@ -55,7 +56,7 @@ def test_single_fields_complete_what_random_objects_have_missed(generator):
     assert {len(value) for value in values("ports") if value is not ABSENT} == {0, 1, 2}
     assert {len(value) for value in values("labels") if value is not ABSENT} == {0, 1, 2}
     assert {} in values("tls")
-    assert [generate for node in generator.paths for generate in generator.untested(node)] == []
+    assert [generate for node in generator.paths for generate in untested(generator, node)] == []
 
 
 def test_an_avoided_absence_makes_a_field_required(generator):
@@ -82,7 +83,7 @@ def test_find(generator, text, path, value):
 
 
 def test_each_optional_field_is_left_out_beside_the_others(generator):
-    specs = [generate()["spec"] for generate in generator.untested(generator.root.find(("spec",)))]
+    specs = [generate()["spec"] for generate in untested(generator, generator.root.find(("spec",)))]
     assert {"user", "size", "limit", "metrics"} in map(set, specs)
 
 

@@ -16,7 +16,8 @@ from crdkit.checkers.comparison import show
 from crdkit.checkers.samples.distinct_values import SYNTAXES, Syntax, Values
 from crdkit.checkers.versions.tester.conversions import REPETITIONS
 from crdkit.checkers.versions.tester.elements import Element, root_element
-from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path
+from crdkit.checkers.versions.tester.field_values import undeclared_path
+from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, intermittent_failure
 from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip
 from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values

@@ -14,7 +14,8 @@ from crdkit.checkers.manifests.lines import schema_path
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.samples.built_in_types import has_built_in_default
 from crdkit.checkers.versions.tester.elements import Element, root_element
-from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path
+from crdkit.checkers.versions.tester.field_values import undeclared_path
+from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Rule
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, RoundTripResult
 

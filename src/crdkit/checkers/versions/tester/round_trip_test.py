@@ -15,6 +15,7 @@ from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.samples.distinct_values import SYNTAXES
 from crdkit.checkers.samples.nodes import Node
+from crdkit.checkers.versions.tester import cases
 from crdkit.checkers.versions.tester.applies import Applies
 from crdkit.checkers.versions.tester.controls import Moves, find_varying_orders, with_other_made_up_values
 from crdkit.checkers.versions.tester.conversions import REPETITIONS
@@ -108,10 +109,10 @@ class RoundTripTest:
         """Test what the random objects have missed, and then unusual values."""
         generator = self.generator
         for union in self._unions.suggested:
-            for generate in generator.selections(union):
+            for generate in cases.selections(generator, union):
                 await self._test_until_converted(generate)
         for node in self._track(generator.paths):
-            for generate in generator.untested(node):
+            for generate in cases.untested(generator, node):
                 await self._test_until_converted(generate)
         await self._fill_rejected_fields()
         await self._test_lists()
@@ -119,7 +120,7 @@ class RoundTripTest:
         for style in self._track(_UNUSUAL_STYLES):
             await self._test_until_converted(partial(generator.random, style))
         for node in generator.paths:
-            for generate in generator.untested_unusual(node):
+            for generate in cases.untested_unusual(generator, node):
                 await self._test_until_converted(generate)
         await self._excuse_absent_members()
 

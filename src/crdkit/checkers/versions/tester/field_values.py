@@ -1,0 +1,221 @@
+"""Chooses the custom resources with which a conversion is tested. The `Generator` builds them."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
+from random import Random
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
+from crdkit.checkers.samples.distinct_values import Values, ValueSource, is_arbitrary
+from crdkit.checkers.samples.generator import Choices
+from crdkit.checkers.samples.nodes import Node
+from crdkit.checkers.samples.sampler import Sampler
+from crdkit.checkers.versions.tester.elements import Element, root_element
+
+SEVERAL: Final = 2
+_MAX_SAMPLE_VALUES: Final = 10
+UNDECLARED: Final = "undeclared"
+
+
+def value_class(node: Node, value: Json) -> str:
+    """Return a key that is the same for the values of a field that test the same thing, such as all long lists."""
+    if value is ABSENT:
+        return "absent"
+    if value is None or not node.subfields:
+        return repr(value)
+    if node.properties:
+        return "minimal" if value.keys() <= {*node.required} else "set"
+    return ("empty", "one", "several")[min(len(value), SEVERAL)]
+
+
+def undeclared_path(element: Element) -> FieldPath:
+    """Return the path of the undeclared field that was made up for an object, or an empty path if it has none."""
+    if isinstance(element.value, dict) and UNDECLARED in element.value.keys() - element.node.properties.keys():
+        return element.path / UNDECLARED
+    return ROOT
+
+
+def _within_oversized(node: Node) -> Iterator[Node]:
+    """Yield the fields at or below ``node`` that are too large to generate, and the fields inside those."""
+    if node.is_oversized:
+        yield node
+        yield from (inner for _, inner in node.descendants())
+    else:
+        for child in node.subfields.values():
+            yield from _within_oversized(child)
+
+
+class _ConvertibleChoices(Choices):
+    """Makes the smallest values that a conversion is known to accept."""
+
+    def __init__(self, fields: FieldValues) -> None:
+        self._fields = fields
+
+    @override
+    def values(self, node: Node) -> Iterable[Json]:
+        return self._fields.usable(node) if node in self._fields.paths else ()
+
+    @override
+    def sets(self, node: Node, name: str) -> bool:
+        return self._fields.avoids(node.properties[name], ABSENT)
+
+    @override
+    def size(self, node: Node) -> int:
+        return 1 if self._fields.avoids(node, []) else 0
+
+
+class FieldValues:
+    """Generates the custom resources of one version, and keeps track of what has been tested.
+
+    The caller passes each object that was converted to `record`, and the causes of failures to `avoid`, `exclude`
+    and `use`, so that one failure does not hide the rest. The values in ``samples``, which are the user's objects, are
+    used beside made-up ones. Whole objects keep to the ``unions``. Objects share their nested values and must not be
+    modified.
+    """
+
+    def __init__(self, sampler: Sampler, random: Random, samples: Iterable[JsonObject]) -> None:
+        self.sampler: Final = sampler
+        self.root: Final = sampler.root
+        self.paths: Final = {self.root: ROOT} | {node: field for field, node in self.root.descendants()}
+        self._excluded: Final = set(_within_oversized(self.root))
+        self.source: Final = ValueSource(random)
+        self.exercised: Final[set[FieldPath]] = set()
+        """The fields without subfields that have had a value in a converted object."""
+        self._values: dict[Node, Values] = {}
+        self._tested: set[tuple[Node, str]] = set()
+        self._avoided: set[tuple[Node, str]] = set()
+        self.isolated: Final[set[Node]] = set()
+        """The optional fields that random objects no longer have."""
+        self.uses: Final[Counter[Node]] = Counter()
+        """The position of the last ordinary value that each field got."""
+        self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
+        self.sample_values: dict[Node, list[Json]] = defaultdict(list)
+        for sample in samples:
+            for element in root_element(self.root, sample).walk():
+                known = self.sample_values[element.node]
+                if not element.node.subfields and element.value and element.value not in known:
+                    known.append(element.value)
+
+    def record(self, obj: JsonObject) -> None:
+        """Note the fields and values of an object that went through the conversion."""
+        top = root_element(self.root, obj)
+        for element in (top, *top.walk()):
+            self._tested.add((element.node, value_class(element.node, element.value)))
+            if element.node.is_opaque:
+                if self.is_from_sample(element):
+                    self.exercised.add(element.field)
+            elif not element.node.subfields and (element.value or element.value == self.minimal(element.node)):
+                self.exercised.add(element.field)
+            elif isinstance(element.value, dict):
+                absent = element.node.properties.keys() - element.value.keys()
+                self._tested.update(
+                    (element.node.properties[name], value_class(element.node, ABSENT)) for name in absent
+                )
+
+    def has_tested(self, node: Node, value: Json) -> bool:
+        """Return whether a value of the same `value_class` has been converted in a field."""
+        return (node, value_class(node, value)) in self._tested
+
+    def avoid(self, node: Node, value: Json) -> None:
+        """Stop giving a field values with the `value_class` of ``value``, which may be `ABSENT`."""
+        self._avoided.add((node, value_class(node, value)))
+        self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
+
+    def avoids(self, node: Node, value: Json) -> bool:
+        """Return whether `avoid` was called for a field and a value of the same class."""
+        return (node, value_class(node, value)) in self._avoided
+
+    def exclude(self, node: Node) -> None:
+        """Stop setting an optional field, even in an object that has nothing else."""
+        self.isolated.add(node)
+        self._excluded.add(node)
+        self._excluded.update(inner for _, inner in node.descendants())
+
+    def use(self, node: Node, values: Values) -> None:
+        """Replace the values of a field."""
+        self._values[node] = values
+        self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
+
+    def add_selector_values(self, node: Node, selections: list[str], *, are_all: bool) -> None:
+        """Give a union's selector some values that do not count as made up.
+
+        With ``are_all``, the conversion knows no other value. The made-up words are then replaced, apart from one that
+        is tried as an unusual value.
+        """
+        if node.schema.enum:
+            return
+        values = self.values(node)
+        self.sample_values[node] += [value for value in selections if value not in self.sample_values[node]]
+        if are_all:
+            self.use(node, Values(list(selections), [], values.ordinary[:1]))
+        else:
+            self.use(node, values._replace(boundary=values.boundary + selections))
+
+    def values(self, node: Node) -> Values:
+        """Return the values of a field without subfields."""
+        if node not in self._values:
+            names = [step for step in self.paths[node] if isinstance(step, str)]
+            values = self.source.values(node, names[-1] if names else "")
+            self._values[node] = values._replace(
+                boundary=self.sample_values[node][:_MAX_SAMPLE_VALUES] + values.boundary
+            )
+        return self._values[node]
+
+    def usable(self, node: Node) -> list[Json]:
+        """Return the ordinary values of a field that are not avoided, or else its boundary values."""
+        values = self.values(node)
+        return self.not_avoided(node, values.ordinary) or self.not_avoided(node, values.boundary)
+
+    def ordinary_value(self, element: Element) -> Json:
+        """Return an ordinary value in place of a generated boundary or unusual one, and any other as it is."""
+        if element.node.subfields or self.is_from_sample(element):
+            return element.value
+        values = self.values(element.node)
+        if element.value in values.ordinary or element.value not in (*values.boundary, *values.unusual):
+            return element.value
+        return self.minimal(element.node)
+
+    def other_value(self, element: Element) -> Json:
+        """Return another usable value for a field without subfields, or the same value if there is none."""
+        if element.node.subfields or element.node not in self.paths:
+            return element.value
+        return next((value for value in self.usable(element.node) if value != element.value), element.value)
+
+    def is_from_sample(self, element: Element) -> bool:
+        """Return whether one of the user's objects has an element's value in the same field."""
+        return element.value in self.sample_values[element.node]
+
+    def is_made_up(self, element: Element) -> bool:
+        """Return whether an element's value is arbitrary, so that a conversion may have a reason not to expect it."""
+        if element.value is ABSENT or element.node.subfields or self.is_from_sample(element):
+            return False
+        return is_arbitrary(element.node, element.value)
+
+    def has_unusual_value(self, obj: JsonObject) -> bool:
+        """Return whether an object has an unusual value, a repeated list item or a made-up undeclared field."""
+        top = root_element(self.root, obj)
+        return any(map(self._is_unusual, (top, *top.walk())))
+
+    def _is_unusual(self, element: Element) -> bool:
+        if undeclared_path(element):
+            return True
+        if element.path and not element.node.subfields:
+            return element.value in self.values(element.node).unusual
+        return isinstance(element.value, list) and any(element.value.count(item) > 1 for item in element.value)
+
+    def not_avoided(self, node: Node, values: list[Json]) -> list[Json]:
+        """Return those of some values for a field that are not avoided."""
+        return [value for value in values if not self.avoids(node, value)]
+
+    def minimal(self, node: Node) -> Json:
+        """Generate the smallest value of a field, or the smallest object if ``node`` is the root."""
+        return self._generator.minimal(node)
+
+    def is_excluded(self, node: Node) -> bool:
+        """Return whether `exclude` or its size has ruled out a field, or one that contains it."""
+        return node in self._excluded
