@@ -7,7 +7,7 @@ import pytest
 import crdkit
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.comparison import show
-from crdkit.checkers.versions.tester.problems import Rule, Verb
+from crdkit.checkers.versions.tester.problems import Rule
 from tests.support.checkers.conversions import BROKEN, QUESTIONABLE, by_spec, found
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.differential import Cluster
@@ -31,25 +31,25 @@ class Client:
 
     def take(self, step):
         """Take a step, and return the object in its last response. Raises `RequestFailed`."""
-        if step.verb is Verb.STORE:
+        if step.verb == "store":
             return None  # The test has changed the CRD.
-        obj = step.obj or self._example
+        obj = step.object or self._example
         path = f"/{self._name}"
-        if step.verb is Verb.CREATE:
+        if step.verb == "create":
             return self._create(step.version, obj, self._name)
-        if step.verb is Verb.APPLY:
+        if step.verb == "apply":
             applied = self._named(obj, self._name)
             return self._send("PATCH", step.version, f"{path}?fieldManager=b", applied, "application/apply-patch+yaml")
-        if step.verb is Verb.LABEL:
+        if step.verb == "label":
             label = {"metadata": {"labels": {"added": "yes"}}}
             return self._send("PATCH", step.version, path, label, "application/merge-patch+json")
         read = self._send("GET", step.version, path)
-        if step.verb is Verb.COPY:
+        if step.verb == "copy":
             return self._create(step.version, read, f"{self._name}-copy")
-        if step.verb is Verb.UPDATE:
-            edited = read | {name: value for name, value in (step.obj or {}).items() if name in ("spec", "status")}
+        if step.verb == "update":
+            edited = read | {name: value for name, value in (step.object or {}).items() if name in ("spec", "status")}
             return self._write_status(step.version, edited, self._send("PUT", step.version, path, edited))
-        assert step.verb is Verb.GET
+        assert step.verb == "get"
         return read
 
     def _named(self, obj, name):
@@ -83,7 +83,7 @@ def values_at(value, steps):
 
 def check_difference(finding, result, crd):
     steps = finding.field.replace("[*]", ".[*]").split(".")
-    sent = next((step.obj for step in finding.steps if step.verb is Verb.UPDATE and step.obj), finding.example)
+    sent = next((step.object for step in finding.steps if step.verb == "update" and step.object), finding.example)
     before = values_at(crd.default(sent), steps)
     after = values_at(result, steps)
     assert before != after
@@ -129,7 +129,7 @@ def test_a_client_runs_into_every_finding(server, name):
         storage = "v1"
         for number, finding in enumerate(finding for finding in report.findings if finding.rule != "not-tested"):
             first = finding.steps[0]
-            if (wanted := first.version if first.verb is Verb.STORE else "v1") != storage:
+            if (wanted := first.version if first.verb == "store" else "v1") != storage:
                 storage = wanted
                 cluster.install(
                     *(entry | {"storage": entry["name"] == storage} for entry in versions), conversion=conversion

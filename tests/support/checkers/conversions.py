@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 import crdkit
+from crdkit.checkers.versions.tester.results import FindingRecord
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
     PRESERVE,
@@ -93,6 +94,16 @@ class Case(NamedTuple):
 def found(report: crdkit.ConversionReport, severity: str | None = None) -> set[tuple[str, str]]:
     """Return the rule and the field of each finding, or of those with a ``severity``."""
     return {(finding.rule, finding.field) for finding in report.findings if severity in (None, finding.severity)}
+
+
+def records(report: crdkit.ConversionReport, severity: str | None = None) -> list[FindingRecord]:
+    """Return the findings with their internal data, or only the findings with a ``severity``."""
+    return [record for record in report._records if severity in (None, record.finding.severity)]
+
+
+def first_record(report: crdkit.ConversionReport, rule: str) -> FindingRecord:
+    """Return the first finding of a rule, with its internal data."""
+    return next(record for record in records(report) if record.finding.rule == rule)
 
 
 def first(report: crdkit.ConversionReport, rule: str) -> crdkit.ConversionFinding:

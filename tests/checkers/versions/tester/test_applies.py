@@ -19,7 +19,7 @@ def test_the_proof_applies_a_smallest_object_and_then_leaves_out_the_field():
         "apply it in v1 with --server-side",
         "apply it in v1 with --server-side again, without spec.size",
     ]
-    assert finding.steps[-1].obj["spec"].keys() == {"host"}
+    assert finding.steps[-1].object["spec"].keys() == {"host"}
 
 
 @pytest.mark.parametrize(

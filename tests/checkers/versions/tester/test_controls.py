@@ -12,10 +12,12 @@ from tests.support.checkers.conversions import (
     Case,
     by_spec,
     first,
+    first_record,
     found,
     in_go_map_order,
     move,
     move_timeout,
+    records,
 )
 from tests.support.checkers.widgets import array, boolean, string, struct
 
@@ -24,14 +26,14 @@ PARAMETERS = struct({"params": array(PARAMETER)})
 
 
 def test_a_move_and_what_it_overwrites_are_one_warning():
-    findings = QUESTIONABLE["moves a value"].check().findings
+    report = QUESTIONABLE["moves a value"].check()
     replaced = "changes when spec.timeout moves to spec.timeouts.total in v1 -> v2 -> v1"
-    assert {finding.field: finding.message for finding in findings} == {
+    assert {finding.field: finding.message for finding in report.findings} == {
         "spec.timeout": "moves to spec.timeouts.total in v1 -> v2 -> v1",
         "spec.timeouts.total": replaced,
         "spec.timeouts.step": replaced,
     }
-    assert len({finding.cause for finding in findings}) == 1
+    assert len({record.cause for record in records(report)}) == 1
 
 
 def test_a_value_may_move_only_if_the_other_field_is_absent():
@@ -76,7 +78,7 @@ def test_swapped_fields_are_one_error():
 
     report = Case((LOGIN, LOGIN), by_spec(swap)).check()
     assert {finding.field for finding in report.errors} == {"spec.host", "spec.user"}
-    assert len({finding.cause for finding in report.findings}) == 1
+    assert len({record.cause for record in records(report)}) == 1
 
 
 @pytest.mark.parametrize("seed", range(3))
@@ -127,7 +129,7 @@ def test_a_sorted_list_whose_items_also_lose_a_field_has_two_errors(seed):
 
     report = Case((PARAMETERS, PARAMETERS), by_spec(move("params", "params", sort))).check(seed=seed)
     assert found(report) == {("value-changed", "spec.params"), ("value-lost", "spec.params[*].note")}
-    assert first(report, "value-changed").covers == ("widgets.example.com v1/v2 spec.params: reordered",)
+    assert first_record(report, "value-changed").covers == ("widgets.example.com v1/v2 spec.params: reordered",)
 
 
 def test_a_random_order_does_not_hide_a_lost_item():

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from tests.support.checkers.conversions import LOGIN, Case, by_spec, first, found
+from tests.support.checkers.conversions import LOGIN, Case, by_spec, first, found, records
 from tests.support.checkers.widgets import array, string, struct
 
 SCHEMA = struct({"hosts": array(string()), "zone": string(), "user": string()}, required=["user"])
@@ -47,7 +47,7 @@ def test_frequent_failures_are_one_cause_and_hide_no_loss(seed):
     chance = random.Random(seed)
     report, _ = check(lambda _: chance.random() < 0.3)
     assert found(report) == EXPECTED
-    assert len({finding.cause for finding in report.findings}) == 2
+    assert len({record.cause for record in records(report)}) == 2
 
 
 def test_a_failure_is_reported_if_there_is_no_time_to_repeat_it(monkeypatch):

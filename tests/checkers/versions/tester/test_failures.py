@@ -10,6 +10,7 @@ from tests.support.checkers.conversions import (
     Case,
     by_spec,
     found,
+    records,
 )
 from tests.support.checkers.widgets import PRESERVE, array, mapping, string, struct, widget
 
@@ -125,7 +126,7 @@ def test_two_crashes_in_one_field_are_two_causes():
         assert count < 2
         return obj | {"apiVersion": api_version}
 
-    assert len({finding.cause for finding in Case((HOSTS, HOSTS), convert).check().errors}) == 2
+    assert len({record.cause for record in records(Case((HOSTS, HOSTS), convert).check(), "error")}) == 2
 
 
 def test_the_only_enum_value_that_converts_is_found():
@@ -142,8 +143,8 @@ def test_made_up_content_that_another_field_selects_needs_a_sample(selects):
     function = by_spec(lambda spec: selects(spec) and "config" in spec and spec["config"]["kind"])
     case = Case((TYPED_CONFIG, TYPED_CONFIG), function)
     errors = case.check().errors
-    assert {"spec.config is made up" in error.details["result"] for error in errors} == {True}
-    assert all(error.location for error in errors)
+    assert {"spec.config is made up" in error.result for error in errors} == {True}
+    assert all(error.file == __file__ and error.line for error in errors)
     sample = widget({"mode": "Safe", "host": "db", "config": {"kind": "A"}})
     assert case.check(objects=[sample, sample | {"apiVersion": "example.com/v2"}]).errors == []
     assert case.check(objects=[widget({"mode": "Safe", "host": "db", "config": {"name": "a"}})]).errors != []

@@ -11,9 +11,10 @@ from tests.support.checkers.conversions import (
     ZONED,
     Case,
     by_spec,
-    first,
+    first_record,
     found,
     move,
+    records,
 )
 from tests.support.checkers.widgets import PRESERVE, boolean, integer, mapping, string, struct, widget
 
@@ -98,7 +99,7 @@ def test_a_section_that_comes_back_zeroed_is_one_cause():
     schema = struct({"size": integer(), "tls": tls})
     report = Case((schema, schema), by_spec(lambda spec: spec.update(tls=zero))).check()
     assert found(report) == {("value-lost", f"spec.tls.{name}") for name in zero}
-    assert len({finding.cause for finding in report.findings}) == 1
+    assert len({record.cause for record in records(report)}) == 1
 
 
 def test_equal_schemas_are_not_called_stricter():
@@ -114,17 +115,17 @@ def test_a_deprecated_alias_may_follow_its_successor():
 def test_each_lost_value_of_an_enum_has_a_key_for_the_baseline():
     schema = struct({"mode": string(enum=["A", "B", "C", "D"])})
     function = by_spec(move("mode", "mode", lambda mode: "A" if mode in "BC" else mode))
-    finding = first(Case((schema, schema), function).check(), "value-changed")
+    record = first_record(Case((schema, schema), function).check(), "value-changed")
     key = "widgets.example.com v1/v2 spec.mode: loses"
-    assert finding.covers == (f"{key} a value", f'{key} "B"', f'{key} "C"')
-    assert finding.result.endswith('these values never come back: "B", "C"')
+    assert record.covers == (f"{key} a value", f'{key} "B"', f'{key} "C"')
+    assert record.finding.result.endswith('these values never come back: "B", "C"')
 
 
 def test_a_field_whose_default_is_true_belongs_to_its_lost_section():
     schema = struct({"size": integer(), "tls": struct({"host": string(), "verify": boolean(default=True)})})
     report = Case((schema, schema), by_spec(lambda spec: (spec.get("tls") or {}).clear())).check()
     assert found(report) == {("value-lost", "spec.tls.host"), ("zero-value-lost", "spec.tls.verify")}
-    assert len({finding.cause for finding in report.findings}) == 1
+    assert len({record.cause for record in records(report)}) == 1
 
 
 def test_deprecated_fields_are_one_warning_and_added_values_are_one_each():
@@ -132,6 +133,6 @@ def test_deprecated_fields_are_one_warning_and_added_values_are_one_each():
     old = struct({"a": deprecated, "b": deprecated, "c": string(), "d": string()})
     function = by_spec(lambda spec: spec.update({"c": "x", "d": "y"} | spec))
     groups = {}
-    for finding in Case((old, struct({"c": string(), "d": string()})), function).check().findings:
-        groups.setdefault(finding.cause, set()).add(finding.field)
+    for record in records(Case((old, struct({"c": string(), "d": string()})), function).check()):
+        groups.setdefault(record.cause, set()).add(record.finding.field)
     assert sorted(map(sorted, groups.values())) == [["spec.a", "spec.b"], ["spec.c"], ["spec.d"]]

@@ -3,16 +3,20 @@
 from dataclasses import replace
 
 from crdkit.checkers.versions.tester.results import one_per_cause
-from tests.support.checkers.conversions import BROKEN, first
+from tests.support.checkers.conversions import BROKEN, first_record
 
 
 def test_another_field_is_named_with_what_differs_from_the_first():
-    finding = first(BROKEN["forgets a field"].check(), "value-lost")
+    record = first_record(BROKEN["forgets a field"].check(), "value-lost")
+
+    def changed(**attributes):
+        return record._replace(finding=replace(record.finding, **attributes))
+
     others = [
-        replace(finding, field="spec.a"),
-        replace(finding, field="spec.b", version="v2"),
-        replace(finding, field="spec.c", crd="gadgets.example.com"),
-        replace(finding, field="spec.d", rule="value-changed"),
+        changed(field="spec.a"),
+        changed(field="spec.b", version="v2"),
+        changed(field="spec.c")._replace(crd="gadgets.example.com"),
+        changed(field="spec.d", rule="value-changed"),
     ]
-    (merged,) = one_per_cause([finding, *others])
+    (merged,) = one_per_cause([record, *others])
     assert merged.also == ("gadgets.example.com spec.c", "spec.a", "v2 spec.b", "spec.d [value-changed]")

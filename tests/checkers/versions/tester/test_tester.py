@@ -18,6 +18,7 @@ from tests.support.checkers.conversions import (
     crd_with,
     first,
     found,
+    records,
     seconds,
 )
 from tests.support.checkers.widgets import PRESERVE, array, integer, manifest, string, struct, version, widget
@@ -229,8 +230,8 @@ def test_one_cause_is_one_group():
     old = struct({"owner": reference, "peers": array(reference), "tls": LOGIN, "size": integer(), "zone": string()})
     new = struct({"owner": struct({"name": string()}), "peers": array(struct({"name": string()})), "size": integer()})
     groups = {}
-    for finding in Case((old, new), None).check().findings:
-        groups.setdefault(finding.cause, set()).add(finding.field)
+    for record in records(Case((old, new), None).check()):
+        groups.setdefault(record.cause, set()).add(record.finding.field)
     assert sorted(map(sorted, groups.values())) == [
         ["spec.owner.uid"],
         ["spec.peers[*].uid"],
@@ -258,7 +259,7 @@ def test_a_schema_without_fields_can_be_tested():
     root = PRESERVE | {"type": "object"}
     report = crdkit.check_conversion(crdkit.load(manifest(version(root=root), version(name="v2", root=root))))
     assert report.findings == []
-    assert report.objects > 0
+    assert report.object_count > 0
 
 
 def test_a_pruned_timestamp_in_bare_metadata_is_harmless():

@@ -21,7 +21,7 @@ from crdkit.apiserver.managedfields.manager import FieldManager
 from crdkit.checkers.samples.nodes import Node, size_of
 from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
+from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step
 from crdkit.checkers.versions.tester.round_trips import RoundTrip
 from crdkit.checkers.versions.tester.shrinking import shrink
 
@@ -83,9 +83,9 @@ class Applies:
         other = round_trip.other.version.name
         message = "the conversion fails for an object without metadata, which server-side apply can send"
         steps = (
-            Step(Verb.CREATE, source, example, "with a name"),
-            Step(Verb.APPLY, source, labeled, "and a label"),
-            Step(Verb.APPLY, other, converted, "and that label"),
+            Step("create", source, example, "with a name"),
+            Step("apply", source, labeled, "and a label"),
+            Step("apply", other, converted, "and that label"),
         )
         return Proof(Problem(Rule.METADATA_REQUIRED, METADATA, message, error), sent, steps)
 
@@ -200,9 +200,9 @@ class Applies:
             detail = f"again, without {format_path(field)}"
         created = (await round_trip.run(smallest)).views[:1]
         steps = (
-            Step(Verb.CREATE, other, next(iter(created), None), "(the example, converted)"),
-            Step(Verb.APPLY, source),
-            Step(Verb.APPLY, source, second, detail),
+            Step("create", other, next(iter(created), None), "(the example, converted)"),
+            Step("apply", source),
+            Step("apply", source, second, detail),
         )
         return Proof(Problem(Rule.APPLY_FAILS, field, message, error), smallest, steps)
 

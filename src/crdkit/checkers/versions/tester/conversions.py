@@ -16,7 +16,7 @@ from crdkit.apiserver.http_client import UnusableResponse
 from crdkit.apiserver.webhooks.caller import CallFailed, ConnectFailed, ErrorResponse
 from crdkit.checkers.limits import OutOfTime
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
-from crdkit.checkers.versions.tester.problems import Proof, Step, Verb, intermittent_failure
+from crdkit.checkers.versions.tester.problems import Proof, Step, intermittent_failure
 
 REPETITIONS: Final = 12
 """How often a request is repeated to see whether its result varies."""
@@ -74,7 +74,7 @@ class TimedConverter:
             if self.intermittent is None:
                 source = obj["apiVersion"].rpartition("/")[2]
                 target = api_version.rpartition("/")[2]
-                steps = (Step(Verb.CREATE, source), Step(Verb.GET, target))
+                steps = (Step("create", source), Step("get", target))
                 self.intermittent = Proof(intermittent_failure(str(error)), obj, steps)
             return converted
 

@@ -14,7 +14,7 @@ from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import show
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
+from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.shrinking import shrink
 
@@ -78,13 +78,11 @@ class Edits:
 
         smallest = await shrink(self._source, obj, goes_wrong, result.problem.path)
         version = self._round_trip.source.version.name
-        steps = [*self._round_trip.storage_steps(), Step(Verb.CREATE, self._origin.source.version.name)]
+        steps = [*self._round_trip.storage_steps(), Step("create", self._origin.source.version.name)]
         if self._origin is self._round_trip:
             steps += self._round_trip.visit_steps()
-        steps.append(
-            Step(Verb.UPDATE, version, result.edited, f"with {show(result.value)} in {format_path(edit.field)}")
-        )
-        return Proof(result.problem, smallest, (*steps, *self._round_trip.visit_steps(), Step(Verb.GET, version)))
+        steps.append(Step("update", version, result.edited, f"with {show(result.value)} in {format_path(edit.field)}"))
+        return Proof(result.problem, smallest, (*steps, *self._round_trip.visit_steps(), Step("get", version)))
 
     async def _view(self, obj: JsonObject) -> JsonObject | None:
         """Return an object as a client of the first version reads it, or None if it has no new annotation."""

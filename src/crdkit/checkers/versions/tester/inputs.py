@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeVar
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
@@ -30,7 +30,7 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.versions.convert import converter_for, load_crd
 from crdkit.checkers.versions.tester import results
 from crdkit.checkers.versions.tester.problems import FAILURES, RULES, Rule
-from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
+from crdkit.checkers.versions.tester.results import ConversionReport, FindingRecord
 from crdkit.checkers.versions.tester.tester import ConversionTest, enforce_limits, report_together
 from crdkit.checkers.versions.webhooks import GuardedCaller
 
@@ -38,6 +38,8 @@ _TIME_LIMIT: Final = Unchecked(Reason.INCONCLUSIVE, "the time limit ended the te
 _LISTED_FIELDS: Final = 10
 _READING_SECONDS: Final = 5.0
 """How long after the time limit the input may still be validated, so that a short limit gives a report."""
+
+_Item = TypeVar("_Item")
 
 
 class Settings(NamedTuple):
@@ -63,7 +65,8 @@ class Results:
     def __init__(self) -> None:
         self._report = Report(noun="CRD", is_ranked=True)
         self._function_location: tuple[str, int] | None = None
-        self._tested: list[tuple[_Target, ConversionReport]] = []
+        self._targets: list[_Target] = []
+        self._reports: list[ConversionReport] = []
 
     async def test(self, inputs: Iterable[Input], settings: Settings, progress: Progress) -> None:
         """Test each CRD in ``inputs`` that has several versions, also with its custom resources in ``inputs``.
@@ -90,8 +93,8 @@ class Results:
             await caller.close()
         if targets and all(target.test.unreachable for target in targets):
             raise NoInput(targets[0].test.unreachable)
-        reports = report_together([target.test for target in targets], deadline)
-        self._tested = list(zip(targets, reports, strict=True))
+        self._targets = targets
+        self._reports = report_together([target.test for target in targets], deadline)
         if settings.function and (code := getattr(inspect.unwrap(settings.function), "__code__", None)):
             self._function_location = (code.co_filename, code.co_firstlineno)
         for target in targets:
@@ -139,42 +142,42 @@ class Results:
         report = self._report
         relevant = []
         unfinished = Report()  # A baseline must not hide that a test has not finished.
-        for target, tested in self._tested:
+        for target in self._targets:
             report.checked.append(target.subject)
             _add_gaps(report, target, ignored_fields)
-            if any(RULES[finding.rule] is Rule.TIME_LIMIT for finding in tested.findings):
+            if any(record.finding.rule == Rule.TIME_LIMIT.id for record in target.test.records):
                 unfinished.add_partial(target.subject, _TIME_LIMIT)
-            for finding in tested.findings:
-                if RULES[finding.rule] in (Rule.NOT_TESTED, Rule.TIME_LIMIT):
-                    unfinished.findings.append(self._finding(target, finding))
-                elif not (finding.path and _is_ignored(finding.path, ignored_fields)):
-                    relevant.append((target, finding))
+            for record in target.test.records:
+                if RULES[record.finding.rule] in (Rule.NOT_TESTED, Rule.TIME_LIMIT):
+                    unfinished.findings.append(self._finding(target, record))
+                elif not (record.finding.path and _is_ignored(record.finding.path, ignored_fields)):
+                    relevant.append((target, record))
         relevant.sort(key=lambda entry: entry[1].cause)
         manifests.add_to(report)
-        is_accepted = iter(
-            accepted([*(self._finding(target, finding) for target, finding in relevant), *report.findings])
-        )
-        remaining = [entry for entry in relevant if not next(is_accepted)]
-        report.findings = unfinished.findings + [finding for finding in report.findings if not next(is_accepted)]
+        # The baseline sees each field by itself, so a group cannot hide a newly affected field.
+        is_accepted = accepted([self._finding(target, record) for target, record in relevant] + report.findings)
+        remaining = _not_accepted(relevant, is_accepted[: len(relevant)])
+        report.findings = unfinished.findings + _not_accepted(report.findings, is_accepted[len(relevant) :])
         if manifests.fail_on_unchecked:
             report.findings += unfinished.unchecked_errors()
         for subject in unfinished.partial:
             report.add_partial(subject, _TIME_LIMIT)
-        first_targets = {finding.cause: target for target, finding in reversed(remaining)}
-        causes = results.one_per_cause(finding for _, finding in remaining)
-        findings = [self._finding(first_targets[finding.cause], finding) for finding in causes]
+        first_targets = {record.cause: target for target, record in reversed(remaining)}
+        merged = results.one_per_cause(record for _, record in remaining)
+        findings = [self._finding(first_targets[record.cause], record) for record in merged]
         report.findings = sorted(findings + report.findings, key=lambda finding: list(Severity).index(finding.severity))
-        reports = [tested for _, tested in self._tested]
-        report.statistics = results.statistics(reports)
-        report.hints.insert(0, results.summary(reports))
+        report.statistics = results.statistics(self._reports)
+        report.hints.insert(0, results.summary(self._reports))
         return report
 
-    def _finding(self, target: _Target, finding: ConversionFinding) -> Finding:
+    def _finding(self, target: _Target, record: FindingRecord) -> Finding:
         """Return a finding at the line of its field in the CRD, or in the user's function if that has failed."""
+        finding = record.finding
         rule = RULES[finding.rule]
         file = ""
         line = target.document.line(schema_path(finding.version, finding.path))
-        if rule in FAILURES and (location := finding.location or self._function_location):
+        location = (finding.file, finding.line) if finding.file and finding.line else self._function_location
+        if rule in FAILURES and location:
             file, line = location
         return Finding(
             target.subject,
@@ -186,11 +189,15 @@ class Results:
             rule.why,
             rule.fix,
             place=file.removeprefix(f"{Path.cwd()}{os.sep}"),
-            details=finding.details,
-            repeated=finding.repeated,
-            covers=finding.covers,
-            cause=finding.cause,
+            details=record.details,
+            repeated=record.repeated,
+            covers=record.covers,
+            cause=record.cause,
         )
+
+
+def _not_accepted(items: list[_Item], is_accepted: list[bool]) -> list[_Item]:
+    return [item for item, accepted in zip(items, is_accepted, strict=True) if not accepted]
 
 
 def _is_ignored(field: FieldPath, patterns: Sequence[FieldPath]) -> bool:

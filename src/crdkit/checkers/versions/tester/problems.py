@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import enum
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Wildcard
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.findings import Severity
 
@@ -142,34 +143,38 @@ ABOUT_THE_RESULT: Final = (Rule.RESULT_PRUNED, Rule.RESULT_REJECTED, Rule.STRICT
 FAILURES: Final = (Rule.CONVERSION_FAILS, Rule.APPLY_FAILS, Rule.METADATA_REQUIRED, Rule.UNPARSABLE_VALUE)
 """The rules for a conversion that returns no usable object."""
 RULES: Final = {rule.id: rule for rule in Rule}
+_STEP_TEXTS: Final = {
+    "store": "make {} the storage version",
+    "create": "create the object in {}",
+    "get": "read it in {}",
+    "update": "read it in {} and write it back",
+    "copy": "read it in {} and create a copy",
+    "label": "add a label in {}",
+    "apply": "apply it in {} with --server-side",
+}
 
 
-class Verb(enum.Enum):
-    """A client's action in one step. The value describes it; ``{}`` stands for the version."""
+@record
+class Step:
+    """One action of a client that reproduces a `ConversionFinding`. ``str()`` describes the action in words.
 
-    STORE = "make {} the storage version"
-    CREATE = "create the object in {}"
-    GET = "read it in {}"
-    UPDATE = "read it in {} and write it back"
-    COPY = "read it in {} and create a copy"
-    LABEL = "add a label in {}"
-    APPLY = "apply it in {} with --server-side"
-
-
-class Step(NamedTuple):
-    """One thing that a client does in a ``version``. Each write also goes to the status subresource, if there is one.
-
-    ``obj`` is what the client sends, unless that is the finding's example or what the client has just read.
-    ``detail`` says how it differs from those.
+    If the CRD has a status subresource, a step that writes the object also writes its status.
     """
 
-    verb: Verb
+    verb: Literal["store", "create", "get", "update", "copy", "label", "apply"]
+    """The action. ``"create"`` creates the object, ``"get"`` reads it, and ``"update"`` reads it and writes it back.
+    ``"copy"`` reads the object and creates a copy with another name, ``"label"`` adds a label, and ``"apply"`` is a
+    server-side apply. ``"store"`` changes the CRD, so that ``version`` is its storage version."""
     version: str
-    obj: JsonObject | None = None
+    """The version in which the client acts, such as ``"v1"``."""
+    object: JsonObject | None = None
+    """The custom resource to send. If it is None, ``"create"`` and ``"apply"`` send the finding's ``example``, and
+    ``"update"`` and ``"copy"`` send the object that they have read."""
     detail: str = ""
+    """A phrase that says what is special about ``object``, such as ``"again, without spec.size"``, or ``""``."""
 
     def __str__(self) -> str:
-        return f"{self.verb.value.format(self.version)} {self.detail}".rstrip()
+        return f"{_STEP_TEXTS[self.verb].format(self.version)} {self.detail}".rstrip()
 
 
 Key: TypeAlias = tuple[Rule, FieldPath, str]

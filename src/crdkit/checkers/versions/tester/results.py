@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable
-from dataclasses import replace
+from collections.abc import Iterable, Sequence
+from dataclasses import field, replace
+from typing import NamedTuple
 
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
@@ -16,81 +17,96 @@ from crdkit.checkers.versions.tester.problems import Rule, Step
 
 @record
 class ConversionFinding:
-    """A problem with the conversion of one field.
-
-    ``rule`` is its sort, such as ``value-lost``, and ``severity`` is ``"error"`` or ``"warning"``. ``field`` is a path
-    such as ``spec.ports[*].name`` in the schema of ``version``, or "" for the whole object. ``example`` is a smallest
-    object that shows the problem. A client that takes the ``steps`` with it gets the ``result``.
-    Findings that are probably fixed together have the same number as their ``cause``.
-
-    The other checkers' findings have a file and a line. `check_conversion` is given a CRD that need not come from a
-    file, and its callers use the example and the steps as data. ``crdkit versions test`` adds the location.
-    """
+    """A problem with the conversion of one field. ``str()`` describes it, with its example, steps and result."""
 
     rule: str
+    """The ID of the rule that the conversion breaks, such as ``"value-lost"``."""
     severity: Severity
+    """The severity, which is equal to ``"error"`` or ``"warning"``."""
     version: str
+    """The version whose schema has the ``field``, such as ``"v1"``. It is ``""`` if the finding only says that the test
+    is incomplete."""
     field: str
+    """The path of the field as text, such as ``"spec.ports[*].name"``, or ``""`` for the whole object."""
     message: str
+    """What goes wrong, such as ``"lost in v1 -> v2 -> v1"``."""
     example: JsonObject
+    """A custom resource that has the problem, made as small as the time limit allowed. It is ``{}`` if the finding only
+    says that the test is incomplete."""
     steps: tuple[Step, ...]
+    """The actions with which a client reproduces the problem on a cluster, in order."""
     result: str
-    cause: int = -1
-    also: tuple[str, ...] = ()
-    """The other fields with the same cause, where one finding stands for all. Not part of the public API."""
+    """What the ``steps`` lead to: the value that comes back, or the error of the conversion or the server."""
     path: FieldPath = ROOT
-    """The ``field`` as data. Not part of the public API."""
-    section: FieldPath = ROOT
-    """The ``path``, or the outermost section around it that is lost as a whole. Not part of the public API."""
-    repeated: tuple[str, ...] = ()
-    """The names of the ``details`` that only repeat the message. Not part of the public API."""
+    """The ``field`` as a `FieldPath`, which is empty for the whole object."""
+    file: str | None = None
+    """The source file in which the conversion function has raised an exception, or None for any other problem."""
+    line: int | None = None
+    """The line of that exception in the ``file``, counted from 1, or None if there is no ``file``."""
+
+    def __str__(self) -> str:
+        return str(FindingRecord(self))
+
+
+class FindingRecord(NamedTuple):
+    """A public ``finding`` with the internal data for grouping it and for baselines."""
+
+    finding: ConversionFinding
+    cause: int = -1
+    """The position of the finding's group in the report. The findings of one group are probably fixed together."""
     crd: str = ""
-    """The name of the CRD. Not part of the public API."""
+    """The name of the CRD."""
+    section: FieldPath = ROOT
+    """The field of the finding, or the outermost section around that field which is lost as a whole."""
     covers: tuple[str, ...] = ()
-    """The keys by which a baseline knows the ``field`` and those in ``also``. Not part of the public API."""
-    location: tuple[str, int] | None = None
-    """The file and the line at which a conversion function has raised an exception. Not part of the public API."""
+    """The keys under which a baseline lists the finding, and the fields in ``also``."""
+    also: tuple[str, ...] = ()
+    """After `one_per_cause`, the fields of the other findings in the group."""
+    repeated: tuple[str, ...] = ()
+    """The names of the ``details`` that a text report leaves out, because they only repeat the message."""
 
     @property
     def details(self) -> JsonObject:
-        """The example, the steps and the result, as ``-o json`` prints them."""
+        """The other fields, the example, the steps and the result, as ``-o json`` prints them."""
         details = {
             "also": list(self.also),
-            "example": self.example,
-            "steps": list(map(str, self.steps)),
-            "result": self.result,
+            "example": self.finding.example,
+            "steps": list(map(str, self.finding.steps)),
+            "result": self.finding.result,
         }
         return {name: value for name, value in details.items() if value}
 
     def __str__(self) -> str:
-        title = ": ".join(filter(None, (self.severity, self.field, self.message)))
-        return "\n    ".join(
-            map(escaping.terminal, [f"{title} [{self.rule}]", *format_details(self.details, self.repeated)])
-        )
+        title = ": ".join(filter(None, (self.finding.severity, self.finding.field, self.finding.message)))
+        lines = [f"{title} [{self.finding.rule}]", *format_details(self.details, self.repeated)]
+        return "\n    ".join(map(escaping.terminal, lines))
 
 
 @record
 class ConversionReport:
-    """The result of `check_conversion`. ``str()`` describes the findings and what was tested.
-
-    ``objects`` is the number of objects that came back from a round trip. The other attributes list fields, as in
-    ``v1 spec.size``: those that were ``exercised`` with a value, those that were ``not_exercised``, and those whose
-    values came back in an ``equivalent`` form, such as ``1m0s`` for ``60s``.
-    """
+    """The result of `check_conversion`. ``str()`` describes the findings, grouped by cause, and what was tested."""
 
     findings: list[ConversionFinding]
-    objects: int
+    """The problem of each field, errors first. One bug in the conversion can cause several findings."""
+    object_count: int
+    """The number of objects that came back from a round trip."""
     exercised: list[str]
+    """The fields without subfields that had a value on every round trip from their version. Each string is a version
+    and a field, as in ``"v1 spec.size"``."""
     not_exercised: list[str]
+    """The other fields without subfields, in the same form. To test them, pass ``objects`` that set them."""
     equivalent: list[str]
+    """The fields, in the same form, whose values came back with the same meaning but another spelling, such as ``1m0s``
+    for ``60s``."""
+    _records: Sequence[FindingRecord] = field(default=(), repr=False, compare=False)
 
     @property
     def errors(self) -> list[ConversionFinding]:
-        """The findings that are not just warnings."""
+        """The ``findings`` whose severity is ``"error"``."""
         return [finding for finding in self.findings if finding.severity is Severity.ERROR]
 
     def __str__(self) -> str:
-        lines = list(map(str, one_per_cause(self.findings)))
+        lines = list(map(str, one_per_cause(self._records) or self.findings))
         lines.append(summary([self]))
         if self.not_exercised:
             lines.append(escaping.terminal(f"not exercised: {', '.join(self.not_exercised)}"))
@@ -98,64 +114,77 @@ class ConversionReport:
         return "\n".join(lines)
 
 
-def one_per_cause(findings: Iterable[ConversionFinding]) -> list[ConversionFinding]:
-    """Return the first finding of each cause, with the fields of the others in ``also``."""
-    groups: dict[int, list[ConversionFinding]] = defaultdict(list)
-    for finding in findings:
-        groups[finding.cause].append(finding)
-    return [_with_others(first, others) for first, *others in groups.values()]
+def one_per_cause(records: Iterable[FindingRecord]) -> list[FindingRecord]:
+    """Return the first record of each cause, with the fields of the remaining records of that cause in ``also``."""
+    groups: dict[int, list[FindingRecord]] = defaultdict(list)
+    for member in records:
+        groups[member.cause].append(member)
+    return list(map(_merge, groups.values()))
 
 
-def _with_others(first: ConversionFinding, others: list[ConversionFinding]) -> ConversionFinding:
-    labels = {(first.crd, first.field): ""}
-    covers = set(first.covers)
-    # A text report shortens the list, so it begins with one field of each further object.
-    heads = {(other.crd, other.section[:-1]): other for other in reversed([first, *others])}
-    for other in sorted(others, key=lambda other: heads[other.crd, other.section[:-1]] is not other):
-        label = other.field if other.version == first.version else f"{other.version} {other.field}".rstrip()
-        if other.crd != first.crd:
-            label = f"{other.crd} {label}".rstrip()
-        if other.rule != first.rule:
-            label += f" [{other.rule}]"
-        labels.setdefault((other.crd, other.field), label)
-        covers.update(other.covers)
-    merged = replace(first, also=tuple(filter(None, labels.values())), covers=tuple(sorted(covers)))
-    if affected := _summary_of_object(first, others):
-        merged = replace(merged, message=first.message + affected, repeated=("also",) if len(heads) == 1 else ())
-    elif first.rule == Rule.INVALID_UNION.id and others:
-        # Any of these may be a bug, so a text report must name them all.
-        names = sorted({_short_name(other.section) for other in (first, *others)})
-        merged = replace(merged, message=f"{first.message}; affected in all unions: {', '.join(names)}")
-    return merged
+def _merge(group: list[FindingRecord]) -> FindingRecord:
+    """Return the first record of a group, extended with the fields and the baseline keys of the whole group."""
+    first = group[0]
+    # A text report shortens ``also``, so the list begins with the first field of each parent object.
+    first_by_parent = {(member.crd, member.section[:-1]): member for member in reversed(group)}
+    labels = {(first.crd, first.finding.field): ""}
+    for other in sorted(group[1:], key=lambda other: first_by_parent[other.crd, other.section[:-1]] is not other):
+        labels.setdefault((other.crd, other.finding.field), _label(other, first))
+    affected = _affected_fields(group)
+    names_all_fields = bool(affected) and first.finding.severity is Severity.ERROR and len(first_by_parent) == 1
+    return first._replace(
+        finding=replace(first.finding, message=first.finding.message + affected),
+        covers=tuple(sorted({key for member in group for key in member.covers})),
+        also=tuple(filter(None, labels.values())),
+        repeated=("also",) if names_all_fields else (),
+    )
 
 
-def _short_name(field: FieldPath) -> str:
-    """Return the name of a field after that of its object, such as ``source.url``."""
-    return ".".join([step for step in field if isinstance(step, str)][-2:])
+def _label(other: FindingRecord, first: FindingRecord) -> str:
+    """Return the field of ``other``, with its version, CRD and rule if they differ from those of ``first``."""
+    label = other.finding.field
+    if other.finding.version != first.finding.version:
+        label = f"{other.finding.version} {label}".rstrip()
+    if other.crd != first.crd:
+        label = f"{other.crd} {label}".rstrip()
+    if other.finding.rule != first.finding.rule:
+        label += f" [{other.finding.rule}]"
+    return label
 
 
-def _summary_of_object(first: ConversionFinding, others: list[ConversionFinding]) -> str:
-    """Return the end of an error's message, which names all affected fields of its object if there are several."""
-    owner = first.section[:-1]
-    sections = {other.section for other in (first, *others) if other.crd == first.crd and other.section[:-1] == owner}
-    if first.severity is not Severity.ERROR or len(sections) == 1:
+def _affected_fields(group: list[FindingRecord]) -> str:
+    """Return the text to append to the first message of a group, such as ``; affected in spec: size, zone``, or "".
+
+    An error names the affected fields in its own parent object, if there are several. The warning ``invalid-union``
+    names the fields of the whole group, because each of them may be a bug, and a text report shortens ``also``.
+    """
+    first = group[0]
+    if first.finding.rule == Rule.INVALID_UNION.id and len(group) > 1:
+        return f"; affected in all unions: {', '.join(sorted({_short_name(member.section) for member in group}))}"
+    parent = first.section[:-1]
+    sections = {member.section for member in group if member.crd == first.crd and member.section[:-1] == parent}
+    if first.finding.severity is not Severity.ERROR or len(sections) == 1:
         return ""
     names = ", ".join(sorted(field_text(section[-1:]) for section in sections))
-    return f"; affected in {field_text(owner) or 'the object'}: {names}"
+    return f"; affected in {field_text(parent) or 'the object'}: {names}"
 
 
-def statistics(reports: Iterable[ConversionReport]) -> dict[str, int]:
+def _short_name(path: FieldPath) -> str:
+    """Return the last two names in a path, such as ``source.url`` for ``spec.source.url``."""
+    return ".".join([step for step in path if isinstance(step, str)][-2:])
+
+
+def statistics(reports: Sequence[ConversionReport]) -> dict[str, int]:
     """Return the total numbers of objects and fields in some reports."""
-    totals = {"objects": 0, "fields": 0, "exercised": 0, "equivalent": 0}
-    for report in reports:
-        totals["objects"] += report.objects
-        totals["fields"] += len(report.exercised) + len(report.not_exercised)
-        totals["exercised"] += len(report.exercised)
-        totals["equivalent"] += len(report.equivalent)
-    return totals
+    return {
+        "objects": sum(report.object_count for report in reports),
+        "fields": sum(len(report.exercised) + len(report.not_exercised) for report in reports),
+        "exercised": sum(len(report.exercised) for report in reports),
+        "equivalent": sum(len(report.equivalent) for report in reports),
+    }
 
 
-def summary(reports: Iterable[ConversionReport]) -> str:
+def summary(reports: Sequence[ConversionReport]) -> str:
     """Return one line with the `statistics` of some reports."""
     totals = statistics(reports)
     fields = formats.counted(totals["fields"], "field")

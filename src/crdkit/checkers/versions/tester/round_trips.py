@@ -22,7 +22,7 @@ from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter
 from crdkit.checkers.versions.tester.elements import Element, root_element
-from crdkit.checkers.versions.tester.problems import Problem, Rule, Step, Verb
+from crdkit.checkers.versions.tester.problems import Problem, Rule, Step
 from crdkit.checkers.versions.tester.unions import Unions
 
 _TYPES: Final[dict[str, type | tuple[type, ...]]] = {
@@ -166,24 +166,24 @@ class RoundTrip:
     def steps(self, rule: Rule) -> tuple[Step, ...]:
         """Return the requests with which a client runs into a problem that this round trip has found."""
         source = self.versions[0].name
-        steps = [*self.storage_steps(), Step(Verb.CREATE, source)]
+        steps = [*self.storage_steps(), Step("create", source)]
         if rule is Rule.RESULT_PRUNED and self.versions[1].served:
-            return *steps, Step(Verb.LABEL, self.versions[1].name), Step(Verb.APPLY, source)
+            return *steps, Step("label", self.versions[1].name), Step("apply", source)
         if rule in (Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA, Rule.INVALID_RESULT):
-            return *steps, Step(Verb.COPY, self.versions[self._first_served()].name)
-        return *steps, *self.visit_steps(), Step(Verb.GET, source)
+            return *steps, Step("copy", self.versions[self._first_served()].name)
+        return *steps, *self.visit_steps(), Step("get", source)
 
     def visit_steps(self) -> list[Step]:
         """Return the request that takes a stored object through the other version, unless storing it has done so."""
         if self.other.version.storage or self.storage_steps():
             return []
-        return [Step(Verb.UPDATE, self.other.version.name)]
+        return [Step("update", self.other.version.name)]
 
     def storage_steps(self) -> list[Step]:
         """Return the change to the CRD after which the server takes this round trip, if one is needed."""
         if any(version.storage for version in self.versions):
             return []
-        return [Step(Verb.STORE, self.other.version.name)]
+        return [Step("store", self.other.version.name)]
 
 
 def _rule_for_rejection(element: Element, original: Element, arbitrary: list[Json]) -> Rule:

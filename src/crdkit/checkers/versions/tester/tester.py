@@ -6,9 +6,8 @@ import time
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
-from dataclasses import replace
 from itertools import islice
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.apimachinery.meta.offload import run_sync
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, format_path
@@ -26,7 +25,7 @@ from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreachable
 from crdkit.checkers.versions.tester.grouping import Proven, group_by_cause
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
-from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
+from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport, FindingRecord
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest, count_steps
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, write_errors
 
@@ -36,9 +35,6 @@ _GROUPING_SECONDS: Final = 5.0
 """How long after the time limit the findings may be grouped."""
 _MAX_UNGROUPED: Final = 10
 _SAMPLE_METADATA: Final = ("name", "namespace", "labels", "annotations")
-
-_Tests: TypeAlias = dict[tuple[str, ...], RoundTripTest]
-"""The test of each round trip, by the names of its versions."""
 
 
 def check_conversion(
@@ -104,10 +100,13 @@ class ConversionTest:
         in_use = [version for version in crd.stored.versions if version.served or version.storage]
         self._samplers = {version.name: Sampler(crd, version.name) for version in in_use}
         self._samples: list[JsonObject] = []
-        self.round_trip_tests: _Tests = {}
-        self._gaps: list[ConversionFinding] | None = None
+        self.round_trip_tests: dict[tuple[str, ...], RoundTripTest] = {}
+        """The test of each round trip, by the names of its versions, such as ``("v1", "v2", "v1")``."""
+        self._gaps: list[FindingRecord] | None = None
         """The findings about what was not tested, or None if there was no time to finish."""
         self._has_tried_all_round_trips = False
+        self.records: list[FindingRecord] = []
+        """After `report`, the findings with their internal data."""
         self.not_exercised: dict[str, FieldPath] = {}
         """After `report`, the fields that no object has set, by their text in `ConversionReport.not_exercised`."""
         self.opaque: set[str] = set()
@@ -195,20 +194,25 @@ class ConversionTest:
                 await test.run_edits(reverse)
                 await test.run_edits(test)
 
-    def report(self, findings: list[ConversionFinding]) -> ConversionReport:
-        """Return the ``findings`` of this test with its coverage, and with what it has not finished."""
-        objects = sum(test.converted for test in self.round_trip_tests.values())
+    def report(self, records: list[FindingRecord]) -> ConversionReport:
+        """Return the report with the findings in ``records``, the coverage, and a finding if the test is incomplete."""
+        object_count = sum(test.converted for test in self.round_trip_tests.values())
+        self.records = sorted(records + self._final_gaps(object_count), key=lambda record: record.finding.severity)
+        findings = [record.finding for record in self.records]
+        return ConversionReport(findings, object_count, *self._coverage(), _records=self.records)
+
+    def _final_gaps(self, object_count: int) -> list[FindingRecord]:
+        """Return the findings about what was not tested.
+
+        The time limit is only a warning if every round trip has had its random objects, which find most problems.
+        """
         if self._gaps is not None:
-            findings += self._gaps
-        elif not objects:
-            findings.append(_gap(Rule.NOT_TESTED, "no object came back within the time limit"))
-        elif self._has_tried_all_round_trips:
-            findings.append(_gap(Rule.TIME_LIMIT, "the time limit ended the test"))
-        else:
-            gap = _gap(Rule.TIME_LIMIT, "the time limit ended the test before all random objects were tried")
-            findings.append(replace(gap, severity=Severity.ERROR))
-        findings.sort(key=lambda finding: finding.severity)
-        return ConversionReport(findings, objects, *self._coverage())
+            return self._gaps
+        if not object_count:
+            return [_gap(Rule.NOT_TESTED, "no object came back within the time limit")]
+        if self._has_tried_all_round_trips:
+            return [_gap(Rule.TIME_LIMIT, "the time limit ended the test", severity=Severity.WARNING)]
+        return [_gap(Rule.TIME_LIMIT, "the time limit ended the test before all random objects were tried")]
 
     def _coverage(self) -> tuple[list[str], list[str], list[str]]:
         """Return the fields that were exercised on all round trips, the others, and those with equivalent values."""
@@ -235,11 +239,12 @@ class ConversionTest:
         return exercised, list(self.not_exercised), equivalent
 
 
-def _gap(rule: Rule, message: str, result: str = "") -> ConversionFinding:
-    return ConversionFinding(rule.id, rule.severity, "", "", message, {}, (), result)
+def _gap(rule: Rule, message: str, result: str = "", severity: Severity = Severity.ERROR) -> FindingRecord:
+    """Return a finding which says that the test is incomplete. It has no field and no example."""
+    return FindingRecord(ConversionFinding(rule.id, severity, "", "", message, {}, (), result))
 
 
-def _finding(test: RoundTripTest, proof: Proof, section: FieldPath, cause: int) -> ConversionFinding:
+def _finding(test: RoundTripTest, proof: Proof, section: FieldPath, cause: int) -> FindingRecord:
     problem = proof.problem
     version = test.round_trip.versions[1 if problem.rule in ABOUT_THE_RESULT else 0]
     lost_values = test.lost_enum_values(problem)
@@ -252,7 +257,8 @@ def _finding(test: RoundTripTest, proof: Proof, section: FieldPath, cause: int) 
         message = f"crash: {message}"
     if remarks := "; ".join(filter(None, (problem.advice, crash))):
         result += f" ({remarks})"
-    return ConversionFinding(
+    file, line = test.round_trip.converter.locations.get(problem.result, (None, None))
+    finding = ConversionFinding(
         problem.rule.id,
         problem.rule.severity,
         version.name,
@@ -261,13 +267,11 @@ def _finding(test: RoundTripTest, proof: Proof, section: FieldPath, cause: int) 
         proof.example,
         proof.steps,
         result,
-        cause,
-        path=problem.field,
-        section=section,
-        crd=test.round_trip.source.crd.name,
-        covers=tuple(_baseline_keys(test, problem)),
-        location=test.round_trip.converter.locations.get(problem.result),
+        problem.field,
+        file,
+        line,
     )
+    return FindingRecord(finding, cause, test.round_trip.source.crd.name, section, tuple(_baseline_keys(test, problem)))
 
 
 def _baseline_keys(test: RoundTripTest, problem: Problem) -> Iterator[str]:
