@@ -96,7 +96,8 @@ async def _convert_document(
     function: ConversionFunction | None,
     factory: ConverterFactory,
 ) -> ConversionResult:
-    obj, location = document.value, f"{document.file}:{document.line()}"
+    obj = document.value
+    location = f"{document.file}:{document.line()}"
     group, kind = group_kind(obj)
     crd = crds.get((group, kind))
     if crd is None:

@@ -68,8 +68,7 @@ class ObjectReference(NamedTuple):
 
 def storage_version(crd: JsonObject) -> str:
     """Return the name of a CRD's storage version."""
-    name: str = next(version["name"] for version in crd["spec"]["versions"] if version["storage"])
-    return name
+    return next(str(version["name"]) for version in crd["spec"]["versions"] if version["storage"])
 
 
 def needs_migration(crd: JsonObject) -> bool:
@@ -131,9 +130,11 @@ def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[O
     Listing in one API version fails if any object cannot be converted to it. The served versions are therefore tried
     in turn until one works. Raises `ApiError` if none does.
     """
-    stored, target = _stored_versions(crd), storage_version(crd)
+    stored = _stored_versions(crd)
     errors = []
-    for version in sorted(_served_versions(crd), key=lambda version: (version == target, version not in stored)):
+    for version in sorted(
+        _served_versions(crd), key=lambda version: (version == storage_version(crd), version not in stored)
+    ):
         references = []
         try:
             for obj in client.list(_collection_path(crd, version)):
@@ -231,16 +232,16 @@ class Migration:
             return () if error.code == HTTPStatus.NOT_FOUND else [f"{UNDETERMINED}: {error}"]
 
     def _migrate_object(self, reference: ObjectReference, *, force: bool) -> MigrationResult:
-        attempts = _ATTEMPTS
-        while True:
-            attempts -= 1
+        for _ in range(_ATTEMPTS):
             try:
                 return self._rewrite(reference, force=force)
             except ApiError as error:
                 if error.code == HTTPStatus.NOT_FOUND:
                     return MigrationResult(skipped=1)
-                if error.code != HTTPStatus.CONFLICT or not attempts:
-                    return MigrationResult(failures=[str(error)])
+                failure = str(error)
+                if error.code != HTTPStatus.CONFLICT:
+                    break
+        return MigrationResult(failures=[failure])
 
     def _rewrite(self, reference: ObjectReference, *, force: bool) -> MigrationResult:
         """Save one object with converted managedFields, unless another client writes it first. Raises `ApiError`."""
@@ -287,7 +288,8 @@ def _in_parallel(
 
 
 def _reference(crd: JsonObject, obj: JsonObject) -> ObjectReference:
-    meta, others = obj["metadata"], frozenset(entry_versions(obj) - {storage_version(crd), _write_version(crd)})
+    meta = obj["metadata"]
+    others = frozenset(entry_versions(obj) - {storage_version(crd), _write_version(crd)})
     return ObjectReference(meta.get("namespace", ""), meta["name"], meta["resourceVersion"], others)
 
 
@@ -311,8 +313,8 @@ def _write_version(crd: JsonObject) -> str | None:
 
     The storage version is preferred, because another version's schema might prune fields.
     """
-    served, target = _served_versions(crd), storage_version(crd)
-    return target if target in served else next(iter(served), None)
+    served = _served_versions(crd)
+    return storage_version(crd) if storage_version(crd) in served else next(iter(served), None)
 
 
 def _collection_path(crd: JsonObject, version: str, namespace: str = "") -> str:

@@ -7,7 +7,6 @@ managers in one version. This module lets the server's own `FieldManager` make t
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
@@ -17,9 +16,7 @@ from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.managedfields import kinds
-from crdkit.apiserver.managedfields.manager import FieldManager
 from crdkit.checkers.samples.nodes import Node, size_of
-from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step
 from crdkit.checkers.versions.tester.round_trips import RoundTrip
@@ -124,7 +121,7 @@ class Applies:
 
     def _can_be_missing(self, parent: FieldPath, name: str) -> bool:
         """Return whether a subfield is in every stored object, but not in every object that is converted."""
-        nodes = list(self._ancestors(parent))
+        nodes = list(filter(None, (self._generator.root.find(parent[:length]) for length in range(len(parent) + 1))))
         node = nodes[-1]
         if node.properties[name].schema.has_default:
             return True
@@ -133,16 +130,8 @@ class Applies:
         is_atomic = any(other.schema.map_type == "atomic" or _is_atomic_list(other) for other in nodes)
         return (name in node.required or bool(node.schema.validations)) and not is_key and not is_atomic
 
-    def _ancestors(self, field: FieldPath) -> Iterator[Node]:
-        for length in range(len(field) + 1):
-            node = self._generator.root.find(field[:length])
-            assert node is not None
-            yield node
-
     def _without(self, obj: JsonObject, field: FieldPath) -> JsonObject:
-        element = next(
-            (element for element in root_element(self._generator.root, obj).walk() if element.field == field), None
-        )
+        element = next((element for element in self._generator.elements(obj) if element.field == field), None)
         return paths.replace(obj, element.path, ABSENT) if element else obj
 
     async def _apply(self, first: JsonObject, second_objects: list[JsonObject], field: FieldPath) -> list[str]:
@@ -158,7 +147,9 @@ class Applies:
         self._other.create(created, "creator", _TIME)
         live = conversions.views[-1]
         live["metadata"]["managedFields"] = created["metadata"].get("managedFields")
-        apply = partial(self._manager(field).apply, manager="applier", force=True, now=_TIME)
+        is_status = field[:1] == ("status",) and self._round_trip.source.version.has_status
+        field_manager = self._status if is_status else self._main
+        apply = partial(field_manager.apply, manager="applier", force=True, now=_TIME)
         try:
             live = await apply(live, first)
         except StatusError as error:
@@ -171,10 +162,6 @@ class Applies:
             except StatusError as error:
                 errors.append(self._describe(error))
         return errors
-
-    def _manager(self, field: FieldPath) -> FieldManager:
-        is_status = field[:1] == ("status",) and self._round_trip.source.version.has_status
-        return self._status if is_status else self._main
 
     async def _prove(self, obj: JsonObject, field: FieldPath) -> Proof:
         """Return the proof that an apply fails without ``field``, or even with all fields if that is empty."""

@@ -116,12 +116,11 @@ class Moves:
         found = [[place for place, other in returned.items() if means_the_same(value, other)] for value in values]
         if not all(found) or paths.any_items(found[0][0]).is_within(paths.any_items(path)):
             return None
-        if self._is_deprecated(source.field) or await self._is_one_setting(conversions, control):
+        if is_deprecated(self._round_trip.source.version, source.field) or await self._is_one_setting(
+            conversions, control
+        ):
             return found[0][0]
         return None
-
-    def _is_deprecated(self, field: FieldPath) -> bool:
-        return is_deprecated(self._round_trip.source.version, field)
 
     async def _is_one_setting(self, conversions: RoundTripResult, control: RoundTripResult) -> bool:
         """Return whether a moved value is converted as it was before the move. Otherwise two fields were mixed up."""
@@ -151,7 +150,9 @@ class Moves:
         A deprecated field may replace the whole section that has succeeded it.
         """
         section = _whole_value(root_element(self._generator.root, obj), source.path, destination)
-        while self._is_deprecated(source.field) and not source.path.is_within(section.parent):
+        while is_deprecated(self._round_trip.source.version, source.field) and not source.path.is_within(
+            section.parent
+        ):
             section = section.parent
         if not path.is_within(section):
             return False

@@ -12,7 +12,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import show
-from crdkit.checkers.versions.tester.elements import Element, root_element
+from crdkit.checkers.versions.tester.elements import Element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, RoundTripResult
@@ -53,7 +53,7 @@ class Edits:
         view = await self._view(obj)
         if view is None:
             return []
-        elements = list(root_element(self._generator.root, view).walk())
+        elements = self._generator.elements(view)
         edits = []
         for change in (self._generator.other_value, _zero, self._with_another_item):
             edits += [Edit(result.problem.field, change) for result in await self._try(view, elements, change)]
@@ -103,9 +103,7 @@ class Edits:
         view = await self._view(obj)
         if view is None:
             return None
-        elements = [
-            element for element in root_element(self._generator.root, view).walk() if element.field == edit.field
-        ]
+        elements = [element for element in self._generator.elements(view) if element.field == edit.field]
         return next(iter(await self._try(view, elements[:1], edit.change)), None)
 
     async def _try(self, view: JsonObject, elements: list[Element], change: Callable[[Element], Json]) -> list[_Result]:
@@ -155,11 +153,7 @@ class Edits:
         return [element for element in restored if element not in recreated]
 
     def _with_old_value(self, elements: list[Element], conversions: RoundTripResult) -> list[Element]:
-        if not elements:
-            return []
-        returned = {
-            element.path: element.value for element in root_element(self._generator.root, conversions.views[-1]).walk()
-        }
+        returned = {element.path: element.value for element in self._generator.elements(conversions.views[-1])}
         return [element for element in elements if returned.get(element.path, ABSENT) == element.value]
 
     async def _run_without_annotations(self, obj: JsonObject) -> RoundTripResult:

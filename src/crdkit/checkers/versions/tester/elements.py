@@ -77,3 +77,9 @@ class Element(NamedTuple):
 def root_element(root: Node, obj: JsonObject) -> Element:
     """Return the element that is the whole custom resource ``obj``, whose schema is ``root``."""
     return Element(ROOT, ROOT, root, obj)
+
+
+def all_elements(root: Node, obj: JsonObject) -> list[Element]:
+    """Return the `root_element` of a custom resource, followed by every element inside it."""
+    top = root_element(root, obj)
+    return [top, *top.walk()]

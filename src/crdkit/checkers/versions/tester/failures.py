@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import show
 from crdkit.checkers.samples.distinct_values import SYNTAXES, Syntax, Values
 from crdkit.checkers.versions.tester.conversions import REPETITIONS
-from crdkit.checkers.versions.tester.elements import Element, root_element
+from crdkit.checkers.versions.tester.elements import Element, all_elements, root_element
 from crdkit.checkers.versions.tester.field_values import undeclared_path
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, intermittent_failure
@@ -62,10 +62,12 @@ class Diagnosis:
                 return [self._proof(intermittent_failure(failure.message), smallest)]
             failure = repeated
         # An error that lists all bad items, or has an index, has kept the other items from being removed.
-        for single in filter(self._round_trip.accepts, _with_single_items(smallest, self._elements(smallest))):
-            if other := await self._failure(single):
-                return await self.explain(single, other, is_generated=is_generated)
-        if len(self._elements(smallest)) > _MAX_ELEMENTS:
+        for element in self._generator.elements(smallest):
+            for value in _single_items(element):
+                single = paths.replace(smallest, element.path, value)
+                if self._round_trip.accepts(single) and (other := await self._failure(single)):
+                    return await self.explain(single, other, is_generated=is_generated)
+        if len(self._generator.elements(smallest)) > _MAX_ELEMENTS:
             return [self.unexplained(smallest, failure)]
         if is_generated and (problem := await self._undeclared(smallest, failure)):
             return [self._proof(problem, smallest)]
@@ -79,16 +81,13 @@ class Diagnosis:
 
         A type field may select a branch that parses this content. Only real content can show whether that branch works.
         """
-        opaque = [element for element in self._elements(proof.example) if element.node.is_opaque]
+        opaque = [element for element in self._generator.elements(proof.example) if element.node.is_opaque]
         made_up = next(filter(self._generator.is_made_up, opaque), None)
         if made_up is None or proof.problem.rule is not Rule.CONVERSION_FAILS:
             return proof
         sample = f"a {proof.example['apiVersion']} sample like the example, with real content"
         advice = f"{made_up.field} is made up; if the conversion reads it, add {sample}"
         return proof._replace(problem=proof.problem._replace(advice=advice))
-
-    def _elements(self, obj: JsonObject) -> list[Element]:
-        return list(root_element(self._generator.root, obj).walk())
 
     async def _shrink(self, obj: JsonObject, failure: Failure, *, is_stable: bool) -> JsonObject:
         """Return a smallest object that fails in the same direction, and with the same message if that is stable."""
@@ -97,20 +96,20 @@ class Diagnosis:
         async def fails_alike(candidate: JsonObject) -> bool:
             if self._missing_fields(candidate) - missing:  # That failure is known, and may have the same message.
                 return False
-            other = await self._round_trip.run(candidate) if self._round_trip.accepts(candidate) else None
-            if other is None or other.failure is None:
+            other = await self._failure(candidate) if self._round_trip.accepts(candidate) else None
+            if other is None:
                 return False
-            return other.failure == failure or (not is_stable and other.failure.direction == failure.direction)
+            return other == failure if is_stable else other.direction == failure.direction
 
         # An error often quotes the value, which is then the first to be tried alone.
-        strings = [element for element in self._elements(obj) if isinstance(element.value, str)]
+        strings = [element for element in self._generator.elements(obj) if isinstance(element.value, str)]
         quoted = [element for element in strings if element.value in failure.message]
         hint = max(quoted, key=lambda element: len(element.value)).path if quoted else ROOT
         return await shrink(self._generator, obj, fails_alike, hint)
 
     def _missing_fields(self, obj: JsonObject) -> set[FieldPath]:
         """Return the fields that an object lacks, and whose absence has caused a failure before."""
-        absent = _absent_fields([root_element(self._generator.root, obj), *self._elements(obj)])
+        absent = _absent_fields(all_elements(self._generator.root, obj))
         return {element.field for element in absent if self._generator.avoids(element.node, ABSENT)}
 
     def _proof(self, problem: Problem, obj: JsonObject) -> Proof:
@@ -132,8 +131,7 @@ class Diagnosis:
 
     async def _undeclared(self, obj: JsonObject, failure: Failure) -> Problem | None:
         """Describe a failure that goes away without the made-up undeclared fields, or return None for another."""
-        top = root_element(self._generator.root, obj)
-        for element in filter(undeclared_path, (top, *top.walk())):
+        for element in filter(undeclared_path, all_elements(self._generator.root, obj)):
             obj = paths.replace(obj, undeclared_path(element), ABSENT)
             if await self._failure(obj) is None:
                 return _unparsable(element, failure, "convert undeclared fields, or stop preserving them")
@@ -144,7 +142,7 @@ class Diagnosis:
         repairs: list[_Repair] = []
         while len(repairs) < _MAX_ELEMENTS:
             changed = [repair.element.path for repair in repairs if repair.element.value is not ABSENT]
-            elements = [element for element in self._elements(obj) if element.path not in changed]
+            elements = [element for element in self._generator.elements(obj) if element.path not in changed]
             found = await self._find_repairs(obj, elements, failure if is_stable else None)
             if not found:
                 break
@@ -225,9 +223,8 @@ class Diagnosis:
 
     async def _repair_together(self, obj: JsonObject, elements: list[Element]) -> list[_Repair]:
         """Return the changes to several required strings, if only giving all of them one syntax helps."""
-        generator = self._generator
-        made_up = [element for element in elements if generator.is_made_up(element)]
-        untested = [element for element in made_up if not generator.has_tested(element.node, element.value)]
+        made_up = list(filter(self._generator.is_made_up, elements))
+        untested = [element for element in made_up if not self._generator.has_tested(element.node, element.value)]
         if len(untested) <= 1:
             return []
         for syntax in SYNTAXES:
@@ -266,7 +263,7 @@ class Diagnosis:
         """Return whether an element causes a failure without optional fields, and with other values in enums."""
         alone = root_element(self._generator.root, obj).only(element.path)
         controls = [alone]
-        for other in self._elements(alone):
+        for other in self._generator.elements(alone):
             if other.field != element.field:
                 controls += [paths.replace(alone, other.path, value) for value in self._choices(other)]
         for control in controls:
@@ -295,7 +292,7 @@ class Diagnosis:
     async def _exclude(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> Proof:
         """Return the proof of a failure that no other value avoids, and make the generator leave out its field."""
         generator = self._generator
-        elements = self._elements(obj)
+        elements = self._generator.elements(obj)
         optional = [element for element in elements if element.is_optional and isinstance(element.field[-1], str)]
         optional.sort(key=lambda element: (not generator.has_tested(element.node, element.value), len(element.path)))
         proof = self.unexplained(obj, failure)
@@ -368,12 +365,6 @@ def _single_items(element: Element) -> list[Json]:
     if isinstance(element.value, list):
         return [[item] for item in element.value]
     return [{key: item} for key, item in element.value.items()]
-
-
-def _with_single_items(obj: JsonObject, elements: list[Element]) -> Iterator[JsonObject]:
-    for element in elements:
-        for value in _single_items(element):
-            yield paths.replace(obj, element.path, value)
 
 
 def _condition(element: Element) -> str:

@@ -15,7 +15,7 @@ from crdkit.checkers.samples.distinct_values import Values, ValueSource, is_arbi
 from crdkit.checkers.samples.generator import Choices
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.elements import Element, root_element
+from crdkit.checkers.versions.tester.elements import Element, all_elements, root_element
 
 SEVERAL: Final = 2
 _MAX_SAMPLE_VALUES: Final = 10
@@ -96,15 +96,18 @@ class FieldValues:
         self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
         self.sample_values: dict[Node, list[Json]] = defaultdict(list)
         for sample in samples:
-            for element in root_element(self.root, sample).walk():
+            for element in self.elements(sample):
                 known = self.sample_values[element.node]
                 if not element.node.subfields and element.value and element.value not in known:
                     known.append(element.value)
 
+    def elements(self, obj: JsonObject) -> list[Element]:
+        """Return every element inside a custom resource of this version, each before the elements inside it."""
+        return list(root_element(self.root, obj).walk())
+
     def record(self, obj: JsonObject) -> None:
         """Note the fields and values of an object that went through the conversion."""
-        top = root_element(self.root, obj)
-        for element in (top, *top.walk()):
+        for element in all_elements(self.root, obj):
             self._tested.add((element.node, value_class(element.node, element.value)))
             if element.node.is_opaque:
                 if self.is_from_sample(element):
@@ -198,8 +201,7 @@ class FieldValues:
 
     def has_unusual_value(self, obj: JsonObject) -> bool:
         """Return whether an object has an unusual value, a repeated list item or a made-up undeclared field."""
-        top = root_element(self.root, obj)
-        return any(map(self._is_unusual, (top, *top.walk())))
+        return any(map(self._is_unusual, all_elements(self.root, obj)))
 
     def _is_unusual(self, element: Element) -> bool:
         if undeclared_path(element):

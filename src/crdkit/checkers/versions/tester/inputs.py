@@ -216,4 +216,4 @@ def _add_gaps(report: Report, target: _Target, ignored_fields: Sequence[FieldPat
         report.add_hint(f"only made-up content in {name}: {abbreviate(opaque)}; add a sample that sets these fields")
     for version in target.test.crd.stored.versions:
         if not version.served:
-            report.add_hint(f"{target.subject.name} does not serve {version.name}, so no objects were written in it")
+            report.add_hint(f"{name} does not serve {version.name}, so no objects were written in it")

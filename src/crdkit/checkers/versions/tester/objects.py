@@ -14,7 +14,6 @@ from crdkit.checkers.samples.distinct_values import Syntax
 from crdkit.checkers.samples.generator import Choices
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.field_values import SEVERAL, UNDECLARED, FieldValues
 from crdkit.checkers.versions.tester.unions import Unions
 
@@ -58,19 +57,18 @@ class _RandomChoices(Choices):
 
     @override
     def values(self, node: Node) -> Iterable[Json]:
-        fields = self._fields
-        values = fields.values(node)
+        values = self._fields.values(node)
         for probability, group in ((self._style.unusual, values.unusual), (self._style.boundary, values.boundary)):
-            options = fields.not_avoided(node, group)
+            options = self._fields.not_avoided(node, group)
             if options and self._happens(probability):
-                untested = [value for value in options if not fields.has_tested(node, value)]
+                untested = [value for value in options if not self._fields.has_tested(node, value)]
                 return [self._random.choice(untested or options)]
-        options = fields.usable(node)
+        options = self._fields.usable(node)
         if not options:
             return ()
         # Going through the values in turn makes list items differ. A random step keeps two Booleans apart.
-        fields.uses[node] += self._random.randint(1, 2) if len(options) == SEVERAL else 1
-        return [options[fields.uses[node] % len(options)]]
+        self._fields.uses[node] += self._random.randint(1, 2) if len(options) == SEVERAL else 1
+        return [options[self._fields.uses[node] % len(options)]]
 
     @override
     def sets(self, node: Node, name: str) -> bool:
@@ -148,7 +146,7 @@ class ObjectGenerator(FieldValues):
 
     def in_syntax(self, obj: JsonObject, syntax: Syntax) -> JsonObject:
         """Return a copy of an object in which each made-up word is in another syntax, if its field allows that."""
-        for element in root_element(self.root, obj).walk():
+        for element in self.elements(obj):
             if (
                 isinstance(element.value, str)
                 and element.value.isalnum()
@@ -161,7 +159,7 @@ class ObjectGenerator(FieldValues):
 
     def with_reversed_lists(self, obj: JsonObject) -> JsonObject:
         """Return a copy of an object in which the items of each list are in the opposite order."""
-        for element in reversed(list(root_element(self.root, obj).walk())):
+        for element in reversed(self.elements(obj)):
             if element.node.items and element.value:
                 obj = paths.replace(obj, element.path, paths.get(obj, element.path)[::-1])
         return obj

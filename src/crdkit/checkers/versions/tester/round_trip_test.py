@@ -20,7 +20,6 @@ from crdkit.checkers.versions.tester.applies import Applies
 from crdkit.checkers.versions.tester.controls import Moves, find_varying_orders, with_other_made_up_values
 from crdkit.checkers.versions.tester.conversions import REPETITIONS
 from crdkit.checkers.versions.tester.edits import Edits
-from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.failures import Diagnosis
 from crdkit.checkers.versions.tester.losses import Losses
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
@@ -167,9 +166,9 @@ class RoundTripTest:
                 continue
             for edit in await edits.failing_edits(obj):
                 reported = (field for rule, field, _ in self.proofs if rule in explaining)
-                if not any(edit.field.is_within(field) for field in reported) and (
-                    proof := await edits.prove(obj, edit)
-                ):
+                if any(edit.field.is_within(field) for field in reported):
+                    continue
+                if proof := await edits.prove(obj, edit):
                     self.proofs.setdefault(proof.problem.key, proof)
 
     def lost_enum_values(self, problem: Problem) -> list[str]:
@@ -209,7 +208,7 @@ class RoundTripTest:
         for name in CONVERTIBLE_METADATA:
             if mapping_at(obj, "metadata", name).keys() & mapping_at(conversions.views[-1], "metadata", name).keys():
                 self.returned.add(METADATA / name)
-        for element in root_element(self.generator.root, conversions.views[-1]).walk():
+        for element in self.generator.elements(conversions.views[-1]):
             schema = element.node.schema
             if schema.enum:
                 self.returned_enum_values.add((element.field, show(element.value)))

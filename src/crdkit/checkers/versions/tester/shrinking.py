@@ -48,7 +48,7 @@ async def shrink_values(generator: ObjectGenerator, obj: JsonObject, shows: Cond
 
     A value whose size does not matter stays, so that it remains distinct from the others.
     """
-    for element in root_element(generator.root, obj).walk():
+    for element in generator.elements(obj):
         value = element.value
         is_word = isinstance(value, str) and value.isalpha()
         if generator.is_from_sample(element) or element.node.schema.enum or not (is_word or type(value) is int):
@@ -104,8 +104,6 @@ class _Shrinker:
 
     async def _remove(self, path: FieldPath, keys: list[Step]) -> None:
         """Remove some keys or indexes from the value at ``path``: all at once if possible, or else in halves."""
-        if not keys:
-            return
         value = self._element(path).value
         smaller: Json
         if isinstance(value, list):

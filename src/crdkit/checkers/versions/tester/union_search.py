@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import is_empty_or_zero, means_the_same
 from crdkit.checkers.samples.nodes import Node
-from crdkit.checkers.versions.tester.elements import Element, root_element
+from crdkit.checkers.versions.tester.elements import Element, all_elements, root_element
 from crdkit.checkers.versions.tester.losses import description_of
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import DIFFERENCES, Problem, Rule
@@ -38,8 +38,12 @@ class UnionSearch:
         self._round_trip = round_trip
         self._generator = generator
         self._sample_scalars = [scalar for sample in samples for scalar in paths.scalars(sample)]
-        tops = [root_element(generator.root, sample) for sample in round_trip.in_first_version(samples)]
-        self._written = [element for top in tops for element in (top, *top.walk()) if isinstance(element.value, dict)]
+        self._written = [
+            element
+            for sample in round_trip.in_first_version(samples)
+            for element in all_elements(generator.root, sample)
+            if isinstance(element.value, dict)
+        ]
         self._pending = [node for node in generator.paths if _strings(node) and _optional(node)]
         self._contents: dict[Node, list[Json]] = {}
         self._without_selector: list[Union] = []
@@ -48,10 +52,9 @@ class UnionSearch:
 
     async def find_selectors(self) -> None:
         """Look for a selector in each object. An object that cannot be converted yet is left for the next call."""
-        generator = self._generator
         self._contents.clear()  # The generator may have found values that convert.
         for node in list(self._pending):
-            if generator.is_excluded(node):
+            if self._generator.is_excluded(node):
                 continue
             sections = [name for name in _optional(node) if node.properties[name].properties]
             if not sections and not any(self._looks_like_selector(node, name) for name in _strings(node)):
@@ -59,11 +62,12 @@ class UnionSearch:
                 continue
             converts = await self._returned(node, {}) is not None
             lost = [name for name in sections if not await self._keeps(node, {}, name)]
-            is_found = False
-            for selector in _strings(node):
-                if (converts or selector in node.required) and await self._may_select(node, selector, lost):
-                    is_found = await self._add(node, selector) or is_found
-            if converts or is_found:
+            # If the object fails without any optional field, only another value in a required string can help.
+            candidates = [name for name in _strings(node) if converts or name in node.required]
+            selectors = [
+                name for name in candidates if await self._may_select(node, name, lost) and await self._add(node, name)
+            ]
+            if converts or selectors:
                 self._pending.remove(node)
 
     def _looks_like_selector(self, node: Node, name: str) -> bool:
@@ -90,9 +94,11 @@ class UnionSearch:
             if not await self._is_dropped(node, selector, member, candidates):
                 continue
             values = await self._selecting_values(node, selector, member, candidates)
-            is_restrictive = is_restrictive or bool(values)
+            if not values:
+                continue
+            is_restrictive = True
             # A description may quote the name of the field, which is no value.
-            if values and member not in (*values, *self._sample_values(selector)):
+            if member not in (*values, *self._sample_values(selector)):
                 selects.pop(member, None)
             for value in values:
                 selects[value] = list(dict.fromkeys([*selects.get(value, ()), member]))
@@ -305,8 +311,7 @@ class UnionSearch:
         """Return whether a value says no more than that its field is set, unlike false or a value of an enum."""
         if element.node.subfields or element.value is True:
             return True
-        generator = self._generator
-        return generator.is_made_up(element) and element.value in generator.values(element.node).ordinary
+        return self._generator.is_made_up(element) and element.value in self._generator.values(element.node).ordinary
 
 
 def _optional(node: Node) -> list[str]:

@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Step
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.samples.nodes import Node, size_of
-from crdkit.checkers.versions.tester.elements import Element, root_element
+from crdkit.checkers.versions.tester.elements import Element, all_elements
 
 
 class Union(NamedTuple):
@@ -123,7 +123,6 @@ class Unions:
         """Yield each object in a custom resource that is a union, before those inside it."""
         if not self._unions:
             return
-        top = root_element(self._root, obj)
-        for element in (top, *top.walk()):
+        for element in all_elements(self._root, obj):
             if isinstance(element.value, dict):
                 yield from ((element, union) for union in self._unions.get(element.node, ()))

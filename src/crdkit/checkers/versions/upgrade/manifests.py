@@ -5,7 +5,6 @@ from __future__ import annotations
 import io
 import json as standard_json
 import re
-from dataclasses import field
 from typing import Any, Final
 
 from ruamel.yaml import YAML
@@ -19,10 +18,9 @@ from crdkit.checkers.dry_run.crd import validate_crd
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import DocumentSyntaxError
 from crdkit.checkers.versions.upgrade import v1beta1
-from crdkit.checkers.versions.upgrade.notes import Note, Notes
+from crdkit.checkers.versions.upgrade.notes import Note
 from crdkit.checkers.versions.upgrade.trees import fields
 
-_mentions_v1beta1 = re.compile(rb"apiextensions\.k8s\.io/v1beta1").search
 _LIST_UNDER_KEY = re.compile(r"^( *)[^\s#-][^\n]*:[ \t]*\n((?: *#[^\n]*\n)*)( *)- ", re.MULTILINE)
 _FOLD_COLUMN: Final = 80
 """Generators fold long strings at the first space after this column."""
@@ -42,7 +40,7 @@ class Rewritten:
     notes: list[Note]
 
 
-@record(frozen=False)
+@record
 class Upgraded:
     """The result of converting the v1beta1 CRDs in a file to v1.
 
@@ -51,8 +49,8 @@ class Upgraded:
     """
 
     data: bytes
-    rewritten: list[Rewritten] = field(default_factory=list)
-    malformed: list[DocumentSyntaxError] = field(default_factory=list)
+    rewritten: list[Rewritten]
+    malformed: list[DocumentSyntaxError]
 
 
 def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) -> Upgraded:
@@ -60,22 +58,21 @@ def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) ->
 
     With ``prune``, the new CRDs drop unknown fields even if the old ones preserved them.
     """
-    data, result = documents.to_utf8(data), Upgraded(b"")
+    data = documents.to_utf8(data)
     parts = []
+    rewritten: list[Rewritten] = []
+    malformed = []
     separators = [*documents.SEPARATOR.findall(data), b""]
     for (document, line), separator in zip(documents.split(data), separators, strict=True):
-        malformed = [error for error in documents.scan_bytes(document, "") if isinstance(error, DocumentSyntaxError)]
-        result.malformed += [DocumentSyntaxError(str(error), line + error.line - 1) for error in malformed]
-        parts.append(
-            document if malformed else _upgrade_document(document, line, result.rewritten, kube=kube, prune=prune)
-        )
-        parts.append(separator)
-    result.data = b"".join(parts)
-    return result
+        errors = [error for error in documents.scan_bytes(document, "") if isinstance(error, DocumentSyntaxError)]
+        malformed += [DocumentSyntaxError(str(error), line + error.line - 1) for error in errors]
+        upgraded = document if errors else _upgrade_document(document, line, rewritten, kube=kube, prune=prune)
+        parts.append(upgraded + separator)
+    return Upgraded(b"".join(parts), rewritten, malformed)
 
 
 def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kube: KubeVersion, prune: bool) -> bytes:
-    if not _mentions_v1beta1(data):
+    if v1beta1.V1BETA1.encode() not in data:
         return data
     text = data.decode("utf-8", "replace").replace("\r\n", "\n")
     writer = _writer(text)
@@ -88,11 +85,11 @@ def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kub
     if not crds:
         return data
     for crd in crds:
-        notes = Notes()
+        notes: list[Note] = []
         v1beta1.rewrite(crd, notes, prune=prune, indent=writer.sequence_indent)
         _validate(crd, notes, kube)
         name = str(fields(crd.get("metadata")).get("name"))
-        rewritten.append(Rewritten(name, line + crd.lc.line, notes.notes))
+        rewritten.append(Rewritten(name, line + crd.lc.line, notes))
     if text.lstrip().startswith("{"):
         upgraded = (standard_json.dumps(document, indent=2, ensure_ascii=False) + "\n").encode()
     else:
@@ -105,14 +102,14 @@ def _objects(document: Any) -> list[Any]:
     return list(items) if isinstance(items, list) else [document]
 
 
-def _validate(crd: Any, notes: Notes, kube: KubeVersion) -> None:
+def _validate(crd: Any, notes: list[Note], kube: KubeVersion) -> None:
     """Validate the upgraded CRD, and add a note for each error and unknown field."""
     value = yaml.decode(_dump(YAML(), crd))[0]
     result = validate_crd(value, kube)
     for error in result.errors:
-        notes.require_action(str(error))
+        notes.append(Note(str(error), needs_action=True))
     for path in result.unknown_fields:
-        notes.info(f"the server will drop the unknown field {path}")
+        notes.append(Note(f"the server will drop the unknown field {path}"))
 
 
 def _dump(writer: Any, document: Any) -> bytes:

@@ -10,7 +10,7 @@ from ruamel.yaml.comments import CommentedMap
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath
 from crdkit.checkers.report.findings import field_label
 from crdkit.checkers.report.formats import abbreviate
-from crdkit.checkers.versions.upgrade.notes import Notes
+from crdkit.checkers.versions.upgrade.notes import Note
 from crdkit.checkers.versions.upgrade.trees import fields
 
 PRESERVE: Final = "x-kubernetes-preserve-unknown-fields"
@@ -20,7 +20,7 @@ _NON_CONSTRAINTS: Final = frozenset(("description", "title", "example", "externa
 _COMBINATORS: Final = ("anyOf", "oneOf")
 
 
-def make_structural(schema: Any, notes: Notes, *, keep_unknown: bool) -> None:
+def make_structural(schema: Any, notes: list[Note], *, keep_unknown: bool) -> None:
     """Add the types that v1 requires to a v1beta1 schema, in place, and describe the changes in ``notes``.
 
     ``keep_unknown`` also sets x-kubernetes-preserve-unknown-fields on every object in it.
@@ -35,9 +35,9 @@ def make_structural(schema: Any, notes: Notes, *, keep_unknown: bool) -> None:
             node[PRESERVE] = True
             marked.append(field_label(path) if path else "the root")
     if typed:
-        notes.info(f"inferred the type that v1 requires (other types are now rejected) at {abbreviate(typed)}")
+        notes.append(Note(f"inferred the type that v1 requires (other types are now rejected) at {abbreviate(typed)}"))
     if marked:
-        notes.info(f"kept unknown fields with {PRESERVE} (use --prune to drop them) at {abbreviate(marked)}")
+        notes.append(Note(f"kept unknown fields with {PRESERVE} (use --prune to drop them) at {abbreviate(marked)}"))
 
 
 def _nodes(
@@ -87,10 +87,10 @@ def _infer_type(node: Any) -> bool:
     if not node.keys() - _NON_CONSTRAINTS:
         node[PRESERVE] = True
         return False
-    implied = "object" if {"properties", "additionalProperties"} & node.keys() else "array" if "items" in node else ""
-    if implied:
-        node.insert(0, "type", implied)
-    return bool(implied)
+    if not node.keys() & {"properties", "additionalProperties", "items"}:
+        return False
+    node.insert(0, "type", "object" if node.keys() & {"properties", "additionalProperties"} else "array")
+    return True
 
 
 def _would_be_pruned(node: Any) -> bool:

@@ -1,10 +1,14 @@
-"""Lenient access to unvalidated YAML. Values of the wrong type are skipped here and reported by validation."""
+"""Renames and removes keys in YAML parsed by ruamel.yaml, without losing the user's comments."""
 
 from __future__ import annotations
 
-from typing import Any
+import re
+from collections.abc import Iterator
+from typing import Any, Final
 
 from ruamel.yaml.comments import CommentedMap
+
+_OWN_LINE: Final = re.compile(r"(?<=\n) *(?=#)")
 
 
 def fields(value: Any) -> Any:
@@ -15,3 +19,57 @@ def fields(value: Any) -> Any:
 def objects(value: Any) -> list[Any]:
     """Return the items of a YAML list that are mappings. If ``value`` is not a list, return an empty list."""
     return [item for item in value if isinstance(item, CommentedMap)] if isinstance(value, list) else []
+
+
+def rename(mapping: Any, old: str, new: str) -> None:
+    """Rename a key of a YAML mapping, keeping its position and comments."""
+    position = list(mapping).index(old)
+    value = mapping[old]
+    comments = mapping.ca.items.pop(old, None)
+    del mapping[old]
+    mapping.insert(position, new, value)
+    if comments is not None:
+        mapping.ca.items[new] = comments
+
+
+def remove(mapping: Any, name: str) -> None:
+    """Remove a key from a YAML mapping, and preserve its comments by moving them to an adjacent key."""
+    names = list(mapping)
+    position = names.index(name)
+    comments = mapping.ca.items.pop(name, None) or []
+    del mapping[name]
+    text = "\n".join(token.value for token in _flatten(comments))
+    lines = [line.strip().removeprefix("#").removeprefix(" ") for line in text.split("\n") if line.strip()]
+    if not lines:
+        return
+    if position + 1 < len(names):
+        mapping.yaml_set_comment_before_after_key(names[position + 1], before="\n".join(lines), indent=mapping.lc.col)
+    elif position:
+        mapping.yaml_set_comment_before_after_key(
+            names[position - 1], after="\n".join(lines), after_indent=mapping.lc.col
+        )
+
+
+def shift(value: Any, columns: int) -> None:
+    """Move all comments inside a parsed YAML mapping or list to the right by ``columns`` spaces."""
+    distinct = {id(token): token for token in _tokens(value)}  # Two nodes can hold the same comment.
+    for token in distinct.values():
+        token.start_mark.column += columns
+        token.value = _OWN_LINE.sub(lambda match: match.group() + " " * columns, token.value)
+
+
+def _tokens(value: Any) -> Iterator[Any]:
+    if not hasattr(value, "ca"):
+        return
+    yield from _flatten([value.ca.comment, *value.ca.items.values()])
+    for child in value.values() if isinstance(value, dict) else value:
+        if isinstance(child, dict | list):
+            yield from _tokens(child)
+
+
+def _flatten(comments: Any) -> Iterator[Any]:
+    for comment in comments:
+        if isinstance(comment, list):
+            yield from _flatten(comment)
+        elif comment is not None:
+            yield comment

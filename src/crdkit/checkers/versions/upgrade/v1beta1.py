@@ -7,10 +7,9 @@ from typing import Any, Final
 
 from ruamel.yaml.comments import CommentedMap, CommentedSeq
 
-from crdkit.checkers.versions.upgrade.comments import remove, rename, shift
-from crdkit.checkers.versions.upgrade.notes import Notes
+from crdkit.checkers.versions.upgrade.notes import Note
 from crdkit.checkers.versions.upgrade.schemas import PRESERVE, make_structural
-from crdkit.checkers.versions.upgrade.trees import fields, objects
+from crdkit.checkers.versions.upgrade.trees import fields, objects, remove, rename, shift
 
 V1BETA1: Final = "apiextensions.k8s.io/v1beta1"
 V1: Final = "apiextensions.k8s.io/v1"
@@ -31,7 +30,7 @@ def is_v1beta1(value: Any) -> bool:
     )
 
 
-def rewrite(crd: Any, notes: Notes, *, prune: bool, indent: int = 2) -> None:
+def rewrite(crd: Any, notes: list[Note], *, prune: bool, indent: int = 2) -> None:
     """Rewrite a v1beta1 CRD as v1 in place, and add messages for the user to ``notes``.
 
     A CRD that preserved unknown fields goes on doing so, unless ``prune`` is set. ``indent`` is the number of
@@ -40,7 +39,7 @@ def rewrite(crd: Any, notes: Notes, *, prune: bool, indent: int = 2) -> None:
     crd["apiVersion"] = V1
     spec = crd.get("spec")
     if not isinstance(spec, CommentedMap):
-        notes.require_action("spec is missing")
+        notes.append(Note("spec is missing", needs_action=True))
         return
     keep_unknown = _pop_preserve_unknown_fields(spec, notes) and not prune
     versions = _versions(spec, notes)
@@ -51,32 +50,36 @@ def rewrite(crd: Any, notes: Notes, *, prune: bool, indent: int = 2) -> None:
         _rewrite_schema(version, notes, keep_unknown=keep_unknown)
     if not spec.get("scope"):
         spec["scope"] = "Namespaced"
-        notes.info("set scope to Namespaced, the v1beta1 default")
+        notes.append(Note("set scope to Namespaced, the v1beta1 default"))
     if isinstance(spec.get("conversion"), CommentedMap):
         _rewrite_conversion(spec["conversion"], notes)
 
 
-def _pop_preserve_unknown_fields(spec: Any, notes: Notes) -> bool:
+def _pop_preserve_unknown_fields(spec: Any, notes: list[Note]) -> bool:
     """Remove spec.preserveUnknownFields and return its value, which defaults to true in v1beta1."""
     preserve = spec.get("preserveUnknownFields")
     if "preserveUnknownFields" in spec:
         remove(spec, "preserveUnknownFields")
     if preserve is None:
-        notes.info("preserveUnknownFields was not set and defaults to true in v1beta1")
+        notes.append(Note("preserveUnknownFields was not set and defaults to true in v1beta1"))
     return preserve is None or bool(preserve)
 
 
-def _versions(spec: Any, notes: Notes) -> Any:
+def _versions(spec: Any, notes: list[Note]) -> Any:
     """Replace a v1beta1 CRD's single ``spec.version`` with the ``spec.versions`` list, and return the list's items.
 
     If the CRD already lists its versions, that list is kept.
     """
-    name, versions = spec.get("version"), objects(spec.get("versions"))
+    name = spec.get("version")
+    versions = objects(spec.get("versions"))
     if versions:
         if name is not None:
             if versions[0].get("name") != name:
-                notes.require_action(
-                    f"spec.version is {name}, but spec.versions[0] is {versions[0].get('name')}: {name} was dropped"
+                notes.append(
+                    Note(
+                        f"spec.version is {name}, but spec.versions[0] is {versions[0].get('name')}: {name} was dropped",
+                        needs_action=True,
+                    )
                 )
             remove(spec, "version")
         return versions
@@ -84,7 +87,7 @@ def _versions(spec: Any, notes: Notes) -> Any:
     if "versions" in spec:
         remove(spec, "versions")
     if not name:
-        notes.require_action("neither spec.version nor spec.versions is set")
+        notes.append(Note("neither spec.version nor spec.versions is set", needs_action=True))
         spec["versions"] = created
         return created
     position = list(spec).index("version")
@@ -115,18 +118,18 @@ def _rename_column_paths(version: Any) -> None:
             rename(column, "JSONPath", "jsonPath")
 
 
-def _rewrite_schema(version: Any, notes: Notes, *, keep_unknown: bool) -> None:
+def _rewrite_schema(version: Any, notes: list[Note], *, keep_unknown: bool) -> None:
     """Give a CRD version the structural schema that v1 requires. If it has no schema, add one that accepts anything."""
     schema = version.get("schema")
     root = fields(schema).get("openAPIV3Schema")
     if root is None and (schema is None or isinstance(schema, CommentedMap)):
         version["schema"] = CommentedMap(openAPIV3Schema=CommentedMap({"type": "object", PRESERVE: True}))
-        notes.info(f"{version.get('name')} had no schema: added one that accepts any object")
+        notes.append(Note(f"{version.get('name')} had no schema: added one that accepts any object"))
         return
     make_structural(fields(root), notes, keep_unknown=keep_unknown)
 
 
-def _rewrite_conversion(conversion: Any, notes: Notes) -> None:
+def _rewrite_conversion(conversion: Any, notes: list[Note]) -> None:
     if conversion.get("strategy") != "Webhook":
         for name in ("webhookClientConfig", "conversionReviewVersions"):
             if name in conversion:
@@ -141,5 +144,7 @@ def _rewrite_conversion(conversion: Any, notes: Notes) -> None:
         remove(conversion, "conversionReviewVersions")
     else:
         webhook["conversionReviewVersions"] = CommentedSeq(["v1beta1"])
-        notes.info("set conversionReviewVersions to the old default [v1beta1]; add v1 if the webhook supports it")
+        notes.append(
+            Note("set conversionReviewVersions to the old default [v1beta1]; add v1 if the webhook supports it")
+        )
     conversion["webhook"] = webhook
