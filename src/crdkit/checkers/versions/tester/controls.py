@@ -1,4 +1,4 @@
-"""The control experiments that a difference must pass before it is reported as a loss.
+"""The variant experiments that a difference must pass before it is reported as a loss.
 
 They repeat a request, or change one value in it, and look at what changes in the result.
 """
@@ -109,26 +109,26 @@ class Moves:
         scalars = [value for _, value in paths.scalars(source.value) if value is not ABSENT]
         values = [value for value in scalars if not is_empty_or_zero(value)] or scalars
         conversions = await self._round_trip.run(obj)
-        control = await self._round_trip.run(self._with_other_values(obj, source))
-        if not values or conversions.failure or control.failure:
+        variant = await self._round_trip.run(self._with_other_values(obj, source))
+        if not values or conversions.failure or variant.failure:
             return None
-        returned = _differing_scalars(conversions.views[-1], control.views[-1])
+        returned = _differing_scalars(conversions.views[-1], variant.views[-1])
         found = [[place for place, other in returned.items() if means_the_same(value, other)] for value in values]
         if not all(found) or paths.any_items(found[0][0]).is_within(paths.any_items(path)):
             return None
         if is_deprecated(self._round_trip.source.version, source.field) or await self._is_one_setting(
-            conversions, control
+            conversions, variant
         ):
             return found[0][0]
         return None
 
-    async def _is_one_setting(self, conversions: RoundTripResult, control: RoundTripResult) -> bool:
+    async def _is_one_setting(self, conversions: RoundTripResult, variant: RoundTripResult) -> bool:
         """Return whether a moved value is converted as it was before the move. Otherwise two fields were mixed up."""
         again = await self._round_trip.run(conversions.views[-1])
         if again.failure:
             return False
-        for view, control_view, second_view in zip(conversions.views, control.views, again.views, strict=True):
-            if _differing_scalars(view, control_view).keys() & _differing_scalars(view, second_view).keys():
+        for view, variant_view, second_view in zip(conversions.views, variant.views, again.views, strict=True):
+            if _differing_scalars(view, variant_view).keys() & _differing_scalars(view, second_view).keys():
                 return False
         return True
 
@@ -157,10 +157,10 @@ class Moves:
         if not path.is_within(section):
             return False
         without = paths.replace(obj, source.path, ABSENT)
-        control = await self._round_trip.run(without)
-        if control.failure:
+        variant = await self._round_trip.run(without)
+        if variant.failure:
             return False
-        differences = self._round_trip.differences(without, control)
+        differences = self._round_trip.differences(without, variant)
         return all(other.path != path or other.outcome is Outcome.EQUIVALENT for other in differences)
 
 

@@ -69,7 +69,7 @@ class Diagnosis:
                     return await self.explain(single, other, is_generated=is_generated)
         if len(self._generator.elements(smallest)) > _MAX_ELEMENTS:
             return [self.unexplained(smallest, failure)]
-        if is_generated and (problem := await self._undeclared(smallest, failure)):
+        if is_generated and (problem := await self._explain_by_undeclared_fields(smallest, failure)):
             return [self._proof(problem, smallest)]
         repaired, repairs = await self._repair(smallest, failure, is_stable=is_stable)
         proofs = [await self._confirm(repaired, repair, is_generated=is_generated) for repair in repairs]
@@ -91,10 +91,10 @@ class Diagnosis:
 
     async def _shrink(self, obj: JsonObject, failure: Failure, *, is_stable: bool) -> JsonObject:
         """Return a smallest object that fails in the same direction, and with the same message if that is stable."""
-        missing = self._missing_fields(obj)
+        missing = self._known_fatal_absences(obj)
 
         async def fails_alike(candidate: JsonObject) -> bool:
-            if self._missing_fields(candidate) - missing:  # That failure is known, and may have the same message.
+            if self._known_fatal_absences(candidate) - missing:  # That failure is known, and may have the same message.
                 return False
             other = await self._failure(candidate) if self._round_trip.accepts(candidate) else None
             if other is None:
@@ -107,7 +107,7 @@ class Diagnosis:
         hint = max(quoted, key=lambda element: len(element.value)).path if quoted else ROOT
         return await shrink(self._generator, obj, fails_alike, hint)
 
-    def _missing_fields(self, obj: JsonObject) -> set[FieldPath]:
+    def _known_fatal_absences(self, obj: JsonObject) -> set[FieldPath]:
         """Return the fields that an object lacks, and whose absence has caused a failure before."""
         absent = _absent_fields(all_elements(self._generator.root, obj))
         return {element.field for element in absent if self._generator.avoids(element.node, ABSENT)}
@@ -129,7 +129,7 @@ class Diagnosis:
         metadata = obj["metadata"] | {"labels": (obj["metadata"].get("labels") or {}) | {"example.com/other": "yes"}}
         return await self._failure(obj | {"metadata": metadata}) == failure
 
-    async def _undeclared(self, obj: JsonObject, failure: Failure) -> Problem | None:
+    async def _explain_by_undeclared_fields(self, obj: JsonObject, failure: Failure) -> Problem | None:
         """Describe a failure that goes away without the made-up undeclared fields, or return None for another."""
         for element in filter(undeclared_path, all_elements(self._generator.root, obj)):
             obj = paths.replace(obj, undeclared_path(element), ABSENT)
@@ -255,23 +255,25 @@ class Diagnosis:
             problem = _unparsable(element, await self._failure(example) or failure, advice)
         else:
             condition = "has a value like the example's" if is_made_up else _condition(element)
-            problem = _caused_by(element, failure, condition, is_enough=await self._is_enough(example, element))
+            problem = _caused_by(
+                element, failure, condition, is_sole_cause=await self._causes_failure_alone(example, element)
+            )
         self._avoid(repair)
         return self._proof(problem, example)
 
-    async def _is_enough(self, obj: JsonObject, element: Element) -> bool:
+    async def _causes_failure_alone(self, obj: JsonObject, element: Element) -> bool:
         """Return whether an element causes a failure without optional fields, and with other values in enums."""
         alone = root_element(self._generator.root, obj).only(element.path)
-        controls = [alone]
+        variants = [alone]
         for other in self._generator.elements(alone):
             if other.field != element.field:
-                controls += [paths.replace(alone, other.path, value) for value in self._choices(other)]
-        for control in controls:
-            if await self._converts(control):
+                variants += [paths.replace(alone, other.path, value) for value in self._branch_values(other)]
+        for variant in variants:
+            if await self._converts(variant):
                 return False
         return True
 
-    def _choices(self, element: Element) -> list[Json]:
+    def _branch_values(self, element: Element) -> list[Json]:
         """Return the other values on which a failure may depend: those of an enum, a Boolean or a union's selector."""
         if isinstance(element.value, str) and self._generator.is_from_sample(element):
             return self._generator.usable(element.node)
@@ -300,13 +302,13 @@ class Diagnosis:
             innermost = optional[-1]
             generator.isolated.add(innermost.node)
             if await self._converts(paths.replace(obj, innermost.path, ABSENT)):
-                is_enough = await self._is_enough(obj, innermost)
-                if is_enough:
+                is_sole_cause = await self._causes_failure_alone(obj, innermost)
+                if is_sole_cause:
                     generator.exclude(innermost.node)
                 # Made-up values in the required fields around these have just been converted.
-                needed = [innermost] if is_enough else _innermost(optional)
+                needed = [innermost] if is_sole_cause else _innermost(optional)
                 elements = [inner for element in needed for inner in (element, *element.walk())]
-                problem = _caused_by(innermost, failure, "is set as in the example", is_enough=is_enough)
+                problem = _caused_by(innermost, failure, "is set as in the example", is_sole_cause=is_sole_cause)
                 proof = self._proof(problem, obj)
         for element in elements:
             if is_generated and await self._is_unparsable(obj, element, failure):
@@ -338,10 +340,10 @@ def _unparsable(element: Element, failure: Failure, advice: str) -> Problem:
     return Problem(Rule.UNPARSABLE_VALUE, element.field, message, failure.message)
 
 
-def _caused_by(element: Element, failure: Failure, condition: str, *, is_enough: bool) -> Problem:
-    cause = f"if this field {condition}" if is_enough else "for a combination of this field and others"
+def _caused_by(element: Element, failure: Failure, condition: str, *, is_sole_cause: bool) -> Problem:
+    cause = f"if this field {condition}" if is_sole_cause else "for a combination of this field and others"
     message = f"the conversion {failure.direction} fails {cause}"
-    advice = "the field is absent" if element.value is ABSENT and not is_enough else ""
+    advice = "the field is absent" if element.value is ABSENT and not is_sole_cause else ""
     return Problem(Rule.CONVERSION_FAILS, element.field, message, failure.message, advice=advice)
 
 

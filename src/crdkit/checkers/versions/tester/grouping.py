@@ -1,6 +1,6 @@
 """Groups the problems of conversions that are probably fixed together, so that each cause is reported once.
 
-The errors of one sort in one object, such as the fields that a container loses, are a group. Another object joins that
+The errors of one category in one object, such as the fields that a container loses, are a group. Another object joins that
 group only if it has the same name, type and errors. Warnings are grouped more coarsely, mostly by their rule.
 """
 
@@ -24,7 +24,7 @@ from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest
 
 _LOSSES: Final = (*DIFFERENCES, Rule.ZERO_VALUE_LOST)
 _GONE: Final = (Rule.VALUE_LOST, Rule.DEPRECATED_FIELD_LOST, Rule.VALUE_MOVED)
-_LESSER: Final = (Rule.AMBIGUOUS_VALUE, Rule.UNUSUAL_VALUE, Rule.VALUE_ADDED)
+_LESSER_WARNINGS: Final = (Rule.AMBIGUOUS_VALUE, Rule.UNUSUAL_VALUE, Rule.VALUE_ADDED)
 """The warnings that add nothing to the loss of their field."""
 
 
@@ -40,38 +40,43 @@ def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Proven]]:
     """Return the proofs of the tests of any CRDs in groups. Crashes come first, and then the order of `Rule`."""
     groups: list[tuple[set[Hashable], list[Proven]]] = []
     for test in tests:
-        for marks, members in _first_groups(test):
-            related = [group for group in groups if group[0] & marks]
-            groups = [group for group in groups if not group[0] & marks]
-            all_marks = marks.union(*(other_marks for other_marks, _ in related))
-            groups.append((all_marks, [other for _, others in related for other in others] + members))
+        for cause_keys, members in _groups_of_test(test):
+            related = [group for group in groups if group[0] & cause_keys]
+            groups = [group for group in groups if not group[0] & cause_keys]
+            all_keys = cause_keys.union(*(other_keys for other_keys, _ in related))
+            groups.append((all_keys, [other for _, others in related for other in others] + members))
     return sorted((sorted(members, key=_rank) for _, members in groups), key=lambda members: _rank(members[0]))
 
 
-def _first_groups(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[Proven]]]:
+def _groups_of_test(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[Proven]]]:
     """Yield the errors of each object and each single warning of a test. Those with a common mark belong together."""
     errors: dict[tuple[Hashable, FieldPath], list[Proven]] = defaultdict(list)
-    for proof in _distinct(test):
+    for proof in _distinct_proofs(test):
         problem = proof.problem
         member = Proven(test, proof, problem.named_field)
         if problem.rule.severity is not Severity.ERROR:
-            yield set(_warning_marks(test, proof)), [member]
+            yield set(_warning_keys(test, proof)), [member]
             continue
-        sort = _sort(test, problem)
-        if sort == _LOSSES:
+        category = _error_category(test, problem)
+        if category == _LOSSES:
             member = member._replace(section=_lost_section(test, problem.field))
-        errors[sort, member.section[:-1]].append(member)
-    for (sort, owner), members in errors.items():
+        errors[category, member.section[:-1]].append(member)
+    for (category, parent), members in errors.items():
         # A problem with a whole section is clearer than one with a field deep inside it.
         members.sort(key=lambda member: len(member.proof.problem.field) - len(member.section))
         fields = frozenset(member.section[-1:] for member in members)
         # A bug in one direction shows on the round trips from both versions, and one in shared code in several places.
-        in_both_directions = (sort, fields, test.round_trip.source.crd.name, owner)
-        in_shared_type = (sort, fields, _type_name(owner), _properties(test, members[0].proof.problem, owner))
+        in_both_directions = (category, fields, test.round_trip.source.crd.name, parent)
+        in_shared_type = (
+            category,
+            fields,
+            _type_name(parent),
+            _declared_fields(test, members[0].proof.problem, parent),
+        )
         yield {in_both_directions, in_shared_type}, members
 
 
-def _sort(test: RoundTripTest, problem: Problem) -> Hashable:
+def _error_category(test: RoundTripTest, problem: Problem) -> Hashable:
     """Return what the errors of one object must have in common to be one finding."""
     if problem.rule is Rule.CONVERSION_FAILS:
         return test.round_trip.converter.locations.get(problem.result) or problem.message, problem.named_field[-1:]
@@ -80,20 +85,20 @@ def _sort(test: RoundTripTest, problem: Problem) -> Hashable:
     return _LOSSES if problem.rule in _LOSSES else problem.rule
 
 
-def _type_name(owner: FieldPath) -> str:
+def _type_name(parent: FieldPath) -> str:
     """Return the name of an object's field. An embedded spec, such as Shipwright's ``buildSpec``, is a spec too."""
-    name = next((step for step in reversed(owner) if isinstance(step, str)), "")
+    name = next((step for step in reversed(parent) if isinstance(step, str)), "")
     return "spec" if name.endswith("Spec") else name
 
 
 def _rank(member: Proven) -> tuple[bool, int, bool]:
-    """Return a key to sort by. Crashes come first. The status comes last, since a controller can write it again."""
+    """Return a key to category by. Crashes come first. The status comes last, since a controller can write it again."""
     problem = member.proof.problem
     is_crash = problem.rule.severity is Severity.ERROR and bool(member.test.crash_of(problem))
     return not is_crash, list(Rule).index(problem.rule), problem.field.is_within(STATUS)
 
 
-def _distinct(test: RoundTripTest) -> Iterator[Proof]:
+def _distinct_proofs(test: RoundTripTest) -> Iterator[Proof]:
     """Yield the proofs of a test, apart from those that only repeat the loss of a field or of its order."""
     losses = [proof.problem for proof in test.proofs.values() if proof.problem.rule in (*_GONE, Rule.VALUE_CHANGED)]
     varying = {field for rule, field, _ in test.proofs if rule is Rule.ORDER_VARIES}
@@ -115,21 +120,21 @@ def _distinct(test: RoundTripTest) -> Iterator[Proof]:
 def _repeats(test: RoundTripTest, problem: Problem, loss: Problem) -> bool:
     """Return whether a problem says no more than a ``loss`` does."""
     if loss.rule is Rule.VALUE_CHANGED:
-        return problem.rule in _LESSER and problem.field == loss.field
+        return problem.rule in _LESSER_WARNINGS and problem.field == loss.field
     if problem.rule is Rule.RESULT_PRUNED:
         return loss.rule is not Rule.VALUE_MOVED and loss.field.is_within(problem.field)
     if problem.rule is Rule.AMBIGUOUS_VALUE:
         node = test.generator.root.find(problem.field)
         if node and node.properties:  # Such an object is ambiguous only if it is empty.
             return loss.field.is_within(problem.field)
-    if problem.rule in _LESSER:
+    if problem.rule in _LESSER_WARNINGS:
         return problem.field.is_within(loss.field)
     is_consequence = problem.rule in (Rule.ZERO_VALUE_LOST, Rule.INVALID_RESULT)
     return is_consequence and loss.rule is Rule.VALUE_LOST and problem.field == loss.field
 
 
-def _warning_marks(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
-    """Yield the marks of a warning's cause. Warnings that have one in common are reported together."""
+def _warning_keys(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
+    """Yield the cause_keys of a warning's cause. Warnings that have one in common are reported together."""
     problem = proof.problem
     rule = problem.rule
     if rule is Rule.UNPARSABLE_VALUE:
@@ -139,17 +144,17 @@ def _warning_marks(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
     if rule is Rule.VALUE_MOVED:
         yield from ((rule, field) for other, field, _ in proof.others if other in _GONE)
     elif rule is Rule.VALUE_ADDED:
-        yield problem.message, problem.field[-1:], _properties(test, problem, problem.field[:-1])
+        yield problem.message, problem.field[-1:], _declared_fields(test, problem, problem.field[:-1])
     else:
         yield rule
 
 
-def _properties(test: RoundTripTest, problem: Problem, owner: FieldPath) -> Hashable:
+def _declared_fields(test: RoundTripTest, problem: Problem, parent: FieldPath) -> Hashable:
     """Return the names of an object's fields, which are the same wherever its type is used."""
     sampler = test.round_trip.samplers[1 if problem.rule in ABOUT_THE_RESULT else 0]
-    node = sampler.root.find(owner)
+    node = sampler.root.find(parent)
     if node is None or not node.properties:
-        return owner
+        return parent
     return tuple(node.properties)
 
 

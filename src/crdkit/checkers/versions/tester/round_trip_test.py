@@ -82,7 +82,7 @@ class RoundTripTest:
         self._filled: set[FieldPath] = set()
         """The fields that have had a value in a `RoundTrip.first_result`."""
         self._repeated_failures = 0
-        self._has_unusual_values = False
+        self._is_trying_unusual_values = False
         self._unusual_keys: set[Key] = set()
         """The keys of the errors that have turned out to need an unusual value."""
         self._sample_keys: set[Key] = set()
@@ -115,15 +115,15 @@ class RoundTripTest:
                 await self._test_until_converted(generate)
         await self._fill_rejected_fields()
         await self._test_lists()
-        self._has_unusual_values = True
+        self._is_trying_unusual_values = True
         for style in self._track(_UNUSUAL_STYLES):
             await self._test_until_converted(partial(generator.random, style))
         for node in generator.paths:
             for generate in cases.untested_unusual(generator, node):
                 await self._test_until_converted(generate)
-        await self._excuse_absent_members()
+        await self._downgrade_losses_without_member()
 
-    async def _excuse_absent_members(self) -> None:
+    async def _downgrade_losses_without_member(self) -> None:
         """Turn the losses that need a union without any member into warnings, now that all unions are known."""
         for key, proof in list(self.proofs.items()):
             if key in self._sample_keys:
@@ -263,9 +263,9 @@ class RoundTripTest:
         self._note_filled(conversions)
         self._note_returned(obj, conversions)
         problems = await self._losses.find(obj, conversions) + self.round_trip.invalid_results(obj, conversions)
-        if self._new(problems, obj):
+        if self._new_problems(problems, obj):
             await self._test_order(obj, conversions)
-        new = self._new(problems, obj)
+        new = self._new_problems(problems, obj)
         # The problems must be reported even if the test ends before their objects have shrunk.
         for problem in new:
             self.proofs[problem.key] = Proof(problem, obj, self.round_trip.steps(problem.rule))
@@ -280,7 +280,7 @@ class RoundTripTest:
         self.generator.record(obj)
         return True
 
-    def _new(self, problems: list[Problem], obj: JsonObject) -> list[Problem]:
+    def _new_problems(self, problems: list[Problem], obj: JsonObject) -> list[Problem]:
         """Return one problem of an object for each key that has no proof yet."""
         unknown = (other for other in problems if other.key not in self.proofs and other.key not in self._unusual_keys)
         return list({other.key: other for other in unknown if not self._may_be_reordered(other, obj)}.values())
@@ -316,7 +316,7 @@ class RoundTripTest:
             if proof.problem.rule is not Rule.UNPARSABLE_VALUE or proof.problem.field not in unparsable:
                 self.proofs.setdefault(proof.problem.key, proof)
 
-    async def _problems_like(self, problem: Problem, obj: JsonObject) -> dict[Key, Problem] | None:
+    async def _recheck(self, problem: Problem, obj: JsonObject) -> dict[Key, Problem] | None:
         """Repeat the check that has found a problem with another object. Return None if that cannot be converted."""
         if not self.round_trip.accepts(obj) or self.round_trip.unions.is_incomplete(obj):
             return None
@@ -332,7 +332,7 @@ class RoundTripTest:
         return {other.key: other for other in found}
 
     async def _shows(self, problem: Problem, obj: JsonObject) -> bool:
-        return problem.key in (await self._problems_like(problem, obj) or {})
+        return problem.key in (await self._recheck(problem, obj) or {})
 
     async def _smallest(self, problem: Problem, obj: JsonObject, *, may_move: bool = True) -> Proof:
         """Return the proof of a problem of ``obj``, with an example from which nothing more can be removed.
@@ -343,7 +343,7 @@ class RoundTripTest:
 
         async def shows(candidate: JsonObject) -> bool:
             nonlocal proof
-            found = await self._problems_like(problem, candidate) or {}
+            found = await self._recheck(problem, candidate) or {}
             if problem.key not in found:
                 return False
             if not may_move and await self._moves.destination(candidate, found[problem.key].path):
@@ -375,7 +375,7 @@ class RoundTripTest:
         is_unusual = is_generated and await self._needs_unusual_value(problem, proof.example)
         example = await shrink_values(self.generator, proof.example, partial(self._shows, problem))
         if example != proof.example:
-            found = await self._problems_like(problem, example) or {}
+            found = await self._recheck(problem, example) or {}
             problem = found.get(problem.key, problem)
         if is_unusual:
             message = f"{problem.message}, but only with unusual values"
@@ -386,11 +386,11 @@ class RoundTripTest:
         """Return whether a problem is an error that its smallest ``example`` has only because of an unusual value."""
         if problem.rule.severity is not Severity.ERROR:
             return False
-        if self._has_unusual_values and self.generator.has_unusual_value(example):
+        if self._is_trying_unusual_values and self.generator.has_unusual_value(example):
             self._unusual_keys.add(problem.key)
             return True
-        for control in with_other_made_up_values(self.generator, example):
-            found = await self._problems_like(problem, control)
+        for variant in with_other_made_up_values(self.generator, example):
+            found = await self._recheck(problem, variant)
             if found is not None and problem.key not in found:
                 return True
         return False

@@ -38,13 +38,13 @@ class UnionSearch:
         self._round_trip = round_trip
         self._generator = generator
         self._sample_scalars = [scalar for sample in samples for scalar in paths.scalars(sample)]
-        self._written = [
+        self._sample_objects = [
             element
             for sample in round_trip.in_first_version(samples)
             for element in all_elements(generator.root, sample)
             if isinstance(element.value, dict)
         ]
-        self._pending = [node for node in generator.paths if _strings(node) and _optional(node)]
+        self._pending = [node for node in generator.paths if _string_fields(node) and _optional_fields(node)]
         self._contents: dict[Node, list[Json]] = {}
         self._without_selector: list[Union] = []
         self.suggested: Final[list[Union]] = []
@@ -56,14 +56,14 @@ class UnionSearch:
         for node in list(self._pending):
             if self._generator.is_excluded(node):
                 continue
-            sections = [name for name in _optional(node) if node.properties[name].properties]
-            if not sections and not any(self._looks_like_selector(node, name) for name in _strings(node)):
+            sections = [name for name in _optional_fields(node) if node.properties[name].properties]
+            if not sections and not any(self._looks_like_selector(node, name) for name in _string_fields(node)):
                 self._pending.remove(node)
                 continue
             converts = await self._returned(node, {}) is not None
             lost = [name for name in sections if not await self._keeps(node, {}, name)]
             # If the object fails without any optional field, only another value in a required string can help.
-            candidates = [name for name in _strings(node) if converts or name in node.required]
+            candidates = [name for name in _string_fields(node) if converts or name in node.required]
             selectors = [
                 name for name in candidates if await self._may_select(node, name, lost) and await self._add(node, name)
             ]
@@ -73,7 +73,7 @@ class UnionSearch:
     def _looks_like_selector(self, node: Node, name: str) -> bool:
         """Return whether a string has the usual name of a selector, or a value that names a field beside it."""
         values = self._named_values(node, name)
-        return _is_type(name) or any(_named_by(value, _optional(node)) for value in values)
+        return _has_selector_name(name) or any(_named_by(value, _optional_fields(node)) for value in values)
 
     async def _may_select(self, node: Node, selector: str, lost: list[str]) -> bool:
         """Return whether a string looks like a selector, or has a value that brings back a ``lost`` section."""
@@ -86,7 +86,7 @@ class UnionSearch:
 
     async def _add(self, node: Node, selector: str) -> bool:
         """Find out which members each value of a string selects. Return whether the string is a selector."""
-        optional = [name for name in _optional(node) if name != selector]
+        optional = [name for name in _optional_fields(node) if name != selector]
         selects = {value: _named_by(value, optional) for value in self._named_values(node, selector)}
         candidates = dict(selects)
         is_restrictive = False
@@ -102,7 +102,7 @@ class UnionSearch:
                 selects.pop(member, None)
             for value in values:
                 selects[value] = list(dict.fromkeys([*selects.get(value, ()), member]))
-        if not selects and _is_type(selector):  # The conversion may still have a branch for each section.
+        if not selects and _has_selector_name(selector):  # The conversion may still have a branch for each section.
             selects = {_capitalized(name): [name] for name in optional if node.properties[name].properties}
         if not any(selects.values()):
             return False
@@ -118,7 +118,9 @@ class UnionSearch:
         field = node.properties[selector]
         values = [value for value, members in named.items() if member not in members]
         is_named = len(values) < len(named)
-        if not (is_named or node.properties[member].properties or (_is_type(selector) and not field.schema.enum)):
+        if not (
+            is_named or node.properties[member].properties or (_has_selector_name(selector) and not field.schema.enum)
+        ):
             return False
         values = values[:_MAX_OTHER_VALUES]
         if not field.schema.enum:
@@ -131,16 +133,16 @@ class UnionSearch:
     async def _selecting_values(self, node: Node, selector: str, member: str, named: _Selects) -> list[str]:
         """Return the values of a selector that select a field. There are none for a field that all branches share."""
         own = [value for value, members in named.items() if member in members]
-        spare = [value for value, members in named.items() if not members]
+        unassigned = [value for value, members in named.items() if not members]
         values = await self._keeping(node, selector, member, own) or await self._guess(node, selector, member)
         if values:
-            return values + await self._keeping(node, selector, member, spare)
+            return values + await self._keeping(node, selector, member, unassigned)
         # A sample can show which value selects a section. One that comes back beside another member is shared, though.
-        written = self._sample_values(selector)
-        foreign = [value for value in (*named, *written) if _named_by(value, _optional(node))]
-        if not node.properties[member].properties or await self._keeping(node, selector, member, foreign):
+        from_samples = self._sample_values(selector)
+        naming_a_field = [value for value in (*named, *from_samples) if _named_by(value, _optional_fields(node))]
+        if not node.properties[member].properties or await self._keeping(node, selector, member, naming_a_field):
             return []
-        return await self._keeping(node, selector, member, written)
+        return await self._keeping(node, selector, member, from_samples)
 
     def _needed(self, node: Node, selector: str) -> frozenset[str]:
         """Return the members that have required fields, or all if the other version has no selector of its own."""
@@ -150,7 +152,7 @@ class UnionSearch:
 
     def _with_samples(self, union: Union) -> Union:
         """Return a union that allows what the samples have."""
-        for element in self._written:
+        for element in self._sample_objects:
             if element.node is not union.node:
                 continue
             if union.lacks_selector(element.value):
@@ -165,7 +167,7 @@ class UnionSearch:
         field = node.properties[selector]
         values = list(field.schema.enum)
         if not values:
-            values += [element.value.get(selector) for element in self._written if element.node is node]
+            values += [element.value.get(selector) for element in self._sample_objects if element.node is node]
             values += [field.schema.default, *_QUOTED_WORD.findall(self._description(field))]
         return [value for value in dict.fromkeys(values) if value and isinstance(value, str) and field.accepts(value)]
 
@@ -314,15 +316,15 @@ class UnionSearch:
         return self._generator.is_made_up(element) and element.value in self._generator.values(element.node).ordinary
 
 
-def _optional(node: Node) -> list[str]:
+def _optional_fields(node: Node) -> list[str]:
     return [name for name in node.properties if name in node.subfields and name not in node.required]
 
 
-def _strings(node: Node) -> list[str]:
+def _string_fields(node: Node) -> list[str]:
     return [name for name, child in node.properties.items() if name in node.subfields and child.schema.type == "string"]
 
 
-def _is_type(name: str) -> bool:
+def _has_selector_name(name: str) -> bool:
     """Return whether a field has the usual name of a selector, such as ``type`` or ``storageType``."""
     return name == "type" or name.endswith("Type")
 

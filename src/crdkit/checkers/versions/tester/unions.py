@@ -97,21 +97,23 @@ class Unions:
 
     def allow(self, obj: JsonObject) -> bool:
         """Return whether a custom resource sets no member that contradicts its selector or another member."""
-        pairs = self._in(obj)
+        pairs = self._occurrences(obj)
         return all(union.lacks_selector(part.value) or not union.unselected(part.value) for part, union in pairs)
 
     def is_incomplete(self, obj: JsonObject) -> bool:
         """Return whether a custom resource has an incomplete union, and so no meaning to lose."""
-        return any(union.is_incomplete(element.value) for element, union in self._in(obj))
+        return any(union.is_incomplete(element.value) for element, union in self._occurrences(obj))
 
     def missing_members(self, obj: JsonObject) -> list[Element]:
         """Return the needed members that a custom resource selects but does not set."""
-        members = (element.child(name) for element, union in self._in(obj) if (name := union.missing(element.value)))
+        members = (
+            element.child(name) for element, union in self._occurrences(obj) if (name := union.missing(element.value))
+        )
         return list(filter(None, members))
 
     def repair(self, obj: JsonObject, random: Random, keep: FieldPath = ROOT) -> JsonObject:
         """Return a copy of a custom resource that `allow` accepts. The field ``keep`` stays in it."""
-        for element, union in list(self._in(obj)):
+        for element, union in list(self._occurrences(obj)):
             fields = paths.get(obj, element.path)  # An earlier repair may have changed or removed the object.
             if isinstance(fields, dict) and union.unselected(fields):
                 is_on_the_way = keep.is_within(element.field) and keep != element.field
@@ -119,7 +121,7 @@ class Unions:
                 obj = paths.replace(obj, element.path, union.repair(fields, wanted, random))
         return obj
 
-    def _in(self, obj: JsonObject) -> Iterator[tuple[Element, Union]]:
+    def _occurrences(self, obj: JsonObject) -> Iterator[tuple[Element, Union]]:
         """Yield each object in a custom resource that is a union, before those inside it."""
         if not self._unions:
             return
