@@ -46,9 +46,9 @@ def test_preserves_comments_order_style_and_other_documents() -> None:
 
 
 def test_v1_manifests_are_unchanged() -> None:
-    assert manifests.upgrade(NEW.encode()) == Upgraded(NEW.encode())
+    assert manifests.upgrade(NEW.encode()) == Upgraded(NEW.encode(), [], [])
     mentioned = b"# once apiextensions.k8s.io/v1beta1\nkind:   A\n"
-    assert manifests.upgrade(mentioned) == Upgraded(mentioned)
+    assert manifests.upgrade(mentioned) == Upgraded(mentioned, [], [])
 
 
 def test_upgrades_crds_in_a_list() -> None:

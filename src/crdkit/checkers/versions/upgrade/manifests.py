@@ -106,10 +106,8 @@ def _validate(crd: Any, notes: list[Note], kube: KubeVersion) -> None:
     """Validate the upgraded CRD, and add a note for each error and unknown field."""
     value = yaml.decode(_dump(YAML(), crd))[0]
     result = validate_crd(value, kube)
-    for error in result.errors:
-        notes.append(Note(str(error), needs_action=True))
-    for path in result.unknown_fields:
-        notes.append(Note(f"the server will drop the unknown field {path}"))
+    notes.extend(Note(str(error), needs_action=True) for error in result.errors)
+    notes.extend(Note(f"the server will drop the unknown field {path}") for path in result.unknown_fields)
 
 
 def _dump(writer: Any, document: Any) -> bytes:

@@ -75,12 +75,8 @@ def _versions(spec: Any, notes: list[Note]) -> Any:
     if versions:
         if name is not None:
             if versions[0].get("name") != name:
-                notes.append(
-                    Note(
-                        f"spec.version is {name}, but spec.versions[0] is {versions[0].get('name')}: {name} was dropped",
-                        needs_action=True,
-                    )
-                )
+                message = f"spec.version is {name}, but spec.versions[0] is {versions[0].get('name')}"
+                notes.append(Note(f"{message}: {name} was dropped", needs_action=True))
             remove(spec, "version")
         return versions
     created = CommentedSeq([CommentedMap(name=name, served=True, storage=True)] if name else [])
