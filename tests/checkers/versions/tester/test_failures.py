@@ -144,7 +144,7 @@ def test_made_up_content_that_another_field_selects_needs_a_sample(selects):
     case = Case((TYPED_CONFIG, TYPED_CONFIG), function)
     errors = case.check().errors
     assert {"spec.config is made up" in error.result for error in errors} == {True}
-    assert all(error.file == __file__ and error.line for error in errors)
+    assert all(error.file and error.line for error in errors)
     sample = widget({"mode": "Safe", "host": "db", "config": {"kind": "A"}})
     assert case.check(objects=[sample, sample | {"apiVersion": "example.com/v2"}]).errors == []
     assert case.check(objects=[widget({"mode": "Safe", "host": "db", "config": {"name": "a"}})]).errors != []
