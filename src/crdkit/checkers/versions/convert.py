@@ -1,4 +1,8 @@
-"""``crdkit versions convert``: converts custom resources in files to another version, with CRDs from the input."""
+"""``crdkit versions convert``: converts custom resources in files to another version, with CRDs from the input.
+
+Each object is pruned and gets its defaults as on a server, is converted, and is validated in the new version. The
+fields that either version prunes are reported as lost.
+"""
 
 from __future__ import annotations
 
@@ -96,6 +100,7 @@ async def _convert_document(
     function: ConversionFunction | None,
     factory: ConverterFactory,
 ) -> ConversionResult:
+    """Convert one custom resource to ``version``. Each message in the result starts with its file and line."""
     obj = document.value
     location = f"{document.file}:{document.line()}"
     group, kind = group_kind(obj)
@@ -105,6 +110,7 @@ async def _convert_document(
     try:
         source = crd.stored.require_version(obj["apiVersion"])
         target = crd.stored.require_version(version)
+        # The steps below expect the object to have metadata, so this adds an empty mapping if it has none.
         metadata_of(obj)
         problems = _describe_pruned(source.compiled.prune_and_default(obj), source)
         converted, pruned = await convert_and_prune(converter_for(crd, function, factory), obj, target)

@@ -1,4 +1,8 @@
-"""Calls the conversion webhooks of CRDs that may come from a stranger."""
+"""Calls the conversion webhooks of CRDs that may come from a stranger.
+
+The author of a CRD chooses the address of its webhook, so checking a CRD must not connect anywhere by default. A
+webhook that hangs must not cost a full timeout for each of thousands of objects either.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +15,8 @@ from crdkit.apiserver.webhooks.services import ServiceResolver
 class GuardedCaller:
     """A `Caller` that connects only where the user has allowed it, and gives up on a webhook that does not respond.
 
-    ``services`` has the addresses of Services. A URL is chosen by the CRD's author, so it needs ``allow_remote``.
+    ``services`` has the addresses that the user has given for Services. A webhook with a URL needs ``allow_remote``. A
+    webhook is not called again if its first call times out, or if two calls in a row do.
     """
 
     def __init__(self, services: ServiceResolver, *, allow_remote: bool) -> None:

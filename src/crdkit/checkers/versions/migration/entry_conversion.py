@@ -1,4 +1,9 @@
-"""Converts the managedFields of a cluster's objects to one API version, so that each manager keeps its fields."""
+"""Converts the managedFields of a cluster's objects to one API version, so that each field manager keeps its fields.
+
+An *old entry* is an item of ``metadata.managedFields`` that names a version which the migration retires. Its paths are
+those of that version, so changing only its ``apiVersion`` is right only if no field has moved. `EntryConverter.convert`
+decides whether the paths can stay, or whether dry runs (`probes`) must find out where each field has gone.
+"""
 
 from __future__ import annotations
 
@@ -38,10 +43,11 @@ from crdkit.checkers.versions.migration.sources import Observations, OldFields
 
 UNDETERMINED: Final = "cannot determine the field managers"
 _ATTEMPTS: Final = 5
+"""How often the dry runs for an object are started again if other clients change it in the meantime."""
 
 
 class Conversion(NamedTuple):
-    """An object, its converted managedFields, and the reasons why these may not give each manager what it had."""
+    """An object, its converted managedFields, and the reasons why a field manager may not keep all its fields."""
 
     obj: JsonObject
     entries: list[JsonObject]
@@ -54,7 +60,7 @@ def uses_webhook(crd: JsonObject) -> bool:
 
 
 class EntryConverter:
-    """Converts the managedFields entries of a CRD's objects to ``version``, except those of the versions in ``kept``.
+    """Converts the managedFields of a CRD's objects to ``version``, except the entries of the versions in ``kept``.
 
     It writes nothing, and is thread-safe. Objects with the same fields and managers share one series of dry runs.
     """
@@ -66,6 +72,7 @@ class EntryConverter:
         self._api_version = f"{crd['spec']['group']}/{version}"
         self._versions = {f"{crd['spec']['group']}/{entry['name']}": entry for entry in crd["spec"]["versions"]}
         self._known: dict[bytes, Ownership] = {}
+        """The results of earlier dry runs, by the `_signature` of their object."""
 
     @cached_property
     def _schemas(self) -> dict[str, Structural]:
@@ -76,7 +83,7 @@ class EntryConverter:
         return {name: type_converter.from_structural(schema, DEFAULT) for name, schema in self._schemas.items()}
 
     def lacks_defaults(self, obj: JsonObject) -> bool:
-        """Return whether an object lacks defaults of its version, as one that is stored in another version can."""
+        """Return whether an object lacks defaults of the new version, as it can if it is stored in another version."""
         if self._crd["spec"].get("preserveUnknownFields"):  # Such a CRD has no defaults.
             return False
         return with_defaults(obj, self._schemas[self._api_version]) != obj
@@ -88,7 +95,11 @@ class EntryConverter:
     def convert(self, path: str, obj: JsonObject) -> Conversion:
         """Convert the managedFields of ``obj``, which was read from the URL path ``path``. Raises `ApiError`.
 
-        The result has the latest state of the object, if that had to be read again.
+        Dry runs are needed if the CRD has a webhook, or if a list or a map is merged differently in the new version.
+        They are impossible if an entry names a version that the CRD no longer has. The paths then stay as they are,
+        with a problem for each manager whose fields may have moved.
+
+        The result has the latest state of the object, if the object had to be read again.
         """
         if not self._old_entries(obj) or self._crd["spec"].get("preserveUnknownFields"):
             return _conversion(obj, self._same_paths(obj))
@@ -106,11 +117,12 @@ class EntryConverter:
         return {manager: entry for manager, entry in entries if version_name(entry.api_version) not in self._kept}
 
     def _same_paths(self, obj: JsonObject, *problems: str) -> Ownership:
-        """Give each manager the fields that the object has at the paths in its entry."""
+        """Give each manager of an old entry the same paths in the new version, as far as the object has them."""
         fields = {manager: present_fields(entry.fields, obj) for manager, entry in self._old_entries(obj).items()}
         return Ownership(fields, problems)
 
     def _describe_removed_versions(self, obj: JsonObject) -> list[str]:
+        """Return a message for each old entry whose fields may have moved, if a removed version prevents dry runs."""
         removed = sorted({entry.api_version for entry in read_entries(obj).values()} - self._versions.keys())
         return [
             f"cannot determine where the fields of field manager {manager} have moved;"
@@ -124,7 +136,12 @@ class EntryConverter:
         return merge_types_differ(entry.fields, self._types[entry.api_version], self._types[self._api_version])
 
     def _keeps_paths(self, entry: VersionedSet, obj: JsonObject) -> bool:
-        """Return whether an entry appears to mean the same in the new version, without asking the server."""
+        """Return whether an entry appears to mean the same in the new version, without asking the server.
+
+        It does not if the object lacks some of the entry's fields and a webhook may have moved them, or if a list or a
+        map is merged differently. If the entry's version was removed, its schema is unknown, so both are guessed from
+        the values in the object that no manager owns.
+        """
         present = present_fields(entry.fields, obj)
         if uses_webhook(self._crd) and present != entry.fields:
             return False
@@ -133,10 +150,15 @@ class EntryConverter:
         owned = sets.union_all([other.fields for other in read_entries(obj).values()])
         fields = self._fields(obj)
         if present != entry.fields and unmanaged_values(fields, owned):
-            return False  # A webhook that was removed together with the version may have moved them.
+            # The missing fields may have become the unowned values, by a webhook that was removed with the version.
+            return False
         return fits_merge_types(_convertible(present), fields, owned)
 
     def _convert_by_dry_runs(self, path: str, obj: JsonObject) -> Conversion:
+        """Convert the managedFields with dry runs, or with the result for an earlier object of the same `_signature`.
+
+        The dry runs act on the live object. If another client changes its signature meanwhile, they are started again.
+        """
         for _ in range(_ATTEMPTS):
             empty = self._read_empty_fields(path, obj)
             signature = self._signature(obj, empty)
@@ -149,13 +171,17 @@ class EntryConverter:
                 ownership = self._same_paths(obj, f"{UNDETERMINED}: {error}")
             obj = self._client.call("GET", path)
             if self._signature(obj, empty) == signature and obj["metadata"]["uid"] == uid:
-                if not ownership.undetermined:  # That may be due to this object's values.
+                # Failed dry runs may be due to this object's values, so they are not remembered for other objects.
+                if not ownership.undetermined:
                     self._known[signature] = ownership
                 return _conversion(obj, ownership)
         return _conversion(obj, self._same_paths(obj, f"{UNDETERMINED}: other clients keep changing the object"))
 
     def _read_empty_fields(self, path: str, obj: JsonObject) -> list[Source]:
-        """Return the fields of old entries that are empty or absent in their own version, if that can be read."""
+        """Return the fields of old entries that are empty, zero or absent in their own version, if that can be read.
+
+        A Go webhook omits such values, so it is no loss if these fields have no counterpart in the new version.
+        """
         entries = self._old_entries(obj).values()
         empty = []
         for api_version in sorted({entry.api_version for entry in entries}):
@@ -164,7 +190,9 @@ class EntryConverter:
             try:
                 old = self._client.call("GET", path.replace(self._api_version, api_version, 1))
             except ApiError:
-                continue  # These fields then count as having values, as those of an unserved version do.
+                # The fields of this version then count as having values, like the fields of a version that is not
+                # served.
+                continue
             owned = sets.union_all([entry.fields for entry in entries if entry.api_version == api_version])
             empty += [Source(api_version, field) for field in sets.paths(owned) if is_empty_at(old, field)]
         return empty
@@ -173,7 +201,12 @@ class EntryConverter:
         return list_fields(obj, self._types[self._api_version], self._schemas[self._api_version])
 
     def _signature(self, obj: JsonObject, empty: Sequence[Source]) -> bytes:
-        """Return a hash of an object's fields and managers, its enum values, and which values are empty or false."""
+        """Return a hash that is equal for objects whose managedFields are assumed to convert in the same way.
+
+        It covers the object's fields and their managers, and what a conversion typically branches on: the values of
+        enums, and whether each other value is empty or false. For example, two objects that differ only in an image are
+        alike.
+        """
         fields = [
             [str(field.location), *field.path, field.value if field.schema.enum else bool(field.value)]
             for field in self._fields(obj)
@@ -186,6 +219,11 @@ class EntryConverter:
         return hashlib.sha256(json.encode([fields, entries, empty_paths])).digest()
 
     def _probe(self, path: str, obj: JsonObject, empty: Sequence[Source]) -> Ownership:
+        """Change each field of an object in dry runs, and derive from the effects what each old manager owns.
+
+        A field of the status is changed through the status subresource, if there is one. Containers that have content,
+        such as ``spec``, are not changed themselves.
+        """
         old = {
             manager: entry.with_fields(_convertible(entry.fields)) for manager, entry in self._old_entries(obj).items()
         }
@@ -211,6 +249,7 @@ class EntryConverter:
 
 
 def _conversion(obj: JsonObject, ownership: Ownership) -> Conversion:
+    """Return the managedFields for an ``ownership``. Each manager also keeps its `_fixed_metadata`."""
     entries = read_entries(obj)
     fields = {
         manager: sets.union(owned, _fixed_metadata(entries[manager].fields))
@@ -220,11 +259,12 @@ def _conversion(obj: JsonObject, ownership: Ownership) -> Conversion:
 
 
 def _fixed_metadata(fields: FieldSet) -> FieldSet:
-    """Return the fields of a FieldsV1 set that are the same in all versions, such as finalizers."""
+    """Return the part of a FieldsV1 set that no conversion can change: the metadata, except labels and annotations."""
     convertible = sets.from_paths(*(("f:metadata", f"f:{name}") for name in CONVERTIBLE_METADATA))
     metadata = {"f:metadata": fields["f:metadata"]} if "f:metadata" in fields else EMPTY
     return sets.difference(metadata, convertible, recursive=True)
 
 
 def _convertible(fields: FieldSet) -> FieldSet:
+    """Return the part of a FieldsV1 set that a conversion can change, which is all but its `_fixed_metadata`."""
     return sets.difference(fields, _fixed_metadata(fields))

@@ -1,7 +1,8 @@
 """Finds the values of an object that would change if it were saved in the storage version.
 
 A server converts the response to a dry-run write to the storage version and back. A request in the version in which the
-object is stored therefore shows what would be left of it.
+object is stored therefore shows what would be left of the object. Each difference is an error that stops the migration,
+unless it is expected: a default of the new version, an annotation that the webhook maintains, or a zero that Go omits.
 """
 
 from __future__ import annotations
@@ -51,7 +52,10 @@ class DryRun(NamedTuple):
 
 
 def with_defaults(obj: JsonObject, schema: Structural) -> JsonObject:
-    """Return a copy of an object with its defaults. A server adds only those of the version that it is stored in."""
+    """Return a copy of an object with the defaults of ``schema``.
+
+    A server adds only the defaults of the version in which the object is stored, and not of the version that is read.
+    """
     defaulted: JsonObject = deep_copy(obj)
     Defaulter(schema).apply(defaulted)
     return defaulted
@@ -67,7 +71,7 @@ def write_dry_run(client: Client, path: str, obj: JsonObject, schema: Structural
 def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
     """Yield a problem for each value to which a ``dry_run`` may have given another meaning.
 
-    ``written`` is the dry run in the version that the migration writes.
+    ``written`` is the dry run in the version that the migration writes. It shows which defaults that version adds.
     """
     defaults = list(compare_resources(written.before, with_defaults(written.before, written.schema), written.schema))
     dry_run = _with_new_defaults(dry_run, defaults)
@@ -86,7 +90,8 @@ def find_changed_values(dry_run: DryRun, written: DryRun) -> Iterator[Problem]:
 def _with_new_defaults(dry_run: DryRun, defaults: list[Difference]) -> DryRun:
     """Return a dry run whose result has the new version's ``defaults`` in place of the values that were dropped.
 
-    A webhook that forgets a field in both directions does not show that default to a client of the old version.
+    For example, a webhook forgets ``enabled: false`` in both directions, and the new version has ``default: true``. The
+    old version then shows only that a zero is omitted, which looks harmless, although ``true`` would be stored.
     """
     after = dry_run.after
     for default in defaults:
@@ -101,8 +106,8 @@ def _with_new_defaults(dry_run: DryRun, defaults: list[Difference]) -> DryRun:
 def _differences(dry_run: DryRun) -> Iterator[Difference]:
     """Yield the differences of a dry run that may matter.
 
-    A value that disappears always matters. It cannot stand for a default, since the server no longer applies those
-    of the old version.
+    The comparison takes an absent value for its default. Here, a value that disappears matters even if it equals the
+    default, since the server no longer applies the defaults of the old version after the migration.
     """
     for difference in compare_resources(with_defaults(dry_run.before, dry_run.schema), dry_run.after, dry_run.schema):
         if difference.outcome is not Outcome.EQUIVALENT:
@@ -114,14 +119,21 @@ def _differences(dry_run: DryRun) -> Iterator[Difference]:
 
 
 def _is_new_default(difference: Difference, defaults: list[Difference]) -> bool:
-    """Return whether an absent field gets the value that ``defaults`` add to a field of that name, wherever it is."""
+    """Return whether an absent field gets a value that is explained by one of the new version's ``defaults``.
+
+    The default must be for a field of the same name, but may be at another path, since the webhook may move the field.
+    """
     named = [default.after for default in defaults if default.path[-1] == difference.path[-1]]
     is_default = any(means_the_same(value, difference.after, difference.schema) for value in named)
     return difference.before is ABSENT and is_default
 
 
 def _is_rewritten_annotation(difference: Difference, written: DryRun) -> bool:
-    """Return whether an annotation changes with every write, or is a JSON object in which a conversion keeps data."""
+    """Return whether a changed annotation is one that a webhook maintains, so that the change is expected.
+
+    If the new version has the annotation, it must change in the dry run ``written`` too, as a timestamp would. If only
+    the old version has it, its value must look like a JSON object, in which a conversion keeps its data.
+    """
     if difference.path.parent != METADATA / "annotations" or difference.outcome is not Outcome.CHANGED:
         return False
     converted = paths.get(written.before, difference.path)
@@ -133,7 +145,8 @@ def _is_rewritten_annotation(difference: Difference, written: DryRun) -> bool:
 def _is_usually_harmless(difference: Difference) -> bool:
     """Return whether an empty or zero value is omitted or added, as Go does, or a list with keys is reordered.
 
-    An object other than a map must stay, since it can select or enable something even while it is empty.
+    An object other than a map must stay, since it can select or enable something even while it is empty, as
+    ``selfSigned: {}`` does in cert-manager's Issuer.
     """
     if difference.outcome is not Outcome.AMBIGUOUS or difference.is_parent_lost:
         return False

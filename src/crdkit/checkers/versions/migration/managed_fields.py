@@ -28,7 +28,10 @@ def read_entries(obj: JsonObject) -> ManagedFields:
 
 
 def replace_entries(obj: JsonObject, converted: Mapping[ManagerId, FieldSet]) -> list[JsonObject]:
-    """Return an object's managedFields, in which the ``converted`` managers own those fields of its apiVersion."""
+    """Return an object's managedFields, with new entries in the object's apiVersion for the ``converted`` managers.
+
+    ``converted`` has the fields that each of these managers owns from now on. The other entries stay as they are.
+    """
     result: ManagedFields = {}
     for manager, entry in read_entries(obj).items():
         key = manager
@@ -37,7 +40,8 @@ def replace_entries(obj: JsonObject, converted: Mapping[ManagerId, FieldSet]) ->
             owned = VersionedSet(converted[manager], obj["apiVersion"], entry.time)
             if manager.operation == entries.UPDATE:
                 key = manager._replace(api_version=obj["apiVersion"])
-        # A manager has one Update entry per version, and the server would keep only the last of two.
+        # A manager has one Update entry per version. Two entries that now name the same version are merged, since the
+        # server would keep only the last.
         if other := result.get(key):
             owned = VersionedSet(sets.union(other.fields, owned.fields), owned.api_version, max(other.time, owned.time))
         result[key] = owned

@@ -1,4 +1,9 @@
-"""Detects lists and maps that two API versions merge differently, which changes their managedFields paths."""
+"""Detects lists and maps that two API versions merge differently, which changes their managedFields paths.
+
+The *merge type* says whether a list or a map is owned as a whole (atomic) or item by item, and by which keys. For
+example, the manager of an atomic list owns ``f:ports``, and the manager of a list with keys owns ``k:{"name":"http"}``
+inside it. Such paths differ even if the CRD has no webhook and no field has moved.
+"""
 
 from __future__ import annotations
 
@@ -27,16 +32,18 @@ def merge_types_differ(fields: FieldSet, old: Type, new: Type) -> bool:
 
 
 def _child_type(type_: Type, element: str) -> Type | None:
+    """Return the type of the field or list item that one element of a path names, or None if the schema has none."""
     if element.startswith("f:"):
         return type_.map.fields.get(element[2:], type_.map.values) if type_.map else None
     return type_.list.items if type_.list else None
 
 
 def fits_merge_types(entry: FieldSet, fields: Sequence[Field], owned: FieldSet) -> bool:
-    """Return whether a FieldsV1 set of an unknown schema could have been written for an object with these ``fields``.
+    """Return whether an ``entry`` of a removed version with an unknown schema fits the new version's merge types.
 
-    ``owned`` has the fields of all managers. A list or map was probably atomic if ``entry`` names nothing inside it,
-    and it has a value that is neither owned nor a default.
+    ``fields`` are the fields of the object in the new version, and each path of the entry must be one of them. The
+    entry also does not fit if it owns a list or a map but nothing inside it, although there is a value inside that is
+    no default and that no manager has in ``owned``. That list or map was probably atomic in the removed version.
     """
     paths = set(sets.paths(entry))
     if not paths <= {path for field in fields for path in (field.path, *field.keys)}:

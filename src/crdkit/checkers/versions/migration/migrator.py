@@ -1,7 +1,10 @@
-"""Migrate the custom resources of a CRD to its storage version, on any Kubernetes API server.
+"""Migrates the custom resources of a CRD to its storage version, on any Kubernetes API server.
 
-A server stores every write in the current storage version, even an empty patch. The write also converts the
-object's managedFields to that version. See
+A server stores every write in the current storage version, even an empty patch. The migration's patch also replaces the
+object's managedFields with entries for that version, which `entry_conversion` computes. If the storage version is not
+served, the requests use another version, the `_write_version`.
+
+The command calls `predict_losses`, `scan` and `Migration.check`, which write nothing, and then `Migration.run`. See
 https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/.
 """
 
@@ -36,6 +39,7 @@ T = TypeVar("T")
 _CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _THREADS: Final = 8
 _ATTEMPTS: Final = 5
+"""How often an object is read and written if the write keeps conflicting with other clients."""
 
 
 @record(frozen=False)
@@ -47,10 +51,10 @@ class MigrationResult:
 
     written: int = 0
     skipped: int = 0
-    """Objects that another client updated or deleted in the meantime, which migrates them too."""
+    """The number of objects that another client updated or deleted in the meantime, which migrates them too."""
     failures: list[str] = field(default_factory=list)
     converted: int = 0
-    """Objects whose managedFields no longer name an old version."""
+    """The number of objects whose managedFields named an old version, and no longer do."""
 
 
 class ObjectReference(NamedTuple):
@@ -60,7 +64,7 @@ class ObjectReference(NamedTuple):
     name: str
     resource_version: str
     other_versions: frozenset[str]
-    """The versions in its managedFields, apart from the one to migrate to."""
+    """The versions in the object's managedFields, apart from the storage version and the `_write_version`."""
 
     def __str__(self) -> str:
         return f"{self.namespace}/{self.name}" if self.namespace else self.name
@@ -102,8 +106,8 @@ def has_stale_entries(crd: JsonObject, objects: Sequence[ObjectReference]) -> bo
 def predict_losses(crd: JsonObject) -> list[str]:
     """Return a message for each loss that a migration of a CRD may cause, and that reading its objects cannot show.
 
-    Without a webhook, these are the fields that the storage version lacks, which the server prunes from its responses
-    too. With one, they are the old versions whose values cannot be read.
+    Without a webhook, the messages name the fields that the storage version lacks, which the server prunes from its
+    responses too. With a webhook, they name the stored versions that are not served, whose values cannot be read.
     """
     if uses_webhook(crd):
         unserved = set(_stored_versions(crd)) - set(_served_versions(crd))
@@ -127,8 +131,8 @@ def predict_losses(crd: JsonObject) -> list[str]:
 def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[ObjectReference]:
     """List the names and resourceVersions of a CRD's objects, calling ``advance`` for each to show progress.
 
-    Listing in one API version fails if any object cannot be converted to it. The served versions are therefore tried
-    in turn until one works. Raises `ApiError` if none does.
+    Listing in one API version fails if any object cannot be converted to it. The served versions are therefore tried in
+    turn, starting with the old versions in which objects may be stored. Raises `ApiError` if all of them fail.
     """
     stored = _stored_versions(crd)
     errors = []
@@ -165,7 +169,7 @@ class Migration:
     def check(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[Problem, list[str]]:
         """Return the reasons why values or field managers could be lost, each with the objects that it applies to.
 
-        The detail of a problem is that of the first object.
+        Problems that differ only in their ``detail`` count as one, with the detail of the first object.
         """
         first: dict[Problem, Problem] = {}
         affected: dict[Problem, dict[str, None]] = {}
@@ -203,7 +207,12 @@ class Migration:
         return [*self._check_values(reference), *map(Problem, self._check_managers(reference))]
 
     def _check_values(self, reference: ObjectReference) -> Iterator[Problem]:
-        """Save an object in dry runs: in the version to write, and in each one in which it may be stored."""
+        """Yield the values of an object that saving it would change, as dry runs show them.
+
+        The API does not say in which version an object is stored, so there is a dry run in each version that is
+        possible. A version is ruled out if the object lacks its defaults there, since the server adds the stored
+        version's defaults.
+        """
         readable = [version for version in _served_versions(self.crd) if version in _stored_versions(self.crd)]
         dry_runs = {}
         try:
@@ -223,6 +232,7 @@ class Migration:
             yield from find_changed_values(dry_run, dry_runs[self._version])
 
     def _check_managers(self, reference: ObjectReference) -> Sequence[str]:
+        """Return the reasons why the field managers of an object could lose fields in the migration."""
         if not reference.other_versions:
             return ()
         path = self._path(reference, self._version)
@@ -232,6 +242,7 @@ class Migration:
             return () if error.code == HTTPStatus.NOT_FOUND else [f"{UNDETERMINED}: {error}"]
 
     def _migrate_object(self, reference: ObjectReference, *, force: bool) -> MigrationResult:
+        """Rewrite one object, and try again after a conflict. An object that has been deleted counts as skipped."""
         for _ in range(_ATTEMPTS):
             try:
                 return self._rewrite(reference, force=force)
@@ -244,7 +255,12 @@ class Migration:
         return MigrationResult(failures=[failure])
 
     def _rewrite(self, reference: ObjectReference, *, force: bool) -> MigrationResult:
-        """Save one object with converted managedFields, unless another client writes it first. Raises `ApiError`."""
+        """Save one object with converted managedFields. Raises `ApiError`.
+
+        The object is skipped if another client has written it since it was listed, and it has no entry of an old
+        version. The patch names the resourceVersion, so it cannot overwrite managedFields that have changed in the
+        meantime.
+        """
         path = self._path(reference, self._version)
         obj = self._client.call("GET", path)
         current = _reference(self.crd, obj)
@@ -269,7 +285,9 @@ class Migration:
     def _needs_apply(self, obj: JsonObject) -> bool:
         """Return whether an empty server-side apply must store the object before it is patched.
 
-        A patch would become the manager of the defaults that it adds, and of the atomic values that contain them.
+        That is needed if the object lacks defaults of the new version. A patch would become the field manager of the
+        defaults that it adds, and of the atomic values that contain them, whereas an empty apply owns nothing. An apply
+        is not used if the object has no managedFields, or if they name a version that the CRD no longer has.
         """
         can_apply = bool(entry_versions(obj)) and not self._converter.names_removed_version(obj)
         return can_apply and self._converter.lacks_defaults(obj)

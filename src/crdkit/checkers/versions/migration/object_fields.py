@@ -1,6 +1,8 @@
 """Lists the fields of an object that a field manager can own.
 
-A `Path` of managedFields names list items by their keys or values, in the form in which the server stores them.
+A `Path` names a field as managedFields do, such as ``("f:spec", "f:ports", 'k:{"name":"http"}')``. An element with
+``f:`` is a property or a map key, ``k:`` is a list item with those keys, and ``v:`` is an item of a set with that
+value.
 """
 
 from __future__ import annotations
@@ -24,7 +26,7 @@ _NO_SCHEMA: Final = Structural()
 
 @record
 class Field:
-    """A value in an object, at the managedFields path ``path`` and at ``location``."""
+    """A value in an object. ``path`` is its path in managedFields, and ``location`` its path with list indexes."""
 
     path: Path
     location: FieldPath
@@ -33,29 +35,33 @@ class Field:
     configuration: Callable[[Json], JsonObject]
     """Returns the smallest server-side apply configuration that sets the field to a value."""
     is_granular: bool = True
-    """Whether it is an object or list whose fields or items are owned separately."""
+    """Whether the field is an object or list whose parts are owned separately, as opposed to a scalar or atomic value.
+    """
     is_item: bool = False
-    """Whether it is a list item or a map entry, as opposed to a property that the schema declares."""
+    """Whether the field is a list item or a map entry, as opposed to a property that the schema declares."""
     keys: tuple[Path, ...] = ()
-    """The paths of the fields that identify it in a list of type ``map``."""
+    """For an item in a list of type ``map``, the paths of its key fields."""
     scalar: Scalar | None = None
     """The type of a property that is declared as a string, a number or a boolean."""
 
     @property
     def is_container(self) -> bool:
-        """Whether it is a property that only holds other fields, as ``spec`` does."""
+        """Whether the field is a property that only holds other fields, as ``spec`` does."""
         return self.is_granular and not self.is_item
 
     @property
     def identity(self) -> Json:
-        """The keys or the value that distinguish a list item from the others. It is None for other fields."""
+        """The keys or the value that distinguish a list item from the other items, or None for other fields."""
         if self.path[-1].startswith("f:"):
             return None
         return json.decode(self.path[-1][2:].encode())
 
     @property
     def is_replaceable(self) -> bool:
-        """Whether server-side apply can give it another value. Another value in a set would be another item."""
+        """Whether server-side apply can replace the field's value as a whole.
+
+        That is so for a scalar or an atomic value, but not for a list item: with another value it may be another item.
+        """
         return not self.is_granular and self.path[-1].startswith("f:")
 
 
@@ -71,6 +77,7 @@ def list_fields(obj: JsonObject, type_: Type, schema: Structural) -> list[Field]
 
 
 def _descendants(parent: Field, type_: Type) -> Iterator[Field]:
+    """Yield the fields inside ``parent`` that can be owned separately, each after the fields inside it."""
     if not parent.is_granular:
         return
     atom = type_.atom(parent.value)
@@ -149,7 +156,7 @@ def enclosing_item(path: Path) -> Path:
 
 
 def contains(outer: Path, inner: Path) -> bool:
-    """Return whether the field at ``inner`` is somewhere inside the one at ``outer``."""
+    """Return whether the field at ``inner`` is strictly inside the field at ``outer``."""
     return len(inner) > len(outer) and inner[: len(outer)] == outer
 
 

@@ -1,4 +1,9 @@
-"""Gives each field of the new API version to the managers of its sources, and reports where that loses something."""
+"""Gives each field of the new API version to the managers of its sources, and reports where that loses something.
+
+The *sources* of a field are the owned fields of old versions that it is converted from (see `sources`). A migration is
+unsafe if an old field has no *counterpart*, which is a new field with it as a source. It is also unsafe if one new
+field combines the old fields of different managers.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +33,7 @@ class Ownership:
     undetermined: Sequence[str] = ()
     """Messages about dry runs that failed. They may succeed for an object with other values."""
     losses: Sequence[str] = ()
-    """Messages about old fields that have no counterpart, or that would have to share one."""
+    """Messages about old fields that have no counterpart, and about fields of different managers that would merge."""
 
 
 def resolve_ownership(observed: Observations, old: OldFields) -> Ownership:
@@ -52,9 +57,15 @@ def resolve_ownership(observed: Observations, old: OldFields) -> Ownership:
 
 
 def _owned_fields(manager: ManagerId, sources: SourcesByPath, observed: Observations, old: OldFields) -> FieldSet:
+    """Return the fields that a manager owns in the new version.
+
+    These are the fields with a source that the manager owned, the keys of the list items among them, and the manager's
+    containers, such as ``spec``, that still exist at the same path.
+    """
     fields = observed.fields
     paths = {path for path, found in sources.items() if any(manager in old.managers[source] for source in found)}
-    if manager.operation == APPLY:  # A configuration has to name the items around its fields.
+    # An applied configuration has to name the list items around its fields, so its manager owns those items too.
+    if manager.operation == APPLY:
         parents = {path[:length] for path in paths for length in range(1, len(path))}
         paths |= {parent for parent in parents & fields.keys() if fields[parent].is_item}
     keys = [key for path in paths if fields[path].is_granular for key in fields[path].keys]
@@ -65,15 +76,17 @@ def _owned_fields(manager: ManagerId, sources: SourcesByPath, observed: Observat
 def _without_counterpart(
     sources: SourcesByPath, unowned: Sequence[Field], observed: Observations, old: OldFields
 ) -> list[Source]:
-    """Return the outermost old fields that are the source of no new field. ``unowned`` has those without a manager.
+    """Return the outermost old fields that are the source of no new field.
 
     The conversion drops such a field, moves it in one direction only, or omits its zero value. Dry runs cannot
-    distinguish these cases, because the server has converted the object before they start.
+    distinguish these cases, because the server has converted the object before they start. An old field that is known
+    to be empty is left out, unless it may have become one of the ``unowned`` new fields, which have no manager.
     """
     unobserved = [field.path for field in unowned if observed.effects[field.path] is None]
     found: set[Source] = set()
     for path, path_sources in sources.items():
-        # The sources of an item would also include those of an unobserved field inside it.
+        # If no dry run could observe an unowned field inside an item, its old field may be among the item's sources by
+        # mistake. Those sources then do not count as having a counterpart.
         if not any(contains(path, inner) for inner in unobserved):
             found |= path_sources
     missing = {source for source in old.managers.keys() - found if not _is_implied(source, found)}
@@ -84,7 +97,10 @@ def _without_counterpart(
 
 
 def _is_implied(source: Source, found: set[Source]) -> bool:
-    """Return whether an old field must have a counterpart, since it holds one of the ``found`` ones or is its key."""
+    """Return whether an old field needs no counterpart of its own, because a ``found`` source stands for it.
+
+    That is so if the field contains a found source, or is a key of a list item that is or contains a found source.
+    """
     path = enclosing_item(source.path) if is_item_or_key(source.path) else source.path
     return any(other.path == path or contains(path, other.path) for other in found)
 
@@ -92,7 +108,8 @@ def _is_implied(source: Source, found: set[Source]) -> bool:
 def _may_have_moved(empty: Source, target: Field, old: OldFields) -> bool:
     """Return whether an ``empty`` old field may have become ``target``, a new field that has no manager.
 
-    Servers add defaults, and Go webhooks add zero values of all types, so neither shows a move by itself.
+    Both must be in the same top-level section, such as ``spec``. Servers add defaults, so a default shows no move. Go
+    webhooks add zero values of all types, so a zero shows a move only if the old field has the same scalar type.
     """
     if empty.path[0] != target.path[0] or target.value == target.schema.default:
         return False
@@ -105,7 +122,11 @@ def _may_have_moved(empty: Source, target: Field, old: OldFields) -> bool:
 
 
 def _describe_combined_fields(sources: SourcesByPath, observed: Observations, old: OldFields) -> Iterator[str]:
-    """Yield a message for each field whose sources have different managers, if one of them uses server-side apply."""
+    """Yield a message for each field whose sources have different managers, if one of them uses server-side apply.
+
+    For example, two managers own an item each of a list that is atomic in the new version. The next apply of either
+    manager would then conflict with the other, or replace its item.
+    """
     for path, found in sources.items():
         if not observed.fields[path].is_replaceable:
             continue

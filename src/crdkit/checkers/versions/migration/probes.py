@@ -1,8 +1,11 @@
 """Finds out with dry-run requests which fields of other API versions a field of an object is converted to.
 
 To update managedFields, a server converts the old and the new object to the version of each entry, even if that version
-is not served. The conflicts of a server-side apply, and the fields that entries lose in a write, therefore show what
-a change amounts to in those versions. The client needs no access to the conversion webhook.
+is not served. The conflicts of a server-side apply, and the fields that entries lose in a write, therefore show what a
+change amounts to in those versions. The client needs no access to the conversion webhook.
+
+For example, applying another ``spec.replicas`` in v2 gives a conflict with the manager of ``spec.size`` in v1. That
+shows that ``spec.replicas`` is converted to ``spec.size``.
 """
 
 from __future__ import annotations
@@ -32,7 +35,7 @@ _REJECTED_CONTENT: Final = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPSt
 
 
 class Source(NamedTuple):
-    """A field in another API version."""
+    """A field in an old API version, by its path in managedFields."""
 
     api_version: str
     path: Path
@@ -40,7 +43,7 @@ class Source(NamedTuple):
 
 @record
 class Effects:
-    """The owned fields of other versions that a request affected. It is false if there are none."""
+    """The owned fields of old versions that a request has affected. The record is false if there are no such fields."""
 
     changed: frozenset[Source] = frozenset()
     """The fields that were in conflict, which shows that their values changed."""
@@ -71,7 +74,7 @@ def apply_configuration(obj: JsonObject, content: JsonObject) -> JsonObject:
 class Prober:
     """Sends dry-run requests for the object ``obj`` at the URL path ``path``, and observes the entries in ``old``.
 
-    Raises `ApiError` if the server rejects even a request that changes nothing.
+    The constructor raises `ApiError` if the server rejects even a request that changes nothing.
     """
 
     def __init__(self, client: Client, path: str, obj: JsonObject, old: ManagedFields) -> None:
@@ -84,20 +87,23 @@ class Prober:
             for manager, entry in old.items()
             for owned in sets.paths(entry.fields)
         }
+        """Each old field, by the ``message`` and the ``field`` with which the server reports a conflict about it."""
         self._send(apply_configuration(obj, {}), APPLY_PATCH)
-        # A patch adds the defaults that the stored version lacks, which can change an atomic value.
+        # Any patch adds the defaults that the stored version lacks, which can take an atomic value from its manager.
+        # Those losses are no effect of a removal, and are subtracted from its result.
         self._always_lost = self._lost_fields(self._patch([])) or Effects()
 
     def effects(self, field: Field) -> Effects | None:
-        """Return the owned fields of other versions that change with ``field``, or None if no request could show that.
+        """Return the owned fields of old versions that change with ``field``, or None if no request could show them.
 
-        A change of value is preferred to a removal, because it shows even if the new object would be invalid.
+        A scalar is first given another value, since the conflict shows even if the new object would be invalid. A list,
+        an object or an item is first removed. If the first method shows nothing, the other method is tried.
         """
         if not field.is_replaceable:
             removed = self._remove(field)
             if removed is not None:
                 return removed
-            # Another identity adds an item, which conflicts only if the old list is atomic.
+            # Applying the item with other keys adds an item, which conflicts only if the old list is atomic.
             return self._change(field, field.identity) or None
         if isinstance(field.value, dict | list):
             removed = self._remove(field)
@@ -108,6 +114,11 @@ class Prober:
         return changed if removed is None else removed
 
     def _change(self, field: Field, original: Json) -> Effects | None:
+        """Apply other values than ``original`` to a field, and return the effects, or None if every request has failed.
+
+        For a scalar, the first value with an effect is enough. An atomic list or object that has moved needs all
+        values.
+        """
         found: Effects | None = None
         is_scalar = not isinstance(original, dict | list)
         for value in islice(other_values(original, field.schema), _MAX_VALUES):
@@ -121,6 +132,10 @@ class Prober:
         return found
 
     def _apply(self, content: JsonObject) -> Effects | None:
+        """Apply ``content`` in a dry run, and return its effects, or None if the response does not show them.
+
+        A rejection by validation or admission shows that there was no conflict, and so no effect.
+        """
         try:
             return self._lost_fields(self._send(apply_configuration(self._obj, content), APPLY_PATCH))
         except ApiError as error:
@@ -132,6 +147,7 @@ class Prober:
             return Effects() if error.code in _REJECTED_CONTENT else None
 
     def _remove(self, field: Field) -> Effects | None:
+        """Remove a field in a dry run, and return the old fields that their managers lose, or None if that fails."""
         try:
             lost = self._lost_fields(self._patch([{"op": "remove", "path": paths.json_pointer(field.location)}]))
         except ApiError:
@@ -139,7 +155,9 @@ class Prober:
         return None if lost is None else Effects(removed=lost.removed - self._always_lost.removed)
 
     def _patch(self, operations: list[JsonObject]) -> JsonObject:
-        # If a conversion fails, the write succeeds without any managedFields. This entry is missing only in that case.
+        """Send a JSON Patch as a dry run, and return the resulting object."""
+        # If a conversion fails, the write succeeds without any managedFields. A removal can also leave no entry, so the
+        # patch adds a marker entry, which is missing only after a failure.
         marker = {
             "manager": FIELD_MANAGER,
             "operation": APPLY,
@@ -152,6 +170,7 @@ class Prober:
         )
 
     def _lost_fields(self, response: JsonObject) -> Effects | None:
+        """Return the old fields that no entry of a response has, or None if it has no managedFields at all."""
         remaining = read_entries(response)
         return Effects(removed=frozenset(self._owned - _owned_fields(remaining))) if remaining else None
 

@@ -1,7 +1,11 @@
 """Finds the *sources* of each field of an object: the owned fields of old API versions that it is converted from.
 
-The dry runs of `Prober` show which old fields change with a new field. Those include side effects, such as a copy of
-the whole object in an annotation, which this module removes.
+For example, if a webhook renames ``spec.size`` to ``spec.replicas``, the source of ``spec.replicas`` is ``spec.size``.
+The dry runs of `Prober` show which old fields change with a new field. These observations include side effects, such as
+a copy of the whole object in an annotation, which this module removes.
+
+A field is *granular* if its parts can have different managers. An *item* is a list item or a map entry, and a
+*container* is a granular field that is no item, such as ``spec``.
 """
 
 from __future__ import annotations
@@ -35,7 +39,7 @@ class Observations:
 class OldFields:
     """The fields in the managedFields ``entries`` of old versions.
 
-    ``types`` has the schema of each such version, and ``empty`` the fields that were read and found empty or absent.
+    ``types`` has the schema of each old version, and ``empty`` the fields that were read and found empty or absent.
     """
 
     def __init__(self, entries: ManagedFields, types: Mapping[str, Type], empty: Collection[Source]) -> None:
@@ -51,6 +55,11 @@ class OldFields:
             self._add_entry(manager, entry)
 
     def _add_entry(self, manager: ManagerId, entry: VersionedSet) -> None:
+        """Sort the fields of an entry into `containers` and `managers`.
+
+        A container that a manager has applied without content, such as ``tls: {}``, counts as a field with an empty
+        value.
+        """
         paths = list(sets.paths(entry.fields))
         parents = {path[:length] for path in paths for length in range(len(path))}
         for path in paths:
@@ -73,13 +82,15 @@ def _is_granular(type_: Type) -> bool:
 
 
 def find_sources(observed: Observations, old: OldFields) -> SourcesByPath:
-    """Return the sources of each of an object's fields. They are all keys of ``old.managers``."""
+    """Return the sources of each of an object's fields. Every source is a key of ``old.managers``."""
     items = [path for path in observed.effects if _is_item_with_content(observed.fields[path])]
     values = {path: effects for path, effects in observed.effects.items() if path not in items}
     sources = _sources_of_values(values, observed, old)
-    for path in items:  # Inner items come first.
+    # Inner items come first, so the sources of an item's content are known when the item is reached.
+    for path in items:
         sources[path] = _sources_of_item(path, sources, observed, old)
-    for path in observed.fields.keys() - sources.keys():  # A manager may have applied such a container while empty.
+    # What remains are the containers with content. A manager may have applied one of them while it was empty.
+    for path in observed.fields.keys() - sources.keys():
         sources[path] = {source for source in old.empty & old.managers.keys() if source.path == path}
     return sources
 
@@ -89,17 +100,23 @@ def _is_item_with_content(field: Field) -> bool:
 
 
 def _sources_of_values(values: Mapping[Path, Effects | None], observed: Observations, old: OldFields) -> SourcesByPath:
+    """Return the sources of the fields in ``values``: the old fields that they affect, without the side effects."""
     changed = set().union(*(effects.changed for effects in observed.effects.values() if effects is not None))
     sources: SourcesByPath = {}
     for path, effects in values.items():
         found = set() if effects is None else old.managers.keys() & effects.affected
         if effects is not None and not effects.changed and _is_set_by_clients(observed.fields[path], observed, old):
-            found -= changed  # These only disappear with this field, and get their values from other ones.
-        # Many webhooks keep a copy of the whole object in an annotation.
+            # Changing this field changed no old field, but removing it removed some, as with a flag that enables a
+            # section. The old fields that change with another new field get their values from there, and are no sources
+            # of the flag.
+            found -= changed
+        # Many webhooks keep a copy of the whole object in an annotation, which changes with every field. Metadata is
+        # therefore a source only if there is no other.
         outside_metadata = {source for source in found if source.path[0] != "f:metadata"}
         sources[path] = outside_metadata or found
 
-    # A change to one field can affect the conversion of others, as the type of a union does.
+    # A change to one field can affect the conversion of other fields, as the type of a union does. An old field that is
+    # the only source of some new field is therefore dropped from the sources of fields that have more.
     sole_sources = set().union(*(found for found in sources.values() if len(found) == 1))
     sources = {path: (found - sole_sources) or found for path, found in sources.items()}
 
@@ -112,7 +129,10 @@ def _sources_of_values(values: Mapping[Path, Effects | None], observed: Observat
 
 
 def _is_set_by_clients(field: Field, observed: Observations, old: OldFields) -> bool:
-    """Return whether a field is a scalar that clients set directly, as opposed to one that a conversion derives."""
+    """Return whether a field is a scalar that clients set directly, as opposed to a scalar that a conversion derives.
+
+    That is assumed if an old version declares the same path, or if the field already has a manager in the new version.
+    """
     if not field.is_replaceable or isinstance(field.value, dict | list):
         return False
     is_in_old_version = any(declared_type(type_, field.path) for type_ in old.types.values())
@@ -122,11 +142,14 @@ def _is_set_by_clients(field: Field, observed: Observations, old: OldFields) -> 
 def _sources_of_item(path: Path, known: SourcesByPath, observed: Observations, old: OldFields) -> set[Source]:
     """Return the old fields on which the existence of a list item or map entry depends.
 
-    ``known`` has the sources of the fields inside it.
+    These are normally the old fields that disappear with the item, apart from the sources of its content, which are in
+    ``known``. The manager of one field in an item thus does not become a manager of the item.
     """
     content = {inner: sources for inner, sources in known.items() if contains(path, inner)}
     effects = observed.effects[path]
-    if effects is None:  # The item cannot be removed, so assume that it is the one around the sources of its fields.
+    # No dry run could remove the item. Assume that its source is the old item around the sources of its fields, or else
+    # the old item at the same path.
+    if effects is None:
         own_fields = [sources for inner, sources in content.items() if enclosing_item(inner[:-1]) == path]
         around = {Source(source.api_version, enclosing_item(source.path)) for source in set().union(*own_fields)}
         same_path = {Source(api_version, path) for api_version in old.types}
@@ -135,9 +158,11 @@ def _sources_of_item(path: Path, known: SourcesByPath, observed: Observations, o
     apart_from_content = affected.difference(*content.values())
     if apart_from_content or sets.has(observed.owned, path):
         return apart_from_content
-    # If the old version has no such item, as in an atomic list, it exists because its content does.
+    # The old version has no such item, as when its list is atomic. The item then exists because its content does, so
+    # its sources are the affected old fields that lie in fewer lists than the item does.
     return {source for source in affected if _item_depth(source.path) < _item_depth(path)}
 
 
 def _item_depth(path: Path) -> int:
+    """Return the number of list items that a path leads through or to."""
     return sum(not element.startswith("f:") for element in path)

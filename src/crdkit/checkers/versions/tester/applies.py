@@ -1,8 +1,9 @@
 """Tests a conversion with the incomplete objects of server-side apply.
 
-When a field manager applies an object again, the server removes the fields that it applied before, and adds back those
-that are still owned. It does that one version at a time, so it converts an object that has only the fields of the
-managers in one version. This module lets the server's own `FieldManager` make those calls.
+When a field manager applies an object again, the server removes the fields that this manager applied before, and adds
+back the fields that are still owned. It does that one version at a time, so it converts an object that has only the
+fields of the managers in one version. Such an object can lack a required field or a default, and a conversion that
+relies on that field crashes. This module lets the server's own `FieldManager` make those calls.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ from crdkit.checkers.versions.tester.shrinking import shrink
 
 _TIME: Final = "2025-01-01T00:00:00Z"
 _MAX_EXAMPLE_SIZE: Final = 300
-"""Limits an example that the conversion has made, since a JSON report prints each example in full."""
+"""The largest `size_of` an example that is copied from a failed call. A JSON report prints each example in full."""
 
 
 class Applies:
@@ -41,7 +42,10 @@ class Applies:
         self._other = kinds.custom(other, kinds.CRDVersions(other, round_trip.converter.convert))
 
     async def test(self, node: Node) -> list[Proof]:
-        """Leave out, in turn, each subfield of ``node`` that a stored object always has, and return the failures."""
+        """Leave out, in turn, each subfield of ``node`` that a stored object always has, and return the failures.
+
+        If the apply fails even with all fields, the result is one proof for the whole object.
+        """
         generator = self._generator
         field = generator.paths[node]
         names = [name for name in node.subfields if isinstance(name, str) and self._can_be_missing(field, name)]
@@ -71,7 +75,8 @@ class Applies:
         _, other_error = await self._change_version(plain, plain)
         converted, error = await self._change_version(plain, labeled)
         failure = round_trip.converter.last_failure
-        if not (error and failure) or other_error:  # A failure that does not need the label has a finding of its own.
+        # A failure that also happens without the label is not about the metadata, and `test` reports it.
+        if not (error and failure) or other_error:
             return None
         sent, _ = failure
         if size_of(sent) > _MAX_EXAMPLE_SIZE:
@@ -97,7 +102,10 @@ class Applies:
         return None
 
     async def _change_version(self, created: JsonObject, applied: JsonObject) -> tuple[JsonObject, str]:
-        """Create an object, and apply another over it in each version. Return that one, converted, and any error."""
+        """Create ``created``, and let one field manager apply ``applied`` in the first version and then in the other.
+
+        Return ``applied`` in the other version, and the error of the applies or "".
+        """
         conversions = await self._round_trip.run(applied)
         if conversions.failure:
             return applied, ""  # The round trip reports it.
@@ -115,12 +123,16 @@ class Applies:
         return converted, ""
 
     def _describe(self, error: StatusError) -> str:
-        """Return the conversion's own error if it has failed, which the server wraps in several others."""
+        """Return the conversion's own error if the conversion has failed, and otherwise the server's ``error``."""
         failure = self._round_trip.converter.last_failure
         return failure[1] if failure else str(error)
 
     def _can_be_missing(self, parent: FieldPath, name: str) -> bool:
-        """Return whether a subfield is in every stored object, but not in every object that is converted."""
+        """Return whether server-side apply can convert an object without a subfield that stored objects always have.
+
+        That is so for a field with a default, since defaults are applied later. It is also so for a field that is
+        required, or that a CEL rule of its parent may require.
+        """
         nodes = list(filter(None, (self._generator.root.find(parent[:length]) for length in range(len(parent) + 1))))
         node = nodes[-1]
         if node.properties[name].schema.has_default:
@@ -131,13 +143,16 @@ class Applies:
         return (name in node.required or bool(node.schema.validations)) and not is_key and not is_atomic
 
     def _without(self, obj: JsonObject, field: FieldPath) -> JsonObject:
+        """Return a copy of an object without its first value in ``field``, if it has such a value."""
         element = next((element for element in self._generator.elements(obj) if element.field == field), None)
         return paths.replace(obj, element.path, ABSENT) if element else obj
 
     async def _apply(self, first: JsonObject, second_objects: list[JsonObject], field: FieldPath) -> list[str]:
-        """Apply an object, and then each of several others over it. Return the error or "" for each of those.
+        """Create ``first`` in the other version, apply it in the first version, and then apply each second object.
 
-        ``field`` selects the subresource. A failure of the round trip itself is not reported again.
+        Return an error or "" for each of the ``second_objects``. ``field`` says whether to apply to the status
+        subresource. If the plain round trip of ``first`` fails, no error is returned, since another stage reports that
+        failure.
         """
         conversions = await self._round_trip.run(first)
         if conversions.failure:
@@ -164,7 +179,7 @@ class Applies:
         return errors
 
     async def _prove(self, obj: JsonObject, field: FieldPath) -> Proof:
-        """Return the proof that an apply fails without ``field``, or even with all fields if that is empty."""
+        """Return the proof that an apply fails without ``field``, or with all fields if ``field`` is empty."""
         round_trip = self._round_trip
 
         async def fails(candidate: JsonObject) -> bool:
@@ -195,4 +210,5 @@ class Applies:
 
 
 def _is_atomic_list(node: Node) -> bool:
+    """Return whether a field is a list whose items cannot be split among field managers, unlike the type ``map``."""
     return node.items is not None and node.schema.list_type != "map"

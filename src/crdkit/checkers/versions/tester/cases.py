@@ -1,4 +1,8 @@
-"""Chooses the custom resources with which a conversion is tested. The `Generator` builds them."""
+"""Lists the cases that random objects may have missed, such as one value of an enum or an empty list.
+
+Each case is yielded as a function that generates a small object, or returns None if it finds no valid object. If the
+conversion fails for that object, the test makes the generator avoid the cause, and calls the function again.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +18,10 @@ from crdkit.checkers.versions.tester.unions import Union
 
 
 def selections(generator: ObjectGenerator, union: Union) -> Iterator[Callable[[], JsonObject | None]]:
-    """Yield functions that generate small objects with each selector value and each member, alone and paired."""
+    """Yield the cases of a union: each value of its selector without a member and with it, and each member alone.
+
+    For example, Shipwright's webhook crashes on a source that has ``type: OCI`` but no ``ociArtifact``.
+    """
     for value, members in union.selects.items():
         yield partial(_selecting, generator, union, value, "")
         for member in members:
@@ -23,11 +30,16 @@ def selections(generator: ObjectGenerator, union: Union) -> Iterator[Callable[[]
 
 
 def _without_selector(generator: ObjectGenerator, union: Union, value: str, member: str) -> JsonObject | None:
+    """Generate an object that sets a ``member`` of a union, but not the selector."""
     obj = _selecting(generator, union, value, member)
     return obj and paths.replace(obj, generator.paths[union.node] / union.selector, ABSENT)
 
 
 def _selecting(generator: ObjectGenerator, union: Union, value: str, member: str) -> JsonObject | None:
+    """Generate an object whose union has ``value`` in its selector, and sets ``member`` unless that is "".
+
+    The other members are left out, unless the conversion is known to fail without them.
+    """
     node = union.node
     omitted = {name for name in union.members if not generator.avoids(node.properties[name], ABSENT)}
     fields = {name: item for name, item in generator.shallow(node).items() if name not in omitted}
@@ -38,14 +50,15 @@ def _selecting(generator: ObjectGenerator, union: Union, value: str, member: str
 
 
 def untested(generator: ObjectGenerator, node: Node) -> Iterator[Callable[[], JsonObject | None]]:
-    """Yield a function that generates a small object for each case that a field has not been tested with.
+    """Yield the cases that the field ``node`` has not been tested with.
 
-    The cases are its values or sizes, items that differ in only one key, and the absence of each optional subfield.
+    The cases are its values or sizes, list items that differ in only one key, and the absence of each optional
+    subfield.
     """
     if generator.is_excluded(node):
         return
     for value in _values_to_try(generator, node):
-        # The user's values have been tested only in their own objects, and may select a branch of the conversion.
+        # A value from a sample has been tested only in that sample, and may select a branch of the conversion.
         is_new = not generator.has_tested(node, value) or value in generator.sample_values[node]
         if is_new and not generator.avoids(node, value) and not generator.is_excluded(node):
             yield partial(generator.around, node, value)
@@ -59,16 +72,20 @@ def untested(generator: ObjectGenerator, node: Node) -> Iterator[Callable[[], Js
 
 
 def untested_unusual(generator: ObjectGenerator, node: Node) -> Iterator[Callable[[], JsonObject | None]]:
-    """Yield a function that generates a small object for each unusual value that a field has not had."""
+    """Yield a case for each unusual value, such as a very long string, that the field ``node`` has not had."""
     if node is generator.root or node.subfields or generator.is_excluded(node):
         return
     for value in generator.not_avoided(node, generator.values(node).unusual):
+        # The test of an earlier case may have removed the field's remaining unusual values.
         if not generator.has_tested(node, value) and value in generator.values(node).unusual:
             yield partial(generator.around, node, value)
 
 
 def _differing_in(generator: ObjectGenerator, node: Node, key: str) -> JsonObject | None:
-    """Generate an object with two items in a list that have the same keys but one, as 53/TCP and 53/UDP do."""
+    """Generate an object in which two items of a list differ in only one of their keys, as 53/TCP and 53/UDP do.
+
+    A conversion that looks items up by the other keys loses one of the two.
+    """
     assert node.items is not None
     if node.items.properties[key] not in generator.paths:  # The type of an embedded resource is not generated.
         return None
@@ -81,10 +98,16 @@ def _differing_in(generator: ObjectGenerator, node: Node, key: str) -> JsonObjec
 
 
 def _without(generator: ObjectGenerator, node: Node, name: str) -> JsonObject | None:
+    """Generate an object in which the field ``node`` has its scalars, but lacks the subfield ``name``."""
     return generator.around(node, {key: value for key, value in generator.shallow(node).items() if key != name})
 
 
 def _values_to_try(generator: ObjectGenerator, node: Node) -> Iterator[Json]:
+    """Yield the values that a field must have had by the end of the test.
+
+    An enum or a Boolean needs all its values, and another scalar needs one ordinary value. Both also need their
+    boundary values. An object needs its smallest value. A list or a map needs no item, one item and two items.
+    """
     if node is not generator.root and not node.subfields:
         ordinary = generator.usable(node)
         is_tested = any(generator.has_tested(node, value) for value in ordinary)

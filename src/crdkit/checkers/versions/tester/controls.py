@@ -1,6 +1,8 @@
-"""The variant experiments that a difference must pass before it is reported as a loss.
+"""The checks that a difference must pass before it is reported as a lost or changed value.
 
-They repeat a request, or change one value in it, and look at what changes in the result.
+A difference can have three other explanations: the order of a list is random, a made-up value is to blame, or the value
+has moved to another field. Each check repeats a request, or sends a *variant* of the object in which one value is
+different, and looks at what changes in the result.
 """
 
 from __future__ import annotations
@@ -39,7 +41,11 @@ async def find_varying_orders(round_trip: RoundTrip, obj: JsonObject, conversion
 
 
 def with_other_made_up_values(generator: ObjectGenerator, obj: JsonObject) -> Iterator[JsonObject]:
-    """Yield copies of an object with other content in a made-up opaque field, or without a repeated value."""
+    """Yield variants of an object that show whether a problem depends on a value that users would not write.
+
+    A variant has other content in an opaque field whose content is made up, or another value where two list items or
+    map entries share a value. For example, a conversion may merge two items that have the same name.
+    """
     seen = []
     top = root_element(generator.root, obj)
     for element in top.walk():
@@ -55,16 +61,19 @@ def with_other_made_up_values(generator: ObjectGenerator, obj: JsonObject) -> It
 
 
 class Moves:
-    """Finds the values that a round trip returns in another field, as with an old and a new name for one setting."""
+    """Finds the values that a round trip returns in another field, as with an old and a new name for one setting.
+
+    For example, ``spec.timeout`` comes back as ``spec.timeouts.total``. The value is not lost, so that is a warning.
+    """
 
     def __init__(self, round_trip: RoundTrip, generator: ObjectGenerator) -> None:
         self._round_trip = round_trip
         self._generator = generator
 
     async def explain(self, problem: Problem, example: JsonObject) -> Problem | None:
-        """Return the move that causes a problem with its smallest ``example``, or None if there is none.
+        """Return a problem as the warning ``value-moved`` if a move in its ``example`` causes it, or else None.
 
-        A move explains the loss of the field itself, and that of what it overwrites.
+        A move explains the loss of the field that moves, and the change of the field that it overwrites.
         """
         if problem.rule not in (*DIFFERENCES, Rule.DEPRECATED_FIELD_LOST, Rule.VALUE_ADDED):
             return None
@@ -85,7 +94,11 @@ class Moves:
         return None
 
     async def destination(self, obj: JsonObject, path: FieldPath) -> FieldPath | None:
-        """Return the path to which the value at ``path`` moves, or would move if the object did not set that field."""
+        """Return the path to which the value at ``path`` moves, or None if it does not move.
+
+        A conversion may move the value only while the destination is not set. If ``obj`` shows no move, the value is
+        therefore also sent alone. That move counts only if ``obj`` sets the destination, which explains the difference.
+        """
         if destination := await self._trace(obj, path):
             return destination
         top = root_element(self._generator.root, obj)
@@ -97,6 +110,7 @@ class Moves:
         return destination if any(element.field == field for element in top.walk()) else None
 
     async def _lost_paths(self, obj: JsonObject) -> list[FieldPath]:
+        """Return the paths of the values of an object that come back absent, empty or zero."""
         conversions = await self._round_trip.run(obj)
         if conversions.failure:
             return []
@@ -104,7 +118,12 @@ class Moves:
         return [other.path for other in differences if is_empty_or_zero(other.after) and other.before is not ABSENT]
 
     async def _trace(self, obj: JsonObject, path: FieldPath) -> FieldPath | None:
-        """Return the path in another field at which the whole value at ``path`` comes back, or None."""
+        """Return the path in another field at which the whole value at ``path`` comes back, or None.
+
+        An equal value elsewhere may be a coincidence, such as a default. So a variant with other values at ``path`` is
+        sent too, and only the places in which the two results differ count. The source must also be deprecated, or be
+        one setting with its destination.
+        """
         source = root_element(self._generator.root, obj).find(path)
         scalars = [value for _, value in paths.scalars(source.value) if value is not ABSENT]
         values = [value for value in scalars if not is_empty_or_zero(value)] or scalars
@@ -123,7 +142,12 @@ class Moves:
         return None
 
     async def _is_one_setting(self, conversions: RoundTripResult, variant: RoundTripResult) -> bool:
-        """Return whether a moved value is converted as it was before the move. Otherwise two fields were mixed up."""
+        """Return whether a moved value converts to the same place from its new field as it did from its old field.
+
+        ``conversions`` are the results of an object, and ``variant`` the results with other values in the old field.
+        The object that came back is sent again. If the value then ends up elsewhere, the conversion mixes up two
+        fields.
+        """
         again = await self._round_trip.run(conversions.views[-1])
         if again.failure:
             return False
@@ -133,7 +157,7 @@ class Moves:
         return True
 
     def _with_other_values(self, obj: JsonObject, source: Element) -> JsonObject:
-        """Return a copy of an object with other values in ``source``, or without it if there are no others."""
+        """Return a copy of an object with other values in ``source``, or without ``source`` if there are none."""
         for element in (source, *source.walk()):
             if element.node.subfields:
                 continue
@@ -145,9 +169,10 @@ class Moves:
         return obj
 
     async def _overwrites(self, obj: JsonObject, source: Element, destination: FieldPath, path: FieldPath) -> bool:
-        """Return whether ``path`` is where ``source`` moves to, and survives without ``source``.
+        """Return whether the move of ``source`` to ``destination`` is what changes the value at ``path``.
 
-        A deprecated field may replace the whole section that has succeeded it.
+        ``path`` must be in the destination, and must survive if ``source`` is removed. If ``source`` is deprecated, the
+        whole section around the destination counts, since an old field may replace the section that has succeeded it.
         """
         section = _whole_value(root_element(self._generator.root, obj), source.path, destination)
         while is_deprecated(self._round_trip.source.version, source.field) and not source.path.is_within(
@@ -165,7 +190,10 @@ class Moves:
 
 
 def _whole_value(top: Element, source: FieldPath, destination: FieldPath) -> FieldPath:
-    """Return the path of the list or map into which a value has moved from outside, or else its ``destination``."""
+    """Return the path of the list or map that a value has moved into, or else the ``destination`` itself.
+
+    For example, a move from ``spec.host`` to ``spec.hosts[0]`` affects all of ``spec.hosts``.
+    """
     for length in range(len(destination)):
         parent = destination[:length]
         if not source.is_within(parent) and not top.find(parent).node.properties:

@@ -1,4 +1,8 @@
-"""Calls the conversion under test, within a time limit, and repeats each call that fails."""
+"""Calls the conversion under test, within a time limit, and repeats each call that fails.
+
+Every call of the test goes through `TimedConverter`, so this is the one place that notices a conversion which fails
+only sometimes. It also records which failures are *crashes*, such as a Go panic, as opposed to orderly rejections.
+"""
 
 from __future__ import annotations
 
@@ -21,16 +25,18 @@ from crdkit.checkers.versions.tester.problems import Proof, Step, intermittent_f
 REPETITIONS: Final = 12
 """How often a request is repeated to see whether its result varies."""
 _HANGING_SECONDS: Final = 5
-"""A call that has taken this long when the time limit ends it counts as a failure."""
+"""If the time limit ends a webhook call that has taken longer than this, the call counts as a failed conversion."""
 _RECOVERED_PANIC: Final = "internal error occurred during conversion"
 """The error with which controller-runtime responds after a panic."""
 _BUGS: Final = (ArithmeticError, AttributeError, LookupError, NameError, RecursionError, TypeError)
-"""The exceptions that Python raises for a bug. A function rejects an object with another one, such as `ValueError`."""
+"""The exceptions that Python raises for a bug. A function that rejects an object on purpose raises another exception,
+such as `ValueError`."""
 _SYSTEM_METADATA: Final = {
     "uid": "00000000-0000-4000-8000-000000000000",
     "creationTimestamp": "2025-01-01T00:00:00Z",
     "generation": 1,
 }
+"""The metadata that a server gives every object, and that a conversion may rely on."""
 
 
 class Unreachable(Exception):
@@ -52,7 +58,8 @@ class TimedConverter:
         self.last_failure: tuple[JsonObject, str] | None = None
         """The object and the error of the latest call, if that has failed."""
         self.intermittent: Proof | None = None
-        """The first failed call that has succeeded when it was repeated. Its caller has only seen the success."""
+        """The proof for the first failed call that succeeded when it was repeated. `convert` has returned that success.
+        """
         self.locations: Final[dict[str, tuple[str, int]]] = {}
         """The file and the line at which the user's function raised an exception, by the message of the failure."""
         self.crashes: Final[dict[str, str]] = {}
@@ -90,15 +97,18 @@ class TimedConverter:
         return None
 
     async def _call(self, obj: JsonObject, api_version: str) -> JsonObject:
+        """Call the conversion once, and record a failure in `last_failure` and `crashes`."""
         self.check_time()
         self._progress.advance(0)  # A single object with many problems can take minutes.
-        if obj.get("metadata"):  # Server-side apply may have removed it.
+        # An object without metadata must stay without it, since server-side apply sends such objects.
+        if obj.get("metadata"):
             obj = obj | {"metadata": _SYSTEM_METADATA | obj["metadata"]}
         self.last_failure = None
         try:
             if isinstance(self._converter, WebhookConverter):
                 return await self._call_webhook(obj, api_version)
-            return await self._call_function(obj, api_version)  # A function may run without an event loop.
+            # `check_conversion` runs without an event loop, so a function cannot get the webhook's asyncio timeout.
+            return await self._call_function(obj, api_version)
         except ConversionFailed as error:
             self.last_failure = (obj, str(error))
             if crash := _describe_crash(error):
@@ -106,6 +116,7 @@ class TimedConverter:
             raise
 
     async def _call_webhook(self, obj: JsonObject, api_version: str) -> JsonObject:
+        """Call the webhook until the deadline at most. Raises `Unreachable` if no connection to it can be made."""
         remaining = self._deadline - time.monotonic()
         try:
             async with asyncio.timeout(remaining):
@@ -120,6 +131,7 @@ class TimedConverter:
             raise
 
     async def _call_function(self, obj: JsonObject, api_version: str) -> JsonObject:
+        """Call a converter that is no webhook, and record where the user's function fails, or that it hangs."""
         try:
             return await self._converter.convert(obj, api_version)
         except OutOfTime:

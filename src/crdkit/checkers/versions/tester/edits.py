@@ -1,6 +1,12 @@
 """Tests that a conversion which keeps data in an annotation copes with a client that edits the object.
 
-The client sends the annotation back unchanged, so the data in it is then out of date.
+If one version has no place for a value, a conversion often saves the value in an annotation, and restores it on the way
+back. A client that edits the object sends the annotation back unchanged, so the saved data is then out of date. For
+example, a feature gate that a client removes from KubeVirt's HyperConverged in v1beta1 comes back from such an
+annotation.
+
+The test reads an object as that client would, which gives the *view*. It edits the view, sends it along the round trip,
+and reports an old value that comes back only because of the annotation.
 """
 
 from __future__ import annotations
@@ -20,14 +26,14 @@ from crdkit.checkers.versions.tester.shrinking import shrink
 
 
 class Edit(NamedTuple):
-    """One ``field`` to edit, and the function that returns its new value, or its old one if it does not apply."""
+    """A ``field`` to edit. ``change`` returns the new value for an element, or the old value if it cannot edit it."""
 
     field: FieldPath
     change: Callable[[Element], Json]
 
 
 class _Result(NamedTuple):
-    """A ``problem`` that shows if a client sends the object ``edited``."""
+    """A ``problem`` that shows if a client sends the object ``edited``, in which it has written the new ``value``."""
 
     problem: Problem
     edited: JsonObject
@@ -37,7 +43,8 @@ class _Result(NamedTuple):
 class Edits:
     """Edits objects in the first version of a ``round_trip``, whose ``generator`` supplies the new values.
 
-    The objects come from ``source``, and were written along ``origin``, which is the same or the opposite round trip.
+    The objects are first written in the first version of ``origin``, which is the same round trip or the opposite round
+    trip. ``source`` is the generator for that version.
     """
 
     def __init__(
@@ -65,7 +72,7 @@ class Edits:
         return list(dict.fromkeys(edits))
 
     async def prove(self, obj: JsonObject, edit: Edit) -> Proof | None:
-        """Return the proof that an edit goes wrong by itself, or None if it does not."""
+        """Return the proof that an edit goes wrong when no other field is edited, or None if it then works."""
         result = await self._try_alone(obj, edit)
         if result is None:
             return None
@@ -85,7 +92,7 @@ class Edits:
         return Proof(result.problem, smallest, (*steps, *self._round_trip.visit_steps(), Step("get", version)))
 
     async def _view(self, obj: JsonObject) -> JsonObject | None:
-        """Return an object as a client of the first version reads it, or None if it has no new annotation."""
+        """Return an object as the editing client reads it, or None if the conversion fails or changes no annotation."""
         conversions = await self._origin.run(obj)
         if conversions.failure:
             return None  # The test of that round trip reports it.
@@ -95,11 +102,13 @@ class Edits:
         return view
 
     def _with_another_item(self, element: Element) -> Json:
+        """Return a list with one more item, and the value of any other element as it is."""
         if element.node.items is None or not isinstance(element.value, list):
             return element.value
         return [*element.value, self._generator.shallow(element.node.items)]
 
     async def _try_alone(self, obj: JsonObject, edit: Edit) -> _Result | None:
+        """Make one edit, in the first element of its field. Return the problem, or None if the edit works."""
         view = await self._view(obj)
         if view is None:
             return None
@@ -107,7 +116,11 @@ class Edits:
         return next(iter(await self._try(view, elements[:1], edit.change)), None)
 
     async def _try(self, view: JsonObject, elements: list[Element], change: Callable[[Element], Json]) -> list[_Result]:
-        """Change some elements of an object at once. If the server rejects that or the conversion fails, try halves."""
+        """Edit all ``elements`` of a ``view`` at once, and return a problem for each edit that the round trip undoes.
+
+        If the server rejects the edited object or the conversion fails, each half of the elements is tried by itself. A
+        single edit that makes the conversion fail is a problem too, if the object converts without its annotations.
+        """
         values = {element.path: change(element) for element in elements}
         elements = [element for element in elements if values[element.path] != element.value]
         if not elements:
@@ -140,7 +153,10 @@ class Edits:
     async def _restored(
         self, elements: list[Element], edited: JsonObject, conversions: RoundTripResult
     ) -> list[Element]:
-        """Return the edited ``elements`` that have their old value after a round trip only because of an annotation."""
+        """Return the edited ``elements`` that have their old value after a round trip only because of an annotation.
+
+        An old value that also comes back without the annotations is derived from other fields, or is a default.
+        """
         changed = [difference.path for difference in self._round_trip.differences(edited, conversions)]
         different = [element for element in elements if any(path.is_within(element.path) for path in changed)]
         restored = self._with_old_value(different, conversions)
@@ -153,6 +169,7 @@ class Edits:
         return [element for element in restored if element not in recreated]
 
     def _with_old_value(self, elements: list[Element], conversions: RoundTripResult) -> list[Element]:
+        """Return the ``elements``, which have the values from before the edit, that come back with those values."""
         returned = {element.path: element.value for element in self._generator.elements(conversions.views[-1])}
         return [element for element in elements if returned.get(element.path, ABSENT) == element.value]
 
@@ -172,7 +189,7 @@ def _zero(element: Element) -> Json:
 
 
 def _without_last_item(element: Element) -> Json:
-    """Return a list or a map with several items without its last, and the value of any other element."""
+    """Return a list or a map without its last item, if it has several. Other elements keep their value."""
     if element.node.properties or len(element.children()) <= 1:
         return element.value
     if isinstance(element.value, list):
@@ -181,7 +198,11 @@ def _without_last_item(element: Element) -> Json:
 
 
 def _removed(element: Element) -> Json:
-    """Return `ABSENT` for an optional field whose removal has a meaning, and the value of any other element."""
+    """Return `ABSENT` for an optional field that a client can remove. Other elements keep their value.
+
+    A field with a default would come back anyway, and the removal of a zero or empty value changes nothing. Top-level
+    sections, such as ``spec``, are not removed.
+    """
     is_removable = element.is_optional and isinstance(element.field[-1], str) and not element.node.schema.has_default
     is_top_section = len(element.path) == 1 and bool(element.node.subfields)
     return ABSENT if is_removable and element.value and not is_top_section else element.value

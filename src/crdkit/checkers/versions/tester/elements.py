@@ -1,4 +1,8 @@
-"""Relates the values in a custom resource to the fields of its schema."""
+"""Relates the values in a custom resource to the fields of its schema.
+
+A *path* is a place in one object, such as ``spec.ports[0].name``. A *field* is the place in the schema, with wildcards
+for indexes and map keys, such as ``spec.ports[*].name``. A `Node` is the schema of a field.
+"""
 
 from __future__ import annotations
 
@@ -19,6 +23,7 @@ class Element(NamedTuple):
     node: Node
     value: Json
     is_optional: bool = False
+    """Whether the parent does not require this element. List items and map values count as optional too."""
 
     def child(self, key: Step) -> Element | None:
         """Return the element under a key or index, whose value may be `ABSENT`, or None if the schema prunes it."""
@@ -29,6 +34,7 @@ class Element(NamedTuple):
         if node is None:
             return None
         value = paths.get(self.value, ROOT / key)
+        # The keys of free-form content act as field names, so a finding names them instead of a wildcard.
         if step is ANY_KEY and self.node.is_free_form:
             step = key
         return Element(self.path / key, self.field / step, node, value, key not in self.node.required)
@@ -42,7 +48,10 @@ class Element(NamedTuple):
         return [child for key in keys if (child := self.child(key)) and child.field[-1] in steps]
 
     def find(self, path: FieldPath) -> Element:
-        """Return the element at a path, whose value may be `ABSENT`. An undeclared one has its parent's node."""
+        """Return the element at a path below this element. Its value may be `ABSENT`.
+
+        If the schema does not declare the path, the result has the node of the innermost declared field around it.
+        """
         element = self
         for length, step in enumerate(path):
             child = element.child(step)
@@ -53,7 +62,10 @@ class Element(NamedTuple):
         return element
 
     def only(self, path: FieldPath) -> Json:
-        """Return the value of this element, reduced to its required fields and the field at ``path``."""
+        """Return the value of this element, reduced to its required fields and the value at ``path``.
+
+        A list that ``path`` does not lead through keeps as many items as its ``minItems`` demands.
+        """
         children = self.children()
         if self.path == path or not children:
             return self.value
@@ -65,9 +77,10 @@ class Element(NamedTuple):
         return others | {child.path[-1]: child.only(path) for child in kept}
 
     def walk(self) -> Iterator[Element]:
-        """Yield every element inside this one, each before the elements inside it.
+        """Yield every element inside this element, each before the elements inside it.
 
-        Unlike `paths.walk`, this follows the schema, and so leaves out the metadata and opaque content.
+        Unlike `paths.walk`, this follows the schema, and so leaves out the metadata and content that it does not
+        declare.
         """
         for child in self.children():
             yield child

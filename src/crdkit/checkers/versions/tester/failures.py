@@ -1,7 +1,15 @@
 """Finds out why an object cannot be converted, so that the test can name the field and go on without the cause.
 
-A cause is stated only if an object converts without it, and fails with it. Error messages are compared with each other,
-to notice that one failure has given way to the next. Their words decide nothing.
+The failing object is first shrunk. It is then *repaired*: one value after another is changed or added until the object
+converts. Each repair is confirmed by undoing it, so a cause is stated only if an object converts without it and fails
+with it. If no repair helps, an optional field of the object is left out of further objects.
+
+A failure for a *made-up* value, which neither the schema nor a user's object names, is only the warning
+``unparsable-value``. For example, MetalLB's ``holdTime`` is any string in the schema, but the conversion parses it as a
+duration. Any other failure is the error ``conversion-fails``.
+
+The conversion's error messages are compared with each other, to notice that one failure has given way to the next.
+Their words decide nothing.
 """
 
 from __future__ import annotations
@@ -23,19 +31,24 @@ from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip
 from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values
 
 _MAX_ELEMENTS: Final = 60
-"""An object that is larger after shrinking fails for no single reason."""
+"""The most values that a shrunk object may have for its cause to be searched, and the most repairs of one object."""
 
 
 class _Repair(NamedTuple):
-    """Other ``values`` for an ``element`` of a failing object, which may all be in one ``syntax``."""
+    """A change to one ``element`` of a failing object: it gets the first of the ordinary ``values``.
+
+    If those values are all in one syntax, such as durations, ``syntax`` says which.
+    """
 
     element: Element
     values: Values
     syntax: Syntax | None = None
     is_named: bool = False
-    """Whether they are values that the schema or a sample names, such as a default."""
+    """Whether the new values are the field's boundary values other than zero, such as its default or a sample's value.
+    """
 
     def apply(self, obj: JsonObject, index: int = 0) -> JsonObject:
+        """Return a copy of an object in which the element has the new value at ``index``."""
         repaired: JsonObject = paths.replace(obj, self.element.path, self.values.ordinary[index])
         return repaired
 
@@ -61,7 +74,8 @@ class Diagnosis:
             if repeated is None:
                 return [self._proof(intermittent_failure(failure.message), smallest)]
             failure = repeated
-        # An error that lists all bad items, or has an index, has kept the other items from being removed.
+        # If the error lists all bad items or has an index, removing any item changes the message, so shrinking has kept
+        # them all. Start again with a single item that fails.
         for element in self._generator.elements(smallest):
             for value in _single_items(element):
                 single = paths.replace(smallest, element.path, value)
@@ -77,9 +91,10 @@ class Diagnosis:
         return [self._with_sample_advice(proof) for proof in found]
 
     def _with_sample_advice(self, proof: Proof) -> Proof:
-        """Return a proof whose error names the example's made-up opaque content, if it has any.
+        """Return a proof with the advice to add a sample, if its example has made-up content in an opaque field.
 
-        A type field may select a branch that parses this content. Only real content can show whether that branch works.
+        The conversion may parse that content only for some values of another field, such as ``type``. The failure then
+        looks like a crash on that type, and only real content can show whether it is.
         """
         opaque = [element for element in self._generator.elements(proof.example) if element.node.is_opaque]
         made_up = next(filter(self._generator.is_made_up, opaque), None)
@@ -90,11 +105,12 @@ class Diagnosis:
         return proof._replace(problem=proof.problem._replace(advice=advice))
 
     async def _shrink(self, obj: JsonObject, failure: Failure, *, is_stable: bool) -> JsonObject:
-        """Return a smallest object that fails in the same direction, and with the same message if that is stable."""
+        """Return a smallest object that fails with the same message, or in the same direction unless ``is_stable``."""
         missing = self._known_fatal_absences(obj)
 
         async def fails_alike(candidate: JsonObject) -> bool:
-            if self._known_fatal_absences(candidate) - missing:  # That failure is known, and may have the same message.
+            # Shrinking must not drift to a known failure, which may have the same message, as all Go panics do.
+            if self._known_fatal_absences(candidate) - missing:
                 return False
             other = await self._failure(candidate) if self._round_trip.accepts(candidate) else None
             if other is None:
@@ -125,12 +141,16 @@ class Diagnosis:
         return self._round_trip.accepts(obj) and await self._failure(obj) is None
 
     async def _has_stable_message(self, obj: JsonObject, failure: Failure) -> bool:
-        """Return whether an error stays the same if something else changes. One that quotes the object does not."""
+        """Return whether the error stays the same when a label is added to the object.
+
+        An error that quotes the whole object does not. Its text then cannot show whether two objects fail for one
+        reason.
+        """
         metadata = obj["metadata"] | {"labels": (obj["metadata"].get("labels") or {}) | {"example.com/other": "yes"}}
         return await self._failure(obj | {"metadata": metadata}) == failure
 
     async def _explain_by_undeclared_fields(self, obj: JsonObject, failure: Failure) -> Problem | None:
-        """Describe a failure that goes away without the made-up undeclared fields, or return None for another."""
+        """Return a warning if the object converts without the made-up undeclared fields, or else None."""
         for element in filter(undeclared_path, all_elements(self._generator.root, obj)):
             obj = paths.replace(obj, undeclared_path(element), ABSENT)
             if await self._failure(obj) is None:
@@ -156,7 +176,12 @@ class Diagnosis:
         return obj, []
 
     async def _find_repairs(self, obj: JsonObject, elements: list[Element], failure: Failure | None) -> list[_Repair]:
-        """Return the changes that make a failure go away. With ``failure``, another one may take its place."""
+        """Return the next repairs for a failing object, or an empty list if no change helps.
+
+        The best result is one repair after which the object converts, and the next best is one syntax for several
+        strings. The last resort is a repair that replaces ``failure`` with another failure, since an object can have
+        two causes. ``failure`` is None if the messages cannot be compared.
+        """
         promising = []
         for repair in self._repairs(obj, elements):
             repaired = repair.apply(obj)
@@ -171,7 +196,14 @@ class Diagnosis:
         return await self._repair_together(obj, elements) or promising[:1]
 
     def _repairs(self, obj: JsonObject, elements: list[Element]) -> Iterator[_Repair]:
-        """Yield the changes to try, the most likely first: made-up values, then absent fields, then other values."""
+        """Yield the changes to try, the most likely first.
+
+        1. Made-up values become other values, then strings in each syntax, and then values that the schema names.
+        2. Absent fields are added, with their smallest value.
+        3. The remaining scalars, such as enums and Booleans, get other values.
+        4. A list or a map with several items keeps only one item, and an empty list or map gets an item.
+        5. Absent objects are added, with all their scalars.
+        """
         generator = self._generator
         scalars = [element for element in reversed(elements) if not element.node.subfields]
         scalars.sort(key=lambda element: generator.has_tested(element.node, element.value))
@@ -196,10 +228,17 @@ class Diagnosis:
             elif element.node.subfields and not element.node.properties and not element.value:
                 yield _Repair(element, Values([generator.shallow(element.node)], [], []))
         for element in absent:
-            if element.node.properties:  # A crash in Go has the same message for a section and for a field in it.
+            # Go panics with the same message for a nil section and a nil field in it, so adding an empty section looks
+            # as if nothing had changed.
+            if element.node.properties:
                 yield _Repair(element, Values([generator.shallow(element.node)], [], []))
 
     def _other_values(self, element: Element) -> Iterator[_Repair]:
+        """Yield repairs that give an element the other usable values of its field.
+
+        The ordinary made-up values of a field are alike, so they are one repair. Other values, such as the values of an
+        enum, are tried one by one. A free-form field is also tried with its unusual values.
+        """
         values = self._generator.values(element.node)
         others = [value for value in self._generator.usable(element.node) if value != element.value]
         if element.value not in values.ordinary or not self._generator.is_made_up(element):
@@ -210,11 +249,13 @@ class Diagnosis:
             yield from (_Repair(element, Values([value], [], [])) for value in values.unusual if value != element.value)
 
     def _named_values(self, element: Element) -> Iterator[_Repair]:
+        """Yield a repair with the field's boundary values that are not zero or empty, such as its default."""
         named = [value for value in self._generator.values(element.node).boundary if value and value != element.value]
         if named:
             yield _Repair(element, Values(named, [], []), is_named=True)
 
     def _in_syntax(self, elements: list[Element], syntax: Syntax) -> Iterator[_Repair]:
+        """Yield a repair for each string among the ``elements`` whose schema allows values in a ``syntax``."""
         for element in elements:
             if isinstance(element.value, str):
                 values = self._generator.source.in_syntax(element.node, syntax)
@@ -222,7 +263,10 @@ class Diagnosis:
                     yield _Repair(element, values, syntax)
 
     async def _repair_together(self, obj: JsonObject, elements: list[Element]) -> list[_Repair]:
-        """Return the changes to several required strings, if only giving all of them one syntax helps."""
+        """Return repairs that give all untested made-up strings one syntax, if the object then converts.
+
+        For example, an object with two required durations fails until both strings are durations.
+        """
         made_up = list(filter(self._generator.is_made_up, elements))
         untested = [element for element in made_up if not self._generator.has_tested(element.node, element.value)]
         if len(untested) <= 1:
@@ -237,13 +281,17 @@ class Diagnosis:
         return []
 
     async def _confirm(self, repaired: JsonObject, repair: _Repair, *, is_generated: bool) -> Proof | None:
-        """Undo one repair in an object that converts. Return the proof if it then fails again."""
+        """Undo one repair in an object that converts. Return the proof if the object then fails again, or else None.
+
+        The proof is a warning if the value is made up, and otherwise an error. The generator then avoids the value.
+        """
         element = repair.element
         example = paths.replace(repaired, element.path, element.value)
         failure = await self._failure(example)
         if failure is None or not self._round_trip.accepts(example):
             return None
-        # If only the default works, the same error for all other values is more likely a crash.
+        # If only a named value such as the default converts, and other values all give the same error, the conversion
+        # is not rejecting a string that it cannot parse. It more likely crashes whenever the field differs.
         is_crash = repair.is_named and not await self._depends_on_value(example, element, failure)
         is_made_up = is_generated and self._generator.is_made_up(element)
         if is_made_up and not is_crash:
@@ -262,7 +310,11 @@ class Diagnosis:
         return self._proof(problem, example)
 
     async def _causes_failure_alone(self, obj: JsonObject, element: Element) -> bool:
-        """Return whether an element causes a failure without optional fields, and with other values in enums."""
+        """Return whether an element causes a failure by itself, as opposed to in a combination with other fields.
+
+        The object must still fail without its other optional fields, and with each of the `_branch_values` in the
+        fields that remain.
+        """
         alone = root_element(self._generator.root, obj).only(element.path)
         variants = [alone]
         for other in self._generator.elements(alone):
@@ -274,25 +326,38 @@ class Diagnosis:
         return True
 
     def _branch_values(self, element: Element) -> list[Json]:
-        """Return the other values on which a failure may depend: those of an enum, a Boolean or a union's selector."""
+        """Return the values of an element that may select different branches of the conversion.
+
+        They are the values of an enum or a Boolean, or the usable values of a string whose present value comes from a
+        sample or selects a member of a union.
+        """
         if isinstance(element.value, str) and self._generator.is_from_sample(element):
             return self._generator.usable(element.node)
         return element.node.finite_values
 
     def _avoid(self, repair: _Repair) -> None:
-        """Make the generator do without the value that a repair replaces."""
+        """Make the generator avoid the value that a repair replaces.
+
+        If a made-up value needed values of another sort, such as durations, the field gets those values from now on.
+        """
         element = repair.element
         generator = self._generator
         if generator.is_made_up(element):
             values = generator.values(element.node)
             if repair.values.ordinary[0] not in values.ordinary:
                 generator.use(element.node, repair.values)
-            elif element.value in values.unusual:  # The others would only give the same warning.
+            # The field's other unusual values would only give the same warning.
+            elif element.value in values.unusual:
                 generator.use(element.node, values._replace(unusual=[]))
         generator.avoid(element.node, element.value)
 
     async def _exclude(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> Proof:
-        """Return the proof of a failure that no other value avoids, and make the generator leave out its field."""
+        """Return the proof of a failure that no repair avoids, and keep the suspected field out of random objects.
+
+        The suspect is the deepest optional field, preferably with a value that has not converted before. It is named as
+        the cause if the object converts without it, and is excluded from all objects if it causes the failure by
+        itself. The proof becomes a warning if the error turns out to depend on a made-up value.
+        """
         generator = self._generator
         elements = self._generator.elements(obj)
         optional = [element for element in elements if element.is_optional and isinstance(element.field[-1], str)]
@@ -305,7 +370,8 @@ class Diagnosis:
                 is_sole_cause = await self._causes_failure_alone(obj, innermost)
                 if is_sole_cause:
                     generator.exclude(innermost.node)
-                # Made-up values in the required fields around these have just been converted.
+                # The object converts without the suspect, so the made-up values outside the optional fields are not to
+                # blame. Only the values inside the fields that the failure needs can be unparsable.
                 needed = [innermost] if is_sole_cause else _innermost(optional)
                 elements = [inner for element in needed for inner in (element, *element.walk())]
                 problem = _caused_by(innermost, failure, "is set as in the example", is_sole_cause=is_sole_cause)
@@ -328,7 +394,10 @@ class Diagnosis:
         return await self._depends_on_value(obj, element, failure)
 
     async def _depends_on_value(self, obj: JsonObject, element: Element, failure: Failure) -> bool:
-        """Return whether another made-up value in an element gives another error. That of a structure always could."""
+        """Return whether another made-up value in an element changes the error, as when a parser quotes it.
+
+        For free-form content, the result is always True, since the test cannot know what structure is expected.
+        """
         if element.node.is_free_form:
             return True
         others = [value for value in self._generator.values(element.node).ordinary if value != element.value]
@@ -348,11 +417,12 @@ def _caused_by(element: Element, failure: Failure, condition: str, *, is_sole_ca
 
 
 def _innermost(elements: list[Element]) -> list[Element]:
-    """Return those of some elements that contain none of the others."""
+    """Return the ``elements`` that contain no other of the ``elements``."""
     return [element for element in elements if not any(inner in elements for inner in element.walk())]
 
 
 def _absent_fields(parents: list[Element]) -> Iterator[Element]:
+    """Yield an element with the value `ABSENT` for each declared field that one of the ``parents`` does not set."""
     for parent in parents:
         for name in parent.node.subfields:
             child = parent.child(name) if isinstance(name, str) and isinstance(parent.value, dict) else None
@@ -361,7 +431,7 @@ def _absent_fields(parents: list[Element]) -> Iterator[Element]:
 
 
 def _single_items(element: Element) -> list[Json]:
-    """Return a list or a map with one item for each item of an element, if that has several."""
+    """Return ``[[a], [b]]`` for the list ``[a, b]``, and likewise for a map. With fewer items, the result is empty."""
     if element.node.properties or len(element.children()) <= 1:
         return []
     if isinstance(element.value, list):
@@ -370,6 +440,7 @@ def _single_items(element: Element) -> list[Json]:
 
 
 def _condition(element: Element) -> str:
+    """Return the words that describe an element in a message, such as ``is absent`` or ``has 2 items``."""
     if element.value is ABSENT:
         return "is absent"
     if element.value and element.node.subfields:

@@ -1,4 +1,13 @@
-"""Chooses the custom resources with which a conversion is tested. The `Generator` builds them."""
+"""Keeps track of the values for each field of one version: which to try, which were tested, and which to avoid.
+
+A field without subfields has three lists of `Values`. *Ordinary* values are like the values that users write.
+*Boundary* values are zero, empty, large, or named by the schema or by a *sample*, which is one of the user's objects.
+*Unusual* values, such as very long strings, are often allowed only by oversight. A value is *made up* if it is not
+zero, and neither the schema nor a sample names it.
+
+A value that makes the conversion fail would hide every other problem of the objects that have it. Once such a failure
+is explained, the value is therefore *avoided* in all further objects.
+"""
 
 from __future__ import annotations
 
@@ -18,12 +27,19 @@ from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.elements import Element, all_elements, root_element
 
 SEVERAL: Final = 2
+"""The smallest number of items that counts as several. All longer lists and maps test the same thing."""
 _MAX_SAMPLE_VALUES: Final = 10
+"""How many of the values that the samples have in one field are also used in generated objects."""
 UNDECLARED: Final = "undeclared"
+"""The name of the field that is added to objects which preserve unknown fields, to see whether it survives."""
 
 
 def value_class(node: Node, value: Json) -> str:
-    """Return a key that is the same for the values of a field that test the same thing, such as all long lists."""
+    """Return a key that is the same for the values of a field that test the same thing.
+
+    Each scalar is a class of its own. A list or a map is ``empty``, or has ``one`` or ``several`` items. An object is
+    ``minimal`` if it has only required fields, and otherwise ``set``.
+    """
     if value is ABSENT:
         return "absent"
     if value is None or not node.subfields:
@@ -34,14 +50,14 @@ def value_class(node: Node, value: Json) -> str:
 
 
 def undeclared_path(element: Element) -> FieldPath:
-    """Return the path of the undeclared field that was made up for an object, or an empty path if it has none."""
+    """Return the path of the `UNDECLARED` field in an element, or an empty path if the element has no such field."""
     if isinstance(element.value, dict) and UNDECLARED in element.value.keys() - element.node.properties.keys():
         return element.path / UNDECLARED
     return ROOT
 
 
 def _within_oversized(node: Node) -> Iterator[Node]:
-    """Yield the fields at or below ``node`` that are too large to generate, and the fields inside those."""
+    """Yield the fields at or below ``node`` that are too large to generate, and all fields inside them."""
     if node.is_oversized:
         yield node
         yield from (inner for _, inner in node.descendants())
@@ -51,7 +67,7 @@ def _within_oversized(node: Node) -> Iterator[Node]:
 
 
 class _ConvertibleChoices(Choices):
-    """Makes the smallest values that a conversion is known to accept."""
+    """Makes the smallest values that avoid the known failures. It sets an optional field whose absence fails."""
 
     def __init__(self, fields: FieldValues) -> None:
         self._fields = fields
@@ -70,18 +86,17 @@ class _ConvertibleChoices(Choices):
 
 
 class FieldValues:
-    """Generates the custom resources of one version, and keeps track of what has been tested.
+    """The values for the fields of one version, and what the test has learned about them.
 
-    The caller passes each object that was converted to `record`, and the causes of failures to `avoid`, `exclude`
-    and `use`, so that one failure does not hide the rest. The values in ``samples``, which are the user's objects, are
-    used beside made-up ones. Whole objects keep to the ``unions``. Objects share their nested values and must not be
-    modified.
+    The caller passes each object that was converted to `record`, and the causes of failures to `avoid`, `exclude` and
+    `use`. The values in ``samples`` are used beside made-up values.
     """
 
     def __init__(self, sampler: Sampler, random: Random, samples: Iterable[JsonObject]) -> None:
         self.sampler: Final = sampler
         self.root: Final = sampler.root
         self.paths: Final = {self.root: ROOT} | {node: field for field, node in self.root.descendants()}
+        """The field of each node of the schema, such as ``spec.ports[*].name``, with parents before their children."""
         self._excluded: Final = set(_within_oversized(self.root))
         self.source: Final = ValueSource(random)
         self.exercised: Final[set[FieldPath]] = set()
@@ -90,11 +105,14 @@ class FieldValues:
         self._tested: set[tuple[Node, str]] = set()
         self._avoided: set[tuple[Node, str]] = set()
         self.isolated: Final[set[Node]] = set()
-        """The optional fields that random objects no longer have."""
+        """The optional fields that random objects no longer have, because a failure was traced to them. Unless such a
+        field is also excluded, it is still tested in small objects of its own."""
         self.uses: Final[Counter[Node]] = Counter()
         """The position of the last ordinary value that each field got."""
         self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
+        """Builds the smallest values. It caches them, so it is replaced whenever the usable values change."""
         self.sample_values: dict[Node, list[Json]] = defaultdict(list)
+        """The values that the samples have in each field, and the known values of each union's selector."""
         for sample in samples:
             for element in self.elements(sample):
                 known = self.sample_values[element.node]
@@ -106,7 +124,11 @@ class FieldValues:
         return list(root_element(self.root, obj).walk())
 
     def record(self, obj: JsonObject) -> None:
-        """Note the fields and values of an object that went through the conversion."""
+        """Note the fields and values of an object that went through the conversion.
+
+        A zero or empty value cannot show a loss, so it exercises a field only if it is the field's `minimal` value. A
+        field with unknown content is exercised only by a sample, since the conversion may ignore made-up content.
+        """
         for element in all_elements(self.root, obj):
             self._tested.add((element.node, value_class(element.node, element.value)))
             if element.node.is_opaque:
@@ -134,7 +156,7 @@ class FieldValues:
         return (node, value_class(node, value)) in self._avoided
 
     def exclude(self, node: Node) -> None:
-        """Stop setting an optional field, even in an object that has nothing else."""
+        """Stop setting an optional field and the fields inside it, even in the small objects that test one case."""
         self.isolated.add(node)
         self._excluded.add(node)
         self._excluded.update(inner for _, inner in node.descendants())
@@ -145,10 +167,10 @@ class FieldValues:
         self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
 
     def add_selector_values(self, node: Node, selections: list[str], *, are_all: bool) -> None:
-        """Give a union's selector some values that do not count as made up.
+        """Give the selector of a union, such as ``type``, the values in ``selections``, which do not count as made up.
 
-        With ``are_all``, the conversion knows no other value. The made-up words are then replaced, apart from one that
-        is tried as an unusual value.
+        ``are_all`` says that the conversion knows no other value. The selections then replace the made-up words, apart
+        from one word that is tried as an unusual value. A selector with an enum already has all its values.
         """
         if node.schema.enum:
             return
@@ -160,7 +182,7 @@ class FieldValues:
             self.use(node, values._replace(boundary=values.boundary + selections))
 
     def values(self, node: Node) -> Values:
-        """Return the values of a field without subfields."""
+        """Return the values of a field without subfields. The values from samples are among its boundary values."""
         if node not in self._values:
             names = [step for step in self.paths[node] if isinstance(step, str)]
             values = self.source.values(node, names[-1] if names else "")
@@ -175,7 +197,7 @@ class FieldValues:
         return self.not_avoided(node, values.ordinary) or self.not_avoided(node, values.boundary)
 
     def ordinary_value(self, element: Element) -> Json:
-        """Return an ordinary value in place of a generated boundary or unusual one, and any other as it is."""
+        """Return an element's value, or an ordinary value in place of a generated boundary or unusual value."""
         if element.node.subfields or self.is_from_sample(element):
             return element.value
         values = self.values(element.node)
@@ -194,7 +216,10 @@ class FieldValues:
         return element.value in self.sample_values[element.node]
 
     def is_made_up(self, element: Element) -> bool:
-        """Return whether an element's value is arbitrary, so that a conversion may have a reason not to expect it."""
+        """Return whether neither the schema nor a sample names an element's value, so that a conversion may reject it.
+
+        For example, ``"timeout7"`` is made up. An enum value, a default and the number 0 are not.
+        """
         if element.value is ABSENT or element.node.subfields or self.is_from_sample(element):
             return False
         return is_arbitrary(element.node, element.value)
@@ -211,7 +236,7 @@ class FieldValues:
         return isinstance(element.value, list) and any(element.value.count(item) > 1 for item in element.value)
 
     def not_avoided(self, node: Node, values: list[Json]) -> list[Json]:
-        """Return those of some values for a field that are not avoided."""
+        """Return the ``values`` that are not avoided in the field ``node``."""
         return [value for value in values if not self.avoids(node, value)]
 
     def minimal(self, node: Node) -> Json:
@@ -219,5 +244,5 @@ class FieldValues:
         return self._generator.minimal(node)
 
     def is_excluded(self, node: Node) -> bool:
-        """Return whether `exclude` or its size has ruled out a field, or one that contains it."""
+        """Return whether a field, or a field around it, was passed to `exclude` or is too large to generate."""
         return node in self._excluded

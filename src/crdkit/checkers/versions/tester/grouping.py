@@ -1,7 +1,12 @@
 """Groups the problems of conversions that are probably fixed together, so that each cause is reported once.
 
-The errors of one category in one object, such as the fields that a container loses, are a group. Another object joins that
-group only if it has the same name, type and errors. Warnings are grouped more coarsely, mostly by their rule.
+The errors of one category in one parent object are a group, such as the fields that Shipwright's build steps lose. The
+group of another object joins that group only if it affects fields with the same names, and the object is either the
+same object on another round trip or appears to have the same Go type. Warnings are grouped more coarsely, mostly by
+their rule.
+
+To do that, each small group gets some *cause keys*, and the groups that share a key are merged. A *lost section* is an
+object, a list or a map in which every tested field is lost. It counts as one field of its parent.
 """
 
 from __future__ import annotations
@@ -23,13 +28,15 @@ from crdkit.checkers.versions.tester.problems import (
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest
 
 _LOSSES: Final = (*DIFFERENCES, Rule.ZERO_VALUE_LOST)
+"""The errors for a value that does not come back. They are one category, since one bug can cause all of them."""
 _GONE: Final = (Rule.VALUE_LOST, Rule.DEPRECATED_FIELD_LOST, Rule.VALUE_MOVED)
+"""The rules for a value that is no longer in its field after the round trip."""
 _LESSER_WARNINGS: Final = (Rule.AMBIGUOUS_VALUE, Rule.UNUSUAL_VALUE, Rule.VALUE_ADDED)
-"""The warnings that add nothing to the loss of their field."""
+"""The warnings that are left out if their field is also reported as lost or changed."""
 
 
 class Proven(NamedTuple):
-    """A ``proof`` and the ``test`` that found it. ``section`` is its field, or a section around it that is lost."""
+    """A ``proof`` and the ``test`` that found it. ``section`` is the proof's field, or a lost section around it."""
 
     test: RoundTripTest
     proof: Proof
@@ -49,7 +56,10 @@ def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Proven]]:
 
 
 def _groups_of_test(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[Proven]]]:
-    """Yield the errors of each object and each single warning of a test. Those with a common mark belong together."""
+    """Yield the small groups of a test, each after its cause keys.
+
+    A small group is a single warning, or the errors of one category in one parent object.
+    """
     errors: dict[tuple[Hashable, FieldPath], list[Proven]] = defaultdict(list)
     for proof in _distinct_proofs(test):
         problem = proof.problem
@@ -65,7 +75,8 @@ def _groups_of_test(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[P
         # A problem with a whole section is clearer than one with a field deep inside it.
         members.sort(key=lambda member: len(member.proof.problem.field) - len(member.section))
         fields = frozenset(member.section[-1:] for member in members)
-        # A bug in one direction shows on the round trips from both versions, and one in shared code in several places.
+        # A bug in one direction shows on the round trips from both versions. A bug in the conversion of a Go type shows
+        # wherever that type is used, which is recognized by the object's name and its declared fields.
         in_both_directions = (category, fields, test.round_trip.source.crd.name, parent)
         in_shared_type = (
             category,
@@ -77,7 +88,12 @@ def _groups_of_test(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[P
 
 
 def _error_category(test: RoundTripTest, problem: Problem) -> Hashable:
-    """Return what the errors of one object must have in common to be one finding."""
+    """Return a value that the errors in one parent object must share to be one finding.
+
+    Failures of the conversion share it only if they are in the same field, and have the same line of the user's
+    function or else the same message. Lost and changed values share one category. A zero that a default replaces has
+    its own category, because its fix is different, unless the whole section around it is lost.
+    """
     if problem.rule is Rule.CONVERSION_FAILS:
         return test.round_trip.converter.locations.get(problem.result) or problem.message, problem.named_field[-1:]
     if problem.rule is Rule.ZERO_VALUE_LOST and not _is_in_lost_section(test, problem):
@@ -86,26 +102,37 @@ def _error_category(test: RoundTripTest, problem: Problem) -> Hashable:
 
 
 def _type_name(parent: FieldPath) -> str:
-    """Return the name of an object's field. An embedded spec, such as Shipwright's ``buildSpec``, is a spec too."""
+    """Return a guess at the type of the object at ``parent``: the last name in its path.
+
+    A name that ends in ``Spec`` gives ``spec``, since Shipwright's BuildRun embeds the spec of a Build as
+    ``buildSpec``.
+    """
     name = next((step for step in reversed(parent) if isinstance(step, str)), "")
     return "spec" if name.endswith("Spec") else name
 
 
 def _rank(member: Proven) -> tuple[bool, int, bool]:
-    """Return a key to category by. Crashes come first. The status comes last, since a controller can write it again."""
+    """Return the sort key of a proof: crashes first, then the order of `Rule`, and within a rule the status last.
+
+    A loss in the status matters less, since a controller can write the status again.
+    """
     problem = member.proof.problem
     is_crash = problem.rule.severity is Severity.ERROR and bool(member.test.crash_of(problem))
     return not is_crash, list(Rule).index(problem.rule), problem.field.is_within(STATUS)
 
 
 def _distinct_proofs(test: RoundTripTest) -> Iterator[Proof]:
-    """Yield the proofs of a test, apart from those that only repeat the loss of a field or of its order."""
+    """Yield the proofs to report for a test, without the proofs that are only a consequence of another problem.
+
+    A rejected result becomes the error ``result-rejected`` here if the conversion has never set the rejected field.
+    """
     losses = [proof.problem for proof in test.proofs.values() if proof.problem.rule in (*_GONE, Rule.VALUE_CHANGED)]
     varying = {field for rule, field, _ in test.proofs if rule is Rule.ORDER_VARIES}
     for proof in test.proofs.values():
         problem = proof.problem
         if problem.is_reordering and problem.field in varying:
-            continue  # The first repetitions have returned the same order by chance.
+            # The list was taken for reordered before later calls showed that its order is random.
+            continue
         if any(_repeats(test, problem, loss) for loss in losses):
             continue
         if test.never_filled(problem):
@@ -118,14 +145,19 @@ def _distinct_proofs(test: RoundTripTest) -> Iterator[Proof]:
 
 
 def _repeats(test: RoundTripTest, problem: Problem, loss: Problem) -> bool:
-    """Return whether a problem says no more than a ``loss`` does."""
+    """Return whether ``problem`` is only a consequence of ``loss``, which is a lost, moved or changed value.
+
+    For example, if ``spec.zone`` is pruned from the converted object and is therefore lost, only the loss is reported.
+    If ``spec.tls`` is lost, a warning about an ambiguous value in ``spec.tls.port`` adds nothing.
+    """
     if loss.rule is Rule.VALUE_CHANGED:
         return problem.rule in _LESSER_WARNINGS and problem.field == loss.field
     if problem.rule is Rule.RESULT_PRUNED:
         return loss.rule is not Rule.VALUE_MOVED and loss.field.is_within(problem.field)
     if problem.rule is Rule.AMBIGUOUS_VALUE:
         node = test.generator.root.find(problem.field)
-        if node and node.properties:  # Such an object is ambiguous only if it is empty.
+        # An object is ambiguous only if it was empty and is omitted, which the loss of a field in it explains.
+        if node and node.properties:
             return loss.field.is_within(problem.field)
     if problem.rule in _LESSER_WARNINGS:
         return problem.field.is_within(loss.field)
@@ -134,7 +166,12 @@ def _repeats(test: RoundTripTest, problem: Problem, loss: Problem) -> bool:
 
 
 def _warning_keys(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
-    """Yield the cause_keys of a warning's cause. Warnings that have one in common are reported together."""
+    """Yield the cause keys of a warning. Warnings that share a key are reported together.
+
+    All warnings of one rule share a key, with three exceptions. Unparsable values are grouped by their message, which
+    has the advice. A moved value is grouped with the other fields that its example loses. An added value is grouped
+    with the same field in objects that declare the same fields.
+    """
     problem = proof.problem
     rule = problem.rule
     if rule is Rule.UNPARSABLE_VALUE:
@@ -150,7 +187,10 @@ def _warning_keys(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
 
 
 def _declared_fields(test: RoundTripTest, problem: Problem, parent: FieldPath) -> Hashable:
-    """Return the names of an object's fields, which are the same wherever its type is used."""
+    """Return the names of the fields that the object at ``parent`` declares, or its path if it declares no fields.
+
+    A CRD does not name its Go types, but a type has the same fields wherever it is used.
+    """
     sampler = test.round_trip.samplers[1 if problem.rule in ABOUT_THE_RESULT else 0]
     node = sampler.root.find(parent)
     if node is None or not node.properties:
@@ -159,15 +199,16 @@ def _declared_fields(test: RoundTripTest, problem: Problem, parent: FieldPath) -
 
 
 def _is_in_lost_section(test: RoundTripTest, problem: Problem) -> bool:
-    """Return whether a problem's field is in a section that is lost with more than its zero values."""
+    """Return whether the `_lost_section` of a problem's field also loses a value that is not zero."""
     section = _lost_section(test, problem.field)
     return any(rule is Rule.VALUE_LOST and other.is_within(section) for rule, other, _ in test.proofs)
 
 
 def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
-    """Return the outermost section around ``field`` in which every exercised subfield loses values.
+    """Return the outermost section around ``field`` in which every exercised field is lost or changed.
 
-    The spec and the status are objects of their own, and never such a section.
+    For example, that is ``spec.tls`` if both ``spec.tls.host`` and ``spec.tls.port`` are lost. Without such a section,
+    the result is the field itself. A top-level field, such as ``spec``, is never returned for a field inside it.
     """
     lost = {other for rule, other, _ in test.proofs if rule in (*_GONE, Rule.ZERO_VALUE_LOST)}
     changed = {other for rule, other, _ in test.proofs if rule is Rule.VALUE_CHANGED}

@@ -1,4 +1,8 @@
-"""Tests the conversions of all CRDs in some manifests, and describes the results as the other checkers do."""
+"""Runs ``crdkit versions test`` on all CRDs in some manifests, and makes the `Report` that the command prints.
+
+The custom resources in the manifests become samples for the test of their CRD. Unlike `check_conversion`, this module
+can call real webhooks, gives each finding a file and a line, and applies ``--ignore-field`` and the baseline.
+"""
 
 from __future__ import annotations
 
@@ -54,6 +58,8 @@ class Settings(NamedTuple):
 
 
 class _Target(NamedTuple):
+    """The ``test`` of a CRD, the ``document`` that has the CRD, and the ``subject`` by which the report names it."""
+
     test: ConversionTest
     document: Document
     subject: Subject
@@ -65,6 +71,7 @@ class Results:
     def __init__(self) -> None:
         self._report = Report(noun="CRD", is_ranked=True)
         self._function_location: tuple[str, int] | None = None
+        """The file and the first line of the user's conversion function, if there is such a function."""
         self._targets: list[_Target] = []
         self._reports: list[ConversionReport] = []
 
@@ -104,6 +111,10 @@ class Results:
             self._report.add_hint(f"{target.subject.name} has no webhook, so {effect}")
 
     def _read(self, inputs: Iterable[Input], kube: KubeVersion) -> list[_Target]:
+        """Return a target for each CRD that has versions to convert between, with its custom resources as samples.
+
+        Other CRDs and documents are recorded as skipped. Raises `NoInput` for an invalid CRD or sample.
+        """
         targets = []
         others = []
         for number, document in enumerate(parsed(inputs)):
@@ -137,7 +148,8 @@ class Results:
     ) -> Report:
         """Return the report about the ``manifests`` that were tested, with one finding for each cause.
 
-        It leaves out the findings at or below ``ignored_fields``, and those for which ``accepted`` returns True.
+        It leaves out the findings at or below ``ignored_fields``. ``accepted`` is the baseline: it gets a list of
+        findings, and returns for each whether to leave it out. Neither can hide that a test has not finished.
         """
         report = self._report
         relevant = []
@@ -171,7 +183,7 @@ class Results:
         return report
 
     def _finding(self, target: _Target, record: FindingRecord) -> Finding:
-        """Return a finding at the line of its field in the CRD, or in the user's function if that has failed."""
+        """Return a finding at the line of its field in the CRD, or, for a failure, in the user's function."""
         finding = record.finding
         rule = RULES[finding.rule]
         file = ""
@@ -205,7 +217,7 @@ def _is_ignored(field: FieldPath, patterns: Sequence[FieldPath]) -> bool:
 
 
 def _add_gaps(report: Report, target: _Target, ignored_fields: Sequence[FieldPath]) -> None:
-    """Record what the test of a CRD has not covered."""
+    """Add to the report the fields of a CRD that were not exercised, and the versions that were not written in."""
     missing = [label for label, field in target.test.not_exercised.items() if not _is_ignored(field, ignored_fields)]
     if missing:
         report.partial[target.subject] = [Unchecked(Reason.NOT_EXERCISED, field) for field in missing]

@@ -1,4 +1,9 @@
-"""Decides which rule applies to each value that does not come back from a round trip."""
+"""Decides which rule applies to each value that does not come back from a round trip, or that is added on it.
+
+A difference is an error only if a user could have written the value, and it is gone or changed. It is a warning if the
+value was only added, may mean the same, is in a deprecated field, or is content that the test has made up for a field
+which preserves unknown fields.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +43,10 @@ def description_of(version: CRDVersion, field: FieldPath) -> str:
 
 
 def is_deprecated(version: CRDVersion, field: FieldPath) -> bool:
-    """Return whether the description of a field, or of a section around it, has Go's marker for deprecation."""
+    """Return whether the description of a field, or of a section around it, has Go's marker for deprecation.
+
+    The marker is a line or a sentence that starts with ``Deprecated:``, as on ``disableMP`` in MetalLB's BGPPeer.
+    """
     # On the whole object, spec or status, the marker is about the version, whose objects must still be converted.
     while field and field not in (SPEC, STATUS):
         # Older versions of controller-gen join the lines of a comment.
@@ -69,7 +77,8 @@ class Losses:
             rule = self._rule_for_default(difference) if path in defaulted else self._rule(difference)
             if content := self._made_up_content(top, path):
                 field = content.field
-                # A conversion that knows the field returns at least an empty object or list.
+                # A conversion may drop made-up content that it cannot parse, but it then returns at least an empty
+                # object or list. If the whole field is gone, the conversion has forgotten it, which stays an error.
                 if undeclared_path(content) or paths.get(conversions.views[-1], content.path) not in (ABSENT, None, ""):
                     rule = Rule.UNUSUAL_VALUE
             if self._is_deprecated_loss(rule, difference, obj):
@@ -99,13 +108,21 @@ class Losses:
         return Rule.ZERO_VALUE_LOST
 
     def _is_deprecated_loss(self, rule: Rule, difference: Difference, obj: JsonObject) -> bool:
-        """Return whether a deprecated field is lost, or gets the value of another field, as an alias does."""
+        """Return whether an error is only a warning, because its field is deprecated.
+
+        The field may be lost, or may get a value that the object has elsewhere, as an alias of a newer field does. Any
+        other new value stays an error.
+        """
         if rule.severity is not Severity.ERROR or not is_deprecated(self._round_trip.source.version, difference.field):
             return False
         return rule is not Rule.VALUE_CHANGED or any(value == difference.after for _, value in paths.walk(obj))
 
     def _is_omitted_default(self, difference: Difference) -> bool:
-        """Return whether a value is gone with its section, and would be the default if the section were set again."""
+        """Return whether a value does not come back, but was equal to the default of its field or its section.
+
+        For example, ``retry: {limit: 3}`` is omitted as a whole, and ``limit`` has ``default: 3``. The server does not
+        restore a default whose parent is absent, but the operator probably assumes the same value.
+        """
         if difference.after is not ABSENT:
             return False
         path = difference.path
@@ -116,7 +133,11 @@ class Losses:
         return False
 
     def _is_unset_in_kubernetes(self, difference: Difference) -> bool:
-        """Return whether an empty string in an embedded built-in type got the default that Kubernetes gives it too."""
+        """Return whether an empty string in an embedded built-in type got the default that Kubernetes gives it too.
+
+        For example, ``protocol: ""`` in a container's port means ``TCP``, so nothing is lost if it comes back as
+        ``TCP``.
+        """
         if difference.before != "" or difference.after not in (ABSENT, difference.schema.default):
             return False
         return has_built_in_default(self._generator.root, difference.field)
@@ -138,7 +159,12 @@ class Losses:
     async def _defaulted(
         self, obj: JsonObject, conversions: RoundTripResult, differences: list[Difference]
     ) -> set[FieldPath]:
-        """Return the paths at which a default, and not the conversion, has replaced an absent, empty or zero value."""
+        """Return the paths at which a default, and not the conversion, has replaced an absent, empty or zero value.
+
+        For example, MetalLB's conversion omits ``peerPort: 0``, and the default takes its place. If the conversion
+        omits a value whose field has a default, the server fills it in. For a value that comes back as another value,
+        the round trip is repeated without defaults, to see whether it is still replaced.
+        """
         unset = [difference for difference in differences if is_empty_or_zero(difference.before)]
         omitted = {other.path for other in unset if other.outcome is Outcome.LOST and other.schema.has_default}
         replaced = _replaced_fields(unset)
@@ -151,4 +177,5 @@ class Losses:
 
 
 def _replaced_fields(differences: list[Difference]) -> set[FieldPath]:
+    """Return the paths at which a value was added or changed."""
     return {difference.path for difference in differences if difference.outcome in (Outcome.ADDED, Outcome.CHANGED)}

@@ -1,4 +1,9 @@
-"""Chooses the custom resources with which a conversion is tested. The `Generator` builds them."""
+"""Generates the custom resources with which a conversion is tested: random objects, and small objects for one field.
+
+The shared `Generator` of `checkers.samples` builds a value for a schema, and asks a `Choices` for each decision. This
+module makes those decisions at random, as a `Style` says, with the values that `field_values` allows. It then makes
+each object respect the known `unions`.
+"""
 
 from __future__ import annotations
 
@@ -18,26 +23,29 @@ from crdkit.checkers.versions.tester.field_values import SEVERAL, UNDECLARED, Fi
 from crdkit.checkers.versions.tester.unions import Unions
 
 _LONGEST: Final = 3
+"""The largest number of items that is chosen for a list or a map."""
 _MAP_KEYS: Final = {1: "example.com/Key2"}
-"""The keys of a map that are not plain words, by position."""
+"""The second key of a map has a dot, a slash and a capital, as the key of a label can. The others are plain words."""
 _METADATA: Final = {"labels": {"example.com/label": "kept"}, "annotations": {"example.com/annotation": "kept"}}
 
 
 class Style(NamedTuple):
-    """The probabilities with which an object is generated.
-
-    ``density`` is that of an optional field being set, and ``boundary`` that of a value being zero or empty.
-    A list has ``several`` items, or one that is ``repeated``. Optional objects, lists and maps are set down to
-    ``depth`` levels. With ``has_metadata``, the object has a label and an annotation.
-    """
+    """The probabilities with which a random object is generated, and its limits."""
 
     density: float
+    """The probability that an optional field is set."""
     boundary: float = 0.0
+    """The probability that a field gets a boundary value, such as 0, and that a list or a map is empty."""
     unusual: float = 0.0
+    """The probability that a field gets an unusual value, and that an object gets an undeclared field if it may."""
     several: float = 0.3
+    """The probability that a list or a map which is not empty has more than one item."""
     repeated: float = 0.0
+    """The probability that the first item of a list is repeated at its end, if the schema allows that."""
     depth: int = 1000
+    """The number of levels down to which optional objects, lists and maps are set."""
     has_metadata: bool = True
+    """Whether the object has a label and an annotation."""
 
 
 FULL: Final = Style(density=1.0)
@@ -45,7 +53,7 @@ _SHALLOW: Final = Style(density=1.0, several=0.0, depth=0)
 
 
 class _RandomChoices(Choices):
-    """Makes random values in a ``style``, without those that a conversion is known to fail on."""
+    """Makes random values in a ``style``, without the values that the conversion is known to fail on."""
 
     def __init__(self, fields: FieldValues, random: Random, style: Style) -> None:
         self._fields = fields
@@ -66,7 +74,8 @@ class _RandomChoices(Choices):
         options = self._fields.usable(node)
         if not options:
             return ()
-        # Going through the values in turn makes list items differ. A random step keeps two Booleans apart.
+        # Going through the values in turn makes list items differ. A field with only two values takes a random step,
+        # since two Booleans would otherwise always be equal, and a mix-up of them would not show.
         self._fields.uses[node] += self._random.randint(1, 2) if len(options) == SEVERAL else 1
         return [options[self._fields.uses[node] % len(options)]]
 
@@ -120,7 +129,11 @@ class _RandomChoices(Choices):
 
 
 class ObjectGenerator(FieldValues):
-    """x"""
+    """Generates the custom resources of one version, from the values that its base class keeps track of.
+
+    The same ``seed`` gives the same objects. Whole objects respect the ``unions``, but may be invalid, so the caller
+    must validate them. Objects share their nested values and must not be modified.
+    """
 
     def __init__(
         self, sampler: Sampler, seed: int, samples: Iterable[JsonObject] = (), unions: Unions | None = None
@@ -138,14 +151,14 @@ class ObjectGenerator(FieldValues):
         return obj | {"metadata": obj["metadata"] | _METADATA}
 
     def _completed(self, obj: JsonObject) -> JsonObject:
-        """Return an object with the needed members that it selects, unless the conversion is known to fail on them."""
+        """Return an object with the union members that it needs, such as ``git`` for ``type: Git``, unless excluded."""
         for member in self._unions.missing_members(obj):
             if not self.is_excluded(member.node):
                 obj = paths.replace(obj, member.path, self.minimal(member.node))
         return obj
 
     def in_syntax(self, obj: JsonObject, syntax: Syntax) -> JsonObject:
-        """Return a copy of an object in which each made-up word is in another syntax, if its field allows that."""
+        """Return a copy of an object whose made-up words are in a ``syntax``, such as durations, if valid."""
         for element in self.elements(obj):
             if (
                 isinstance(element.value, str)
@@ -165,11 +178,12 @@ class ObjectGenerator(FieldValues):
         return obj
 
     def around(self, node: Node, value: Json) -> JsonObject | None:
-        """Generate a small object in which the field ``node`` has ``value``, or None if the rules seem to forbid it."""
+        """Generate a small object with ``value`` in the field ``node``, or return None if no valid object is found."""
         obj = self.embed(node, value)
         return obj and self._completed(obj)
 
     def embed(self, node: Node, value: Json) -> JsonObject | None:
+        """Generate an object as `around` does, but without adding the union members that its selectors call for."""
         obj = self._generator.embed(self.root, self.paths[node], value, only_valid=True)
         return self._unions.repair(obj, self._random, self.paths[node]) if isinstance(obj, dict) else None
 

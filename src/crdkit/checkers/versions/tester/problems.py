@@ -1,4 +1,8 @@
-"""The sorts of problem that a conversion can have, and the requests with which a client runs into one."""
+"""The rules that a conversion can break, and the records that describe a problem while the test is running.
+
+A `Problem` is what went wrong with one object. A `Proof` adds an example object and the `Step` records with which a
+client reproduces the problem on a cluster. Each proof that is reported becomes a finding.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +16,7 @@ from crdkit.checkers.report.findings import Severity
 
 
 class Rule(enum.Enum):
-    """A sort of problem, with its severity, its effect on a cluster and the usual remedy. Reports have this order."""
+    """A class of problems, with its severity, its effect on a cluster and the usual fix. Reports have this order."""
 
     def __init__(self, severity: Severity, why: str, fix: str) -> None:
         self.severity = severity
@@ -184,8 +188,9 @@ Key: TypeAlias = tuple[Rule, FieldPath, str]
 class Problem(NamedTuple):
     """Something that went wrong with one object.
 
-    ``message`` is the same for all objects with the problem, and ``result`` has the values or the error of this one.
-    ``path`` leads to the value, if there is a single one.
+    ``field`` is the place in the schema, such as ``spec.ports[*].name``. ``path`` is the place in the object, such as
+    ``spec.ports[0].name``, or is empty if the problem is not about a single value. ``message`` is the same for all
+    objects with the problem, and ``result`` has the values or the error of this object.
     """
 
     rule: Rule
@@ -205,12 +210,15 @@ class Problem(NamedTuple):
 
     @property
     def named_field(self) -> FieldPath:
-        """The ``field``, or its list or map if it is an item. Which of the two differs can depend on the object."""
+        """The ``field`` without wildcards at its end, such as ``spec.args`` for ``spec.args[*]``.
+
+        One bug can show as a changed item in one object and as a changed list in another, so both get one name.
+        """
         return without_trailing_wildcards(self.field)
 
 
 def without_trailing_wildcards(field: FieldPath) -> FieldPath:
-    """Return the list or the map of a field that is an item, and any other field as it is."""
+    """Return ``spec.args`` for ``spec.args[*]``, and likewise the map for its values. Other fields stay as they are."""
     while field and isinstance(field[-1], Wildcard):
         field = field.parent
     return field
@@ -228,4 +236,4 @@ class Proof(NamedTuple):
     example: JsonObject
     steps: tuple[Step, ...]
     others: frozenset[Key] = frozenset()
-    """The keys of all problems that the example has."""
+    """The keys of all problems that the same check finds in the example, including the key of ``problem``."""

@@ -1,4 +1,8 @@
-"""The public results of a conversion test."""
+"""The results of a conversion test, and the merging of the findings that have one cause.
+
+`ConversionReport` and `ConversionFinding` are public, and have a finding for each field. A printed report is shorter:
+`grouping` gives the findings that are probably fixed together the same *cause*, and `one_per_cause` merges them.
+"""
 
 from __future__ import annotations
 

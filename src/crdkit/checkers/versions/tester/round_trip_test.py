@@ -1,4 +1,11 @@
-"""Tests one round trip: sends objects along it, and keeps a smallest proof of each problem."""
+"""Tests one round trip, such as v1, v2 and v1 again: sends objects along it, and keeps a proof of each problem.
+
+The ``run_`` methods are the stages of the test, and `RoundTripTest._test` handles one object. If the conversion fails,
+`failures` finds the cause, and the generator avoids that cause from then on. If the object comes back with a new
+problem, the object is shrunk to a small example. The problem then becomes a warning if the value has only moved to
+another field, or if the example sets two members of a union or needs an unusual value. These last two reasons never
+apply to a *sample*, which is one of the user's objects.
+"""
 
 from __future__ import annotations
 
@@ -35,22 +42,24 @@ _STYLES: Final = (
     # A conversion that keeps a field in an annotation must first create the map, which is nil in Go.
     *[Style(density, has_metadata=False) for density in (1.0, 0.7)] * 3,
 )
+"""The styles of the random objects in the first stage, one for each object."""
 _UNUSUAL_STYLES: Final = (
     *[Style(density=1.0, unusual=0.5, several=0.0)] * 8,
     *[Style(density=1.0, several=0.0, repeated=0.5)] * 4,
     Style(density=1.0, several=0.0, repeated=1.0),
 )
 _REPEATED_STYLES: Final = (Style(density=1.0, several=1.0),) * 4
-"""Go returns the two keys of a map in the other order only once in eight times."""
+"""The objects that are sent repeatedly, to find a list whose order varies because it is built from a Go map. There are
+several, since Go returns the two keys of a map in the other order only once in eight times."""
 _EDITED_STYLES: Final = (
     Style(density=1.0, several=0.0),
     Style(density=1.0, several=1.0),
     *[Style(density=0.7, boundary=0.2, several=0.0)] * 4,
 )
 _MAX_REPEATED_FAILURES: Final = 3
-"""After so many failures without a new cause, the test goes on to its next object."""
+"""After this many failures without a new cause, the test goes on to its next object."""
 _MAX_FAILURES_WITHOUT_RESULT: Final = 30
-"""After so many failures without a new cause, the test gives up on a round trip from which nothing has come back."""
+"""After this many failures without a new cause, the test gives up on a round trip from which nothing has come back."""
 
 _Item = TypeVar("_Item")
 
@@ -78,9 +87,9 @@ class RoundTripTest:
         self.returned: Final[set[FieldPath]] = set()
         """The fields that were set, and have come back with a value other than zero or the default."""
         self.returned_enum_values: Final[set[tuple[FieldPath, str]]] = set()
-        """The values of enums that have come back, as JSON after their field."""
+        """The enum values that have come back, each as a pair of its field and its JSON text."""
         self._filled: set[FieldPath] = set()
-        """The fields that have had a value in a `RoundTrip.first_result`."""
+        """The fields of the other version to which the conversion has given a value in some object."""
         self._repeated_failures = 0
         self._is_trying_unusual_values = False
         self._unusual_keys: set[Key] = set()
@@ -94,7 +103,7 @@ class RoundTripTest:
         self._unions = UnionSearch(round_trip, self.generator, samples)
 
     async def run_random(self) -> None:
-        """Test the user's objects, the smallest object, and random ones."""
+        """Test the user's objects, the smallest object, and random objects."""
         generator = self.generator
         await self._unions.find_selectors()
         for sample in self._samples:
@@ -105,7 +114,10 @@ class RoundTripTest:
             await self._test_until_converted(partial(generator.random, style))
 
     async def run_untested(self) -> None:
-        """Test what the random objects have missed, and then unusual values."""
+        """Test the cases that the random objects have missed, then the order of lists, and then unusual values.
+
+        Unusual values come last, so that the errors which ordinary values cause too have been found by then.
+        """
         generator = self.generator
         for union in self._unions.suggested:
             for generate in cases.selections(generator, union):
@@ -124,7 +136,10 @@ class RoundTripTest:
         await self._downgrade_losses_without_member()
 
     async def _downgrade_losses_without_member(self) -> None:
-        """Turn the losses that need a union without any member into warnings, now that all unions are known."""
+        """Turn a loss into a warning if it happens only when a union has no member set, unless a sample has that loss.
+
+        This runs last, since the unions without a selector are discovered during the test.
+        """
         for key, proof in list(self.proofs.items()):
             if key in self._sample_keys:
                 continue
@@ -139,15 +154,15 @@ class RoundTripTest:
             conversions = await self.round_trip.run(obj)
             if not conversions.failure:
                 await self._test_order(obj, conversions)
-        # A list may happen to be sorted, but not both forward and backward.
+        # A conversion that sorts a list shows nothing if the list is already sorted, so both orders are tested.
         for obj in filter(self.round_trip.accepts, (objects[0], self.generator.with_reversed_lists(objects[0]))):
             await self._test(obj, is_generated=True)
 
     async def run_applies(self) -> None:
-        """Test the incomplete objects of server-side apply."""
+        """Test the incomplete objects that server-side apply converts. See `applies`."""
         applies = Applies(self.round_trip, self.generator)
         for node in self._track(self.generator.paths):
-            # A pruned field fails every apply, and has been reported.
+            # A pruned field fails every apply and has been reported, so a failure without a field is then left out.
             is_known = any(rule is Rule.RESULT_PRUNED for rule, _, _ in self.proofs)
             if node.properties and not self.generator.is_excluded(node):
                 for proof in await applies.test(node):
@@ -157,7 +172,11 @@ class RoundTripTest:
             self.proofs[failure.problem.key] = failure
 
     async def run_edits(self, origin: RoundTripTest) -> None:
-        """Test edits of the objects of ``origin``, which is this test or that of the opposite round trip."""
+        """Test that edits survive, for objects that were written in the first version of ``origin``. See `edits`.
+
+        ``origin`` is this test, or the test of the opposite round trip. An edit is not reported if its field, or a
+        section around it, already has a problem that explains why the new value does not come back.
+        """
         edits = Edits(self.round_trip, self.generator, origin.round_trip, origin.generator)
         explaining = (*DIFFERENCES, Rule.ZERO_VALUE_LOST, Rule.DEFAULT_ADDED, Rule.EDIT_REVERTED)
         for style in _EDITED_STYLES:
@@ -172,7 +191,10 @@ class RoundTripTest:
                     self.proofs.setdefault(proof.problem.key, proof)
 
     def lost_enum_values(self, problem: Problem) -> list[str]:
-        """Return the values of a problem's enum that have never come back although others have, as JSON."""
+        """Return the tested values of a problem's enum that have never come back, as JSON texts.
+
+        The list is empty if no value of the field has come back, since the loss then does not depend on the value.
+        """
         node = self.generator.root.find(problem.field)
         if problem.rule not in DIFFERENCES or node is None or problem.field not in self.returned:
             return []
@@ -185,13 +207,19 @@ class RoundTripTest:
         return self.round_trip.converter.crashes.get(problem.result, "")
 
     def never_filled(self, problem: Problem) -> bool:
-        """Return whether a problem is that a result lacks a value which the conversion has set in no result at all."""
+        """Return whether a problem is a rejected field of a converted object, which the conversion has never set.
+
+        No input can then give a valid result, so the conversion is at fault and not the stricter schema.
+        """
         is_rejection = problem.rule in (Rule.STRICTER_SCHEMA, Rule.INVALID_RESULT)
         is_converted = bool(problem.field) and not problem.field.is_within(METADATA)
         return is_rejection and is_converted and problem.field not in self._filled
 
     async def _fill_rejected_fields(self) -> None:
-        """Try to get a value into the fields that are `never_filled`, which may be parsed out of another string."""
+        """Try to make the conversion set the fields that are `never_filled`, by sending strings in each known syntax.
+
+        For example, a required ``port`` may be parsed out of ``host:port``, and stays empty for a made-up word.
+        """
         obj = self.generator.random(Style(density=1.0, several=0.0))
         for syntax in SYNTAXES:
             if any(self.never_filled(proof.problem) for proof in self.proofs.values()):
@@ -205,6 +233,10 @@ class RoundTripTest:
         self._filled.update(element.field for element in elements if element.value or element.node.is_opaque)
 
     def _note_returned(self, obj: JsonObject, conversions: RoundTripResult) -> None:
+        """Add to `returned` and `returned_enum_values` what has come back of ``obj``.
+
+        A zero or a default does not count for `returned`, since it also appears if the conversion drops the field.
+        """
         for name in CONVERTIBLE_METADATA:
             if mapping_at(obj, "metadata", name).keys() & mapping_at(conversions.views[-1], "metadata", name).keys():
                 self.returned.add(METADATA / name)
@@ -218,12 +250,16 @@ class RoundTripTest:
                 self.returned.add(element.field)
 
     def _track(self, items: Iterable[_Item]) -> Iterator[_Item]:
+        """Yield the items, and advance the progress after each."""
         for item in items:
             yield item
             self._progress.advance()
 
     async def _test_until_converted(self, generate: Callable[[], JsonObject | None]) -> None:
-        """Test a generated object. After a failure, test another, which the generator makes without the cause."""
+        """Test an object from ``generate``. After a failure, generate and test it again, now without the cause.
+
+        This ends when an object converts, when no new valid object can be generated, or when failures keep repeating.
+        """
         repeated = 0
         previous = None
         while repeated < _MAX_REPEATED_FAILURES and not self._is_hopeless():
@@ -247,9 +283,10 @@ class RoundTripTest:
         return not self.converted and self._repeated_failures >= _MAX_FAILURES_WITHOUT_RESULT
 
     async def _test(self, obj: JsonObject, *, is_generated: bool) -> bool:
-        """Send a valid object along the round trip, note its problems, and return whether that is done.
+        """Send a valid object along the round trip, and keep a proof of each new problem.
 
-        The result is False if the conversion fails, or if the object turns out to set two members of a union.
+        Return False if the caller should generate another object in its place: if the conversion fails, or if the
+        object turns out to set two members of a union. ``is_generated`` is False for a sample.
         """
         conversions = await self.round_trip.run(obj)
         if conversions.failure:
@@ -257,12 +294,14 @@ class RoundTripTest:
             return False
         self.converted += 1
         if self.round_trip.unions.is_incomplete(obj):
-            return True  # It only matters that such an object does not fail.
+            # An object with an incomplete union has no meaning to lose, so it only must not fail.
+            return True
         differences = self.round_trip.differences(obj, conversions)
         self.equivalent.update(other.field for other in differences if other.outcome is Outcome.EQUIVALENT)
         self._note_filled(conversions)
         self._note_returned(obj, conversions)
         problems = await self._losses.find(obj, conversions) + self.round_trip.invalid_results(obj, conversions)
+        # A random order looks like changed items, so it must be known before the problems are proven.
         if self._new_problems(problems, obj):
             await self._test_order(obj, conversions)
         new = self._new_problems(problems, obj)
@@ -273,6 +312,7 @@ class RoundTripTest:
             proof = await self._prove(problem, obj, is_generated=is_generated)
             del self.proofs[problem.key]
             self.proofs.setdefault(proof.problem.key, proof)
+            # The object has turned out to be meaningless, so its remaining problems prove nothing.
             if proof.problem.rule is Rule.INVALID_UNION:
                 for unproven in new[index + 1 :]:
                     del self.proofs[unproven.key]
@@ -281,12 +321,16 @@ class RoundTripTest:
         return True
 
     def _new_problems(self, problems: list[Problem], obj: JsonObject) -> list[Problem]:
-        """Return one problem of an object for each key that has no proof yet."""
+        """Return the ``problems`` of an object that are not known yet, one for each key."""
         unknown = (other for other in problems if other.key not in self.proofs and other.key not in self._unusual_keys)
         return list({other.key: other for other in unknown if not self._may_be_reordered(other, obj)}.values())
 
     def _may_be_reordered(self, problem: Problem, obj: JsonObject) -> bool:
-        """Return whether a difference is among several items of a list whose order is known to vary."""
+        """Return whether the random order of a list can explain a difference, which is then not reported.
+
+        That applies to a reordering of the list itself, and to a difference inside an item if the list has several
+        items.
+        """
         if problem.rule in ABOUT_THE_RESULT:
             return False
         for rule, field, _ in self.proofs:
@@ -305,6 +349,7 @@ class RoundTripTest:
                 self.proofs[problem.key] = await self._smallest(problem, obj)
 
     async def _explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> None:
+        """Keep a proof for each cause of a failed conversion. A field gets at most one ``unparsable-value`` warning."""
         # The failure must be reported even if the test ends before its cause is found.
         unexplained = self._diagnosis.unexplained(obj, failure)
         is_first = self.proofs.setdefault(unexplained.problem.key, unexplained) is unexplained
@@ -317,7 +362,10 @@ class RoundTripTest:
                 self.proofs.setdefault(proof.problem.key, proof)
 
     async def _recheck(self, problem: Problem, obj: JsonObject) -> dict[Key, Problem] | None:
-        """Repeat the check that has found a problem with another object. Return None if that cannot be converted."""
+        """Run the check that has found ``problem`` on another object, and return all problems that it finds, by key.
+
+        Return None if the object shows nothing, because it is invalid, has an incomplete union or fails to convert.
+        """
         if not self.round_trip.accepts(obj) or self.round_trip.unions.is_incomplete(obj):
             return None
         conversions = await self.round_trip.run(obj)
@@ -332,12 +380,13 @@ class RoundTripTest:
         return {other.key: other for other in found}
 
     async def _shows(self, problem: Problem, obj: JsonObject) -> bool:
+        """Return whether ``obj`` has a problem with the same rule, field and message as ``problem``."""
         return problem.key in (await self._recheck(problem, obj) or {})
 
     async def _smallest(self, problem: Problem, obj: JsonObject, *, may_move: bool = True) -> Proof:
         """Return the proof of a problem of ``obj``, with an example from which nothing more can be removed.
 
-        Without ``may_move``, the example is one in which the value does not come back in another field.
+        If ``may_move`` is False, the object is not shrunk to an example whose value comes back in another field.
         """
         proof = Proof(problem, obj, self.round_trip.steps(problem.rule))
 
@@ -352,12 +401,17 @@ class RoundTripTest:
             return True
 
         await shrink(self.generator, obj, shows, problem.path)
-        if proof.example is obj:  # Its other problems are still unknown.
+        # Nothing could be removed, so the other problems of the example have not been recorded yet.
+        if proof.example is obj:
             await shows(obj)
         return proof
 
     async def _prove(self, problem: Problem, obj: JsonObject, *, is_generated: bool) -> Proof:
-        """Return the proof of a problem of ``obj``. It may become a warning, as when the value has only moved."""
+        """Shrink ``obj`` to an example of a problem, and return the proof, whose rule may have become a warning.
+
+        The checks are, in order: whether the value has only moved to another field, whether the problem shows in every
+        call, whether it needs two members of a union, and whether it needs an unusual value.
+        """
         proof = await self._smallest(problem, obj)
         if move := await self._moves.explain(proof.problem, proof.example):
             # A value may move in the smallest object and yet be lost in another, as when only its first item moves.
@@ -383,7 +437,11 @@ class RoundTripTest:
         return proof._replace(problem=problem, example=example)
 
     async def _needs_unusual_value(self, problem: Problem, example: JsonObject) -> bool:
-        """Return whether a problem is an error that its smallest ``example`` has only because of an unusual value."""
+        """Return whether a problem is an error that its smallest ``example`` has only because of an unusual value.
+
+        That is so if shrinking could not remove an unusual value from the example. It is also so if the problem goes
+        away with other made-up content in an opaque field, or when two list items no longer share a value.
+        """
         if problem.rule.severity is not Severity.ERROR:
             return False
         if self._is_trying_unusual_values and self.generator.has_unusual_value(example):

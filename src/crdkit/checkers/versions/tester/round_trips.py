@@ -1,4 +1,9 @@
-"""Takes one custom resource to another version and back, with the pruning and defaulting that a server would add."""
+"""Takes one custom resource to another version and back, with the pruning and defaulting that a server would add.
+
+A *round trip* is the versions that the object goes through, such as v1, v2 and v1 again. A *view* is the object as a
+client would read it after one of the conversions. This module also validates the converted object in its own version,
+and says which requests make a real server take the same round trip.
+"""
 
 from __future__ import annotations
 
@@ -36,7 +41,7 @@ _TYPES: Final[dict[str, type | tuple[type, ...]]] = {
 
 
 class Failure(NamedTuple):
-    """A failed conversion. ``direction`` is such as ``v1 -> v2``, and ``message`` is the server's error."""
+    """A failed conversion, with a ``direction`` such as ``v1 -> v2``, and the server's error as its ``message``."""
 
     direction: str
     message: str
@@ -56,7 +61,7 @@ class RoundTripResult:
 
 
 def write_errors(sampler: Sampler, obj: JsonObject) -> list[ValidationError]:
-    """Return the server's errors for creating an object, and then for writing its status if that is a subresource."""
+    """Return the server's errors for creating an object, or else for writing its status if that is a subresource."""
     created = sampler.write(obj)
     if created.object is None or "status" not in obj or not sampler.version.has_status:
         return created.errors
@@ -64,7 +69,10 @@ def write_errors(sampler: Sampler, obj: JsonObject) -> list[ValidationError]:
 
 
 class RoundTrip:
-    """The versions through which an object goes, such as v1, v2 and v1 again. ``samplers`` has one for each."""
+    """The versions through which an object goes, such as v1, v2 and v1 again.
+
+    ``samplers`` has a `Sampler` for each of these versions, which knows its schema and can validate a write.
+    """
 
     def __init__(self, samplers: list[Sampler], converter: TimedConverter) -> None:
         self.samplers: Final = samplers
@@ -77,12 +85,12 @@ class RoundTrip:
         self.unions: Final = Unions(self.source.root)
 
     def accepts(self, obj: JsonObject) -> bool:
-        """Return whether an object is valid in the first version and keeps to the unions. Raises `OutOfTime`."""
+        """Return whether an object is valid in the first version and respects the unions. Raises `OutOfTime`."""
         self.converter.check_time()
         return self.unions.allow(obj) and not write_errors(self.source, obj)
 
     def in_first_version(self, objects: Iterable[JsonObject]) -> list[JsonObject]:
-        """Return those of some custom resources that are in the version with which the round trip starts."""
+        """Return the ``objects`` that are in the version with which the round trip starts."""
         return [obj for obj in objects if obj["apiVersion"] == self.source.version.api_version]
 
     def decode(self, obj: JsonObject) -> JsonObject:
@@ -94,13 +102,17 @@ class RoundTrip:
         return decoded
 
     async def run(self, obj: JsonObject, *, defaults: bool = True) -> RoundTripResult:
-        """Convert an object from version to version. Without ``defaults``, only the first version's are applied."""
+        """Convert an object from version to version, until it is back or a conversion fails.
+
+        If ``defaults`` is False, the object gets only the defaults of the first version, before it is converted.
+        """
         conversions = RoundTripResult()
         current = self.decode(obj)
         for source, target in pairwise(self.versions):
             try:
                 view, pruned = await convert_and_prune(self.converter, current, target)
-                # The server applies defaults to what it reads from storage and to what a client writes.
+                # The server applies defaults to what it reads from storage and to what a client writes. The next
+                # conversion therefore gets the defaults, but a client sees them only in the storage version.
                 current = deep_copy(view)
                 if defaults:
                     target.compiled.apply_defaults(current)
@@ -123,22 +135,25 @@ class RoundTrip:
         return [*self._pruned(conversions), *self._rejected(obj, conversions)]
 
     def _pruned(self, conversions: RoundTripResult) -> Iterator[Problem]:
+        """Yield a problem for each field that the first conversion returns although its target version lacks it."""
         target = self.samplers[1]
         message = f"the conversion from {self.versions[0].name} returns this field, which {target.version.name} lacks"
         for path in conversions.pruned:
             element = root_element(target.root, conversions.views[0]).find(path)
-            # Server-side apply accepts any field in an object without properties, such as Go's creationTimestamp.
+            # A pruned field breaks server-side apply, but not in an object that declares no properties. Go writes
+            # ``creationTimestamp: null`` into the ``metadata`` of a template, for example.
             if element.node.properties and not path.is_within(METADATA):
                 yield Problem(
                     Rule.RESULT_PRUNED, element.field, message, f".{path}: field not declared in schema", element.path
                 )
 
     def first_result(self, conversions: RoundTripResult) -> Element:
-        """Return the first result of a round trip that a client can read."""
+        """Return the first view in a served version, which is the first converted object that a client can read."""
         index = self._first_served()
         return root_element(self.samplers[index].root, conversions.views[index - 1])
 
     def _rejected(self, obj: JsonObject, conversions: RoundTripResult) -> Iterator[Problem]:
+        """Yield a problem for each error that a client would get for creating a copy of the `first_result`."""
         target = self.samplers[self._first_served()]
         result = self.first_result(conversions)
         errors = [(result.find(error.location), error) for error in write_errors(target, result.value)]
@@ -148,7 +163,8 @@ class RoundTrip:
         arbitrary = [element.value for element in original.walk() if not element.node.schema.enum]
         for element, error in errors:
             if not element.field and len(errors) > 1:
-                continue  # It only says that the other errors have kept the rules from running.
+                # An error without a field only says that the other errors have kept the CEL rules from running.
+                continue
             rule = _rule_for_rejection(element, original, arbitrary)
             yield self.rejection(rule, element.field, str(error))._replace(path=element.path)
 
@@ -161,6 +177,7 @@ class RoundTrip:
         return Problem(rule, field, f"the conversion from {source} returns an object that {target} rejects", error)
 
     def _first_served(self) -> int:
+        """Return the position of the first served version after the start of the round trip."""
         return next(index for index, version in enumerate(self.versions) if index and version.served)
 
     def steps(self, rule: Rule) -> tuple[Step, ...]:
@@ -174,20 +191,34 @@ class RoundTrip:
         return *steps, *self.visit_steps(), Step("get", source)
 
     def visit_steps(self) -> list[Step]:
-        """Return the request that takes a stored object through the other version, unless storing it has done so."""
+        """Return the step that takes a stored object through the other version, or no step if it is stored in that."""
         if self.other.version.storage or self.storage_steps():
             return []
         return [Step("update", self.other.version.name)]
 
     def storage_steps(self) -> list[Step]:
-        """Return the change to the CRD after which the server takes this round trip, if one is needed."""
+        """Return the step that makes the other version the storage version, if no version of the round trip is stored.
+
+        A server converts an object only to and from the storage version, so it would otherwise not take this round
+        trip.
+        """
         if any(version.storage for version in self.versions):
             return []
         return [Step("store", self.other.version.name)]
 
 
 def _rule_for_rejection(element: Element, original: Element, arbitrary: list[Json]) -> Rule:
-    """Return the rule for a rejected element of a result. The ``original`` has ``arbitrary`` values outside enums."""
+    """Return the rule for an ``element`` of a converted object that its version rejects, by what is to blame.
+
+    ``arbitrary`` has the values of the ``original`` object, apart from the values of enums.
+
+    - The conversion is to blame (``result-rejected``) for a value of the wrong type, and for a scalar that it has made
+      itself or copied from an enum without mapping it.
+    - The schemas are to blame (``stricter-schema``) for a copied value, unless the original has the same schema in that
+      place. They are also to blame if the original is valid with the same empty value, section or absence in that
+      place.
+    - Otherwise the test cannot say what is to blame (``invalid-result``).
+    """
     if element.path.is_within(METADATA):  # A schema can constrain only the name, which no conversion may change.
         return Rule.STRICTER_SCHEMA
     value = element.value

@@ -18,15 +18,15 @@ Condition: TypeAlias = Callable[[JsonObject], Awaitable[bool]]
 
 
 async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, hint: FieldPath = ROOT) -> JsonObject:
-    """Return a copy of ``obj`` from which no optional field, item or key can be removed without losing ``shows``.
+    """Return a copy of ``obj`` that still ``shows`` a problem, and from which nothing optional can be removed.
 
-    Values that do not matter become ordinary ones from ``generator``. ``hint`` is the path of the value that probably
-    matters, which only saves time.
+    Boundary and unusual values that the problem does not need are replaced with ordinary values from ``generator``.
+    ``hint`` is the path of the value that probably matters, which only saves time.
     """
     root = generator.root
     shrinker = _Shrinker(root, obj, shows)
     metadata = {name: value for name, value in obj["metadata"].items() if name not in CONVERTIBLE_METADATA}
-    # The value may depend on others nearby, so more and more of what is around it stays.
+    # First try the hinted value alone. The problem may need fields nearby, so then try each section around the value.
     for length in range(len(hint), 0, -1):
         if await shrinker.attempt(root_element(root, obj).only(hint[:length]) | {"metadata": metadata}):
             break
@@ -46,7 +46,8 @@ async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, 
 async def shrink_values(generator: ObjectGenerator, obj: JsonObject, shows: Condition) -> JsonObject:
     """Return a copy of ``obj`` whose made-up integers and words are just large enough, such as 101 for a limit of 100.
 
-    A value whose size does not matter stays, so that it remains distinct from the others.
+    The size is found by bisection. If an ordinary value also ``shows`` the problem with the size 1, its size does not
+    matter. It then stays as it is, so that it remains distinct from the values of other fields.
     """
     for element in generator.elements(obj):
         value = element.value
@@ -69,12 +70,15 @@ async def shrink_values(generator: ObjectGenerator, obj: JsonObject, shows: Cond
 
 
 def _with_size(value: str | int, size: int) -> str | int:
+    """Return the first ``size`` letters of a word, or the integer with the magnitude ``size`` and the same sign."""
     if isinstance(value, str):
         return value[:size]
     return size if value > 0 else -size
 
 
 class _Shrinker:
+    """Removes parts of an object as long as it ``shows`` a problem. ``obj`` is the smallest such object so far."""
+
     def __init__(self, root: Node, obj: JsonObject, shows: Condition) -> None:
         self._root = root
         self._shows = shows

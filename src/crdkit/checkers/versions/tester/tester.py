@@ -1,4 +1,9 @@
-"""Tests the conversion of one CRD on all round trips between its versions."""
+"""Tests the conversion of one CRD on all round trips between its versions.
+
+A round trip is the versions that an object goes through, such as v1, v2 and v1 again. `ConversionTest` runs a
+`RoundTripTest` for each round trip, and turns the proofs that they collect into findings. A *gap* is a finding which
+says that the test is incomplete, so that a test that has checked nothing cannot pass.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +39,9 @@ _GRACE_SECONDS: Final = 1.0
 _GROUPING_SECONDS: Final = 5.0
 """How long after the time limit the findings may be grouped."""
 _MAX_UNGROUPED: Final = 10
+"""How many findings are reported if grouping them takes too long."""
 _SAMPLE_METADATA: Final = ("name", "namespace", "labels", "annotations")
+"""The metadata that is kept of a user's object. An object from a cluster also has a UID and other system fields."""
 
 
 def check_conversion(
@@ -47,11 +54,13 @@ def check_conversion(
 ) -> ConversionReport:
     """Test that a conversion function fails for no valid object and loses nothing, as ``crdkit versions test`` does.
 
-    ``using(obj, api_version)`` stands in for the CRD's webhook. ``objects`` are tested besides the generated ones.
-    The same ``seed`` gives the same objects. ``time_limit`` is in seconds.
+    ``using(obj, api_version)`` stands in for the CRD's webhook. It gets a custom resource and an API version such as
+    ``"example.com/v2"``, and returns the converted custom resource. ``objects`` are custom resources to test besides
+    the generated objects. The same ``seed`` gives the same generated objects. ``time_limit`` is in seconds. If it ends
+    the test, the report has a finding that says so.
 
-    Raises `NeedsWebhook` if the CRD has a webhook and ``using`` is missing. Raises `ValueError` if the CRD has only
-    one version in use, or if one of ``objects`` is not valid in a served version.
+    Raises `NeedsWebhook` if the CRD has a webhook and ``using`` is missing. Raises `ValueError` if the CRD has only one
+    version in use, or if one of ``objects`` is not valid in a served version.
     """
     if using is None and crd.uses_webhook:
         raise NeedsWebhook(f"{crd.name} converts with a webhook")
@@ -69,7 +78,10 @@ def check_conversion(
 
 
 def report_together(tests: Sequence[ConversionTest], deadline: float) -> list[ConversionReport]:
-    """Return the results of each test so far, with causes that can span CRDs. ``deadline`` is that of their runs."""
+    """Return a report for each test, finished or not. ``deadline`` is the deadline that the tests ran with.
+
+    The findings of all tests are grouped together, because CRDs that share a Go type also share its bugs.
+    """
     round_trips = [round_trip for test in tests for round_trip in test.round_trip_tests.values()]
     gaps = []
     try:
@@ -105,12 +117,14 @@ class ConversionTest:
         self._gaps: list[FindingRecord] | None = None
         """The findings about what was not tested, or None if there was no time to finish."""
         self._has_tried_all_round_trips = False
+        """Whether every round trip has finished its first stage, the random objects."""
         self.records: list[FindingRecord] = []
         """After `report`, the findings with their internal data."""
         self.not_exercised: dict[str, FieldPath] = {}
-        """After `report`, the fields that no object has set, by their text in `ConversionReport.not_exercised`."""
+        """After `report`, the fields that have not had a value on every round trip, by a label like ``v1 spec.size``.
+        """
         self.opaque: set[str] = set()
-        """Those of the fields in `not_exercised` for which only a sample can supply content."""
+        """The labels in `not_exercised` of the fields with unknown content, which only a user's object can supply."""
         self.unreachable = ""
         """The error of a webhook that has never responded."""
 
@@ -138,8 +152,9 @@ class ConversionTest:
     def _round_trips(self) -> Iterator[tuple[str, ...]]:
         """Yield the names of the versions on each round trip. With many versions, there are too many for a list.
 
-        An object goes from each served version to each other one and back. Between two versions that are not stored,
-        a server also takes it through the storage version.
+        An object goes from each served version to each other version and back, as in v1, v2, v1. If neither of the two
+        is the storage version, a server takes the object through the storage version, so v1, v3, v2, v3, v1 is tested
+        too.
         """
         storage = self.crd.stored.storage_version.name
         for source, other in self._pairs():
@@ -149,6 +164,7 @@ class ConversionTest:
                 yield source, storage, other, storage, source
 
     def _pairs(self) -> Iterator[tuple[str, str]]:
+        """Yield each served version together with each other version that is served or stored."""
         return ((source, other) for source in self.crd.versions for other in self._samplers if other != source)
 
     def _count_round_trips(self, source: str) -> int:
@@ -177,7 +193,7 @@ class ConversionTest:
 
     async def _run_tests(self, converter: Converter, seed: int, deadline: float, progress: Progress) -> None:
         tests = self.round_trip_tests
-        # Most problems show in the first stage, so a time limit should let every round trip have that.
+        # Most problems show with the random objects, so every round trip gets those before any gets its later stages.
         for names in self._round_trips():
             timed = TimedConverter(converter, deadline, progress)
             timed.check_time()
@@ -189,6 +205,7 @@ class ConversionTest:
             await test.run_untested()
         for (source, other, *rest), test in tests.items():
             reverse = tests.get((other, source, other))
+            # Applies and edits need a direct round trip, such as v1, v2, v1, between two served versions.
             if reverse and rest == [source]:
                 await test.run_applies()
                 await test.run_edits(reverse)
@@ -215,7 +232,11 @@ class ConversionTest:
         return [_gap(Rule.TIME_LIMIT, "the time limit ended the test before all random objects were tried")]
 
     def _coverage(self) -> tuple[list[str], list[str], list[str]]:
-        """Return the fields that were exercised on all round trips, the others, and those with equivalent values."""
+        """Return the lists ``exercised``, ``not_exercised`` and ``equivalent`` of the `ConversionReport`.
+
+        A field without subfields is exercised if it has had a value on every round trip that starts in its version.
+        This also fills the attributes `not_exercised` and `opaque`.
+        """
         round_trips: Counter[tuple[str, FieldPath]] = Counter()
         changed_form: set[tuple[str, FieldPath]] = set()
         for (name, *_), test in self.round_trip_tests.items():
@@ -245,6 +266,7 @@ def _gap(rule: Rule, message: str, result: str = "", severity: Severity = Severi
 
 
 def _finding(test: RoundTripTest, proof: Proof, section: FieldPath, cause: int) -> FindingRecord:
+    """Return the finding for a proof, with remarks about a crash and about the enum values that are always lost."""
     problem = proof.problem
     version = test.round_trip.versions[1 if problem.rule in ABOUT_THE_RESULT else 0]
     lost_values = test.lost_enum_values(problem)
@@ -275,10 +297,15 @@ def _finding(test: RoundTripTest, proof: Proof, section: FieldPath, cause: int) 
 
 
 def _baseline_keys(test: RoundTripTest, problem: Problem) -> Iterator[str]:
-    """Yield the texts by which a baseline knows a problem. A worse form of the same problem has more of them."""
+    """Yield the keys under which a baseline lists a problem, such as ``CRD v1/v2 spec.zone: loses a value``.
+
+    The keys must not depend on the seed. A worse form of the same problem has more keys, so a baseline that accepts the
+    loss of one enum value does not hide the loss of a second value, or of all values.
+    """
     field = problem.named_field
     if problem.rule is Rule.INVALID_RESULT:
-        field = ROOT  # It needs combinations of empty values, of which each seed finds others.
+        # This warning needs combinations of empty values, and each seed finds it in other fields.
+        field = ROOT
     versions = "/".join(sorted({version.name for version in test.round_trip.versions}))
     place = f"{test.round_trip.source.crd.name} {versions} {format_path(field)}"
     if problem.is_reordering:

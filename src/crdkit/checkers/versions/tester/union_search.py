@@ -1,7 +1,13 @@
 """Finds the unions of an API by sending small objects along a round trip.
 
+A *union* is an object that sets one of several optional fields, its *members*. A string beside them, the *selector*,
+may say which. In Shipwright's Build, ``type: Git`` selects ``git`` in ``spec.source``, and the conversion rightly drops
+``ociArtifact``. Without knowing that, the test would report the dropped member as lost.
+
 The names and descriptions in a schema only suggest a union. A union restricts the test only after the conversion has
 kept a member with one value of the selector, and has dropped that member with another value.
+
+A union without a selector is found later, from a loss: a field is lost only if a *rival* beside it is set too.
 """
 
 from __future__ import annotations
@@ -23,9 +29,12 @@ from crdkit.checkers.versions.tester.round_trips import RoundTrip
 from crdkit.checkers.versions.tester.unions import Union
 
 _QUOTED_WORD: Final = re.compile(r"""[`'"]([A-Za-z][\w-]*)[`'"]""")
+"""Matches a value that a description quotes, as in: Allowed values are "Git" and "Local"."""
 _WORD: Final = re.compile(r"[A-Za-z][\w-]*")
 _MIN_ABBREVIATION: Final = 2
+"""The fewest letters with which a value can name a field. A single letter would match by chance."""
 _MAX_OTHER_VALUES: Final = 3
+"""How many values of a selector are tried to see whether the conversion drops a field."""
 
 _Selects: TypeAlias = dict[str, list[str]]
 """The fields that each value of a selector names."""
@@ -44,14 +53,17 @@ class UnionSearch:
             for element in all_elements(generator.root, sample)
             if isinstance(element.value, dict)
         ]
+        """The samples in the round trip's first version, and all objects inside them."""
         self._pending = [node for node in generator.paths if _string_fields(node) and _optional_fields(node)]
+        """The objects of the schema that have a string and an optional field, and have not been searched yet."""
         self._contents: dict[Node, list[Json]] = {}
         self._without_selector: list[Union] = []
         self.suggested: Final[list[Union]] = []
-        """The unions with a selector, also those that do not restrict the test."""
+        """All unions with a selector, whose cases are tested. That includes the unions that restrict no object, because
+        the conversion keeps every member."""
 
     async def find_selectors(self) -> None:
-        """Look for a selector in each object. An object that cannot be converted yet is left for the next call."""
+        """Look for a selector in each object of the schema. An object that fails waits for the next call."""
         self._contents.clear()  # The generator may have found values that convert.
         for node in list(self._pending):
             if self._generator.is_excluded(node):
@@ -71,12 +83,12 @@ class UnionSearch:
                 self._pending.remove(node)
 
     def _looks_like_selector(self, node: Node, name: str) -> bool:
-        """Return whether a string has the usual name of a selector, or a value that names a field beside it."""
+        """Return whether a string field is named like a selector, or has a value that names a field beside it."""
         values = self._named_values(node, name)
         return _has_selector_name(name) or any(_named_by(value, _optional_fields(node)) for value in values)
 
     async def _may_select(self, node: Node, selector: str, lost: list[str]) -> bool:
-        """Return whether a string looks like a selector, or has a value that brings back a ``lost`` section."""
+        """Return whether a string field looks like a selector, or has a value that keeps a ``lost`` section."""
         if self._looks_like_selector(node, selector):
             return True
         for member in lost:
@@ -85,7 +97,12 @@ class UnionSearch:
         return False
 
     async def _add(self, node: Node, selector: str) -> bool:
-        """Find out which members each value of a string selects. Return whether the string is a selector."""
+        """Find out which members each value of a string field selects. Return whether the field is a selector.
+
+        At first, each known value is taken to select the field that it names. Then each optional field that the
+        conversion drops with some value becomes a member for the values that keep it. Only if there is such a field
+        does the union restrict the generated objects.
+        """
         optional = [name for name in _optional_fields(node) if name != selector]
         selects = {value: _named_by(value, optional) for value in self._named_values(node, selector)}
         candidates = dict(selects)
@@ -97,12 +114,13 @@ class UnionSearch:
             if not values:
                 continue
             is_restrictive = True
-            # A description may quote the name of the field, which is no value.
+            # A description may quote the name of a member, such as "git", which is then no value of the selector.
             if member not in (*values, *self._sample_values(selector)):
                 selects.pop(member, None)
             for value in values:
                 selects[value] = list(dict.fromkeys([*selects.get(value, ()), member]))
-        if not selects and _has_selector_name(selector):  # The conversion may still have a branch for each section.
+        # No value is known, but the conversion may still have a branch for each section, so guess Git for git.
+        if not selects and _has_selector_name(selector):
             selects = {_capitalized(name): [name] for name in optional if node.properties[name].properties}
         if not any(selects.values()):
             return False
@@ -114,7 +132,11 @@ class UnionSearch:
         return True
 
     async def _is_dropped(self, node: Node, selector: str, member: str, named: _Selects) -> bool:
-        """Return whether a field is lost with a value of the selector that does not name it."""
+        """Return whether the field ``member`` is lost with a value of the selector that does not name it.
+
+        To save calls, a field is tried only if a value names it, if it is an object, or if the selector has a typical
+        name and no enum. ``named`` has the fields that each known value names.
+        """
         field = node.properties[selector]
         values = [value for value, members in named.items() if member not in members]
         is_named = len(values) < len(named)
@@ -131,13 +153,18 @@ class UnionSearch:
         return False
 
     async def _selecting_values(self, node: Node, selector: str, member: str, named: _Selects) -> list[str]:
-        """Return the values of a selector that select a field. There are none for a field that all branches share."""
+        """Return the values of a selector that select the field ``member``, or an empty list if the field is no member.
+
+        The values that name the field are tried first, and then guessed spellings of its name. If one of them keeps the
+        field, the values that name no field are tried as well.
+        """
         own = [value for value, members in named.items() if member in members]
         unassigned = [value for value, members in named.items() if not members]
         values = await self._keeping(node, selector, member, own) or await self._guess(node, selector, member)
         if values:
             return values + await self._keeping(node, selector, member, unassigned)
-        # A sample can show which value selects a section. One that comes back beside another member is shared, though.
+        # No spelling of the name works, but a value from a sample may select the section. If the section also comes
+        # back with a value that names a field, though, it is common to several branches and is no member.
         from_samples = self._sample_values(selector)
         naming_a_field = [value for value in (*named, *from_samples) if _named_by(value, _optional_fields(node))]
         if not node.properties[member].properties or await self._keeping(node, selector, member, naming_a_field):
@@ -145,13 +172,17 @@ class UnionSearch:
         return await self._keeping(node, selector, member, from_samples)
 
     def _needed(self, node: Node, selector: str) -> frozenset[str]:
-        """Return the members that have required fields, or all if the other version has no selector of its own."""
+        """Return the fields that an object must set if it selects them. See `Union.needed`.
+
+        Those are the fields that have required fields. If the other version has no selector, the conversion must derive
+        the selector from the member that is set, so all fields are needed.
+        """
         if self._round_trip.other.root.find(self._generator.paths[node] / selector) is None:
             return frozenset(node.properties)
         return frozenset(name for name, child in node.properties.items() if child.required)
 
     def _with_samples(self, union: Union) -> Union:
-        """Return a union that allows what the samples have."""
+        """Return a union that takes the user's objects for allowed and complete, since those must survive."""
         for element in self._sample_objects:
             if element.node is not union.node:
                 continue
@@ -163,7 +194,7 @@ class UnionSearch:
         return union
 
     def _named_values(self, node: Node, selector: str) -> list[str]:
-        """Return the values of a string that its schema or a sample has, or that its description quotes."""
+        """Return a string field's known values: its enum, or else its sample values, default and quoted words."""
         field = node.properties[selector]
         values = list(field.schema.enum)
         if not values:
@@ -180,7 +211,11 @@ class UnionSearch:
         return list(dict.fromkeys(values))
 
     async def _guess(self, node: Node, selector: str, member: str) -> list[str]:
-        """Return a list with a spelling of a member's name that selects the member, or an empty list."""
+        """Return a list with a value of the selector that keeps ``member``, or an empty list if no guess does.
+
+        The guesses are the words in the samples and in the selector's description that name the member, and spellings
+        of the member's name and its first word. For Shipwright's ``ociArtifact``, the guess ``OCI`` is right.
+        """
         words = [*self._sample_values(selector), *_WORD.findall(self._description(node.properties[selector]))]
         guesses = [word for word in words if _named_by(word, [member])]
         first_word = re.split(r"(?=[A-Z])", member)[0] or member
@@ -192,12 +227,15 @@ class UnionSearch:
         return []
 
     async def _keeping(self, node: Node, selector: str, member: str, values: list[str]) -> list[str]:
-        """Return those of some values of a selector with which a member comes back."""
+        """Return the ``values`` of a selector that are valid, and with which ``member`` comes back."""
         valid = filter(node.properties[selector].accepts, dict.fromkeys(values))
         return [value for value in valid if await self._keeps(node, {selector: value}, member)]
 
     async def _keeps(self, node: Node, selection: JsonObject, member: str) -> bool:
-        """Return whether a member of an object comes back, and also the selector in ``selection``, if there is one."""
+        """Return whether ``member`` comes back from a small object, together with the ``selection``.
+
+        ``selection`` is a selector with its value, such as ``{"type": "Git"}``, or is empty.
+        """
         for content in self._contents_of(node.properties[member]):
             returned = await self._returned(node, selection | {member: content})
             if returned is not None:
@@ -206,14 +244,17 @@ class UnionSearch:
         return False
 
     def _contents_of(self, member: Node) -> list[Json]:
-        """Return the values to try in a member. The second is for when made-up optional fields are unparsable."""
+        """Return two values to try in a member: with all its scalars, and minimal in case a made-up scalar fails."""
         # Results can be compared only if nothing but the selector changes between them.
         if member not in self._contents:
             self._contents[member] = [self._generator.shallow(member), self._generator.minimal(member)]
         return self._contents[member]
 
     async def _returned(self, node: Node, fields: JsonObject) -> JsonObject | None:
-        """Return what comes back of a small object with some ``fields``, or None if it is rejected or fails."""
+        """Send a small object that has ``fields`` in the object at ``node``, and return what comes back in that place.
+
+        Return None if the object is invalid or the conversion fails.
+        """
         generator = self._generator
         obj = generator.around(node, generator.minimal(node) | fields)
         if obj is None or not self._round_trip.accepts(obj):
@@ -225,9 +266,10 @@ class UnionSearch:
         return returned if isinstance(returned, dict) else {}
 
     async def find_rival(self, problem: Problem, example: JsonObject) -> Problem | None:
-        """Return the warning for a loss that needs two fields side by side, which become a union. Otherwise None.
+        """Return a loss as the warning ``invalid-union`` if it needs another optional field beside it, or None.
 
-        Many unions have no selector, such as ``value``, ``configMapValue`` and ``secretValue`` in Shipwright.
+        The two fields become a union, so further objects set only one of them. Many unions have no selector, such as
+        ``value``, ``configMapValue`` and ``secretValue`` in Shipwright.
         """
         if problem.rule not in DIFFERENCES:
             return None
@@ -239,7 +281,10 @@ class UnionSearch:
         return None
 
     def _join(self, field: FieldPath, names: list[str]) -> None:
-        """Make some fields of the object at ``field`` members of one union, which may have one of them already."""
+        """Make the fields ``names`` of the object at ``field`` members of one union without a selector.
+
+        If one of them is already a member of such a union, the others join that union.
+        """
         node = self._generator.root.find(field)
         assert node is not None
         known = (union for union in self._without_selector if union.node is node and union.members.intersection(names))
@@ -251,7 +296,7 @@ class UnionSearch:
         union.selects.update({name: [name] for name in names})
 
     async def find_absent_member(self, problem: Problem, example: JsonObject) -> Problem | None:
-        """Return the warning for a loss that needs a union without any member, or None for another problem.
+        """Return a loss as the warning ``invalid-union`` if it goes away once a union has a member, or else None.
 
         In Shipwright, a ``revision`` is lost if its source has neither a ``url`` nor a ``bundleContainer``.
         """
@@ -279,7 +324,10 @@ class UnionSearch:
         return not conversions.failure and means_the_same(paths.get(obj, path), paths.get(conversions.views[-1], path))
 
     def _neighbors(self, example: JsonObject, problem: Problem) -> Iterator[tuple[Element, Element]]:
-        """Yield each optional field that has a problem's value in it, with each optional field beside that one."""
+        """Yield the possible members of a union: a field that holds the problem's value, and a field beside it.
+
+        Both fields are optional and are set in the ``example``. The innermost pairs come first.
+        """
         top = root_element(self._generator.root, example)
         # The fields at the top, such as the spec and the status, are no alternatives.
         for length in range(len(problem.path), 1, -1):
@@ -290,10 +338,15 @@ class UnionSearch:
                     yield from ((member, other) for other in optional if other is not member)
 
     async def _displaces(self, example: JsonObject, rival: Element, member: Element, problem: Problem) -> bool:
-        """Return whether the mere presence of ``rival`` loses all of ``member``, while ``rival`` comes back."""
+        """Return whether the mere presence of ``rival`` loses all of ``member``, while ``rival`` comes back.
+
+        The member is first filled with more fields, if that converts. If any of its values survives, the conversion
+        does not treat the two fields as alternatives, and the loss is a bug.
+        """
         if not all(self._is_ordinary(element) for element in (rival, *rival.walk()) if element.is_optional):
             return False
-        # A flag may stand for a value, as Shipwright's serviceAccount.generate does for serviceAccount.name.
+        # A changed value counts only beside a flag, which may stand for a value, as Shipwright's
+        # serviceAccount.generate does for serviceAccount.name.
         if problem.rule is Rule.VALUE_CHANGED and rival.value is not True:
             return False
         if not await self._comes_back(paths.replace(example, rival.path, ABSENT), problem.path):
@@ -310,7 +363,10 @@ class UnionSearch:
         return False
 
     def _is_ordinary(self, element: Element) -> bool:
-        """Return whether a value says no more than that its field is set, unlike false or a value of an enum."""
+        """Return whether an element's value says no more than that its field is set.
+
+        An enum value or ``false`` says more. A loss that needs such a value depends on the value, and not on a union.
+        """
         if element.node.subfields or element.value is True:
             return True
         return self._generator.is_made_up(element) and element.value in self._generator.values(element.node).ordinary
@@ -334,9 +390,10 @@ def _capitalized(name: str) -> str:
 
 
 def _named_by(value: str, fields: list[str]) -> list[str]:
-    """Return the field that has a value as its name, or else those whose names start or end with the value.
+    """Return the ``fields`` that a selector's value names: by their whole name, or else by their first or last words.
 
-    ``OCI`` names Shipwright's ``ociArtifact``, and ``Utilization`` a HorizontalPodAutoscaler's ``averageUtilization``.
+    Case and punctuation are ignored. ``OCI`` names Shipwright's ``ociArtifact``, and ``Utilization`` names a
+    HorizontalPodAutoscaler's ``averageUtilization``.
     """
     letters = re.sub(r"[^a-z0-9]", "", value.lower())
     if len(letters) < _MIN_ABBREVIATION:
@@ -349,7 +406,10 @@ def _named_by(value: str, fields: list[str]) -> list[str]:
 
 
 def _has_any_of(returned: Json, content: Json) -> bool:
-    """Return whether any value in ``content`` has come back. Of content without values, only its presence counts."""
+    """Return whether ``returned`` has any scalar of ``content`` that is not zero or empty, at the same path.
+
+    If ``content`` has no such scalar, it is enough that ``returned`` is present.
+    """
     scalars = [(path, value) for path, value in paths.scalars(content) if not is_empty_or_zero(value)]
     if not scalars:
         return returned is not ABSENT

@@ -1,9 +1,12 @@
-"""Keeps generated objects to the unions of their API, so that the test uses only objects that someone could write.
+"""Makes generated objects respect the unions of their API, so that the test uses only objects that have a meaning.
 
-A union is an object that sets one of several optional fields, which are its members. By Kubernetes' convention, a
-string beside them selects the member, as ``type: RollingUpdate`` selects ``rollingUpdate`` in a Deployment's strategy.
-Few schemas enforce that, and a conversion is right to drop a member that is not selected.
-See https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#unions.
+A *union* is an object that sets one of several optional fields, which are its *members*. By Kubernetes' convention, a
+string beside them, the *selector*, says which member is set, as ``type: RollingUpdate`` selects ``rollingUpdate`` in a
+Deployment's strategy. Few schemas enforce that, and a conversion is right to drop a member that is not selected. See
+https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#unions.
+
+An object that sets a member which it does not select is never sent. An *incomplete* object, such as ``type: Git``
+without ``git``, is sent: its conversion must not fail, but may lose values. `union_search` finds the unions.
 """
 
 from __future__ import annotations
@@ -31,9 +34,9 @@ class Union(NamedTuple):
     selector: str
     selects: dict[str, list[str]]
     needed: frozenset[str] = frozenset()
-    """The members without which their value of the selector means nothing, as ``type: Git`` needs a URL."""
+    """The members that must be set if they are selected, as ``type: Git`` means nothing without the URL in ``git``."""
     needs_selector: bool = True
-    """Whether a member means nothing if the selector is absent."""
+    """Whether an object that sets a member but no selector is incomplete. It is False if a sample does that."""
 
     @property
     def members(self) -> set[str]:
@@ -70,12 +73,17 @@ class Union(NamedTuple):
         return bool(self.missing(fields)) or (self.needs_selector and self.lacks_selector(fields))
 
     def repair(self, fields: JsonObject, wanted: Step, random: Random) -> JsonObject:
-        """Return a copy of an object without `unselected` members. The field ``wanted`` is kept."""
+        """Return a copy of an object without `unselected` members.
+
+        If ``wanted`` is a member that the object sets, the selector is changed to select it. If the selector has no
+        known value, one of the object's members is chosen at random.
+        """
         present = [name for name in fields if name in self.members]
         value = self.value_in(fields)
         if wanted in present or not self.selector or value not in self.selects:
             kept = wanted
-            if wanted not in present:  # A larger member needs more objects to be tested as well.
+            # A larger member has more fields to test, so it is chosen more often.
+            if wanted not in present:
                 (kept,) = random.choices(present, weights=[size_of(fields[name]) for name in present])
             value = random.choice([other for other, members in self.selects.items() if kept in members])
         repaired = {name: item for name, item in fields.items() if name not in present or name in self.selects[value]}
@@ -92,7 +100,7 @@ class Unions:
         self._unions: dict[Node, list[Union]] = defaultdict(list)
 
     def add(self, union: Union) -> None:
-        """Keep all further objects to a union."""
+        """Add a union, which all further objects must respect."""
         self._unions[union.node].append(union)
 
     def allow(self, obj: JsonObject) -> bool:
@@ -101,7 +109,7 @@ class Unions:
         return all(union.lacks_selector(part.value) or not union.unselected(part.value) for part, union in pairs)
 
     def is_incomplete(self, obj: JsonObject) -> bool:
-        """Return whether a custom resource has an incomplete union, and so no meaning to lose."""
+        """Return whether any union in a custom resource is incomplete, so that a lost value proves nothing."""
         return any(union.is_incomplete(element.value) for element, union in self._occurrences(obj))
 
     def missing_members(self, obj: JsonObject) -> list[Element]:
@@ -122,7 +130,7 @@ class Unions:
         return obj
 
     def _occurrences(self, obj: JsonObject) -> Iterator[tuple[Element, Union]]:
-        """Yield each object in a custom resource that is a union, before those inside it."""
+        """Yield each object in a custom resource that is a union, with its `Union`. Outer objects come first."""
         if not self._unions:
             return
         for element in all_elements(self._root, obj):

@@ -22,6 +22,8 @@ from crdkit.checkers.versions.upgrade.notes import Note
 from crdkit.checkers.versions.upgrade.trees import fields
 
 _LIST_UNDER_KEY = re.compile(r"^( *)[^\s#-][^\n]*:[ \t]*\n((?: *#[^\n]*\n)*)( *)- ", re.MULTILINE)
+"""Matches a key and the first dash of its list. Groups 1 and 3 are their indentation, and group 2 any comments between.
+"""
 _FOLD_COLUMN: Final = 80
 """Generators fold long strings at the first space after this column."""
 _NO_FOLDING: Final = 1 << 20
@@ -72,6 +74,10 @@ def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) ->
 
 
 def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kube: KubeVersion, prune: bool) -> bytes:
+    """Return one YAML or JSON document with its v1beta1 CRDs upgraded, and add those CRDs to ``rewritten``.
+
+    ``line`` is where the document starts in its file. A document without such a CRD is returned as it is.
+    """
     if v1beta1.V1BETA1.encode() not in data:
         return data
     text = data.decode("utf-8", "replace").replace("\r\n", "\n")
@@ -98,6 +104,7 @@ def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kub
 
 
 def _objects(document: Any) -> list[Any]:
+    """Return the items of a document such as a ``List``, or else the document itself."""
     items = document.get("items") if isinstance(document, dict) else None
     return list(items) if isinstance(items, list) else [document]
 
@@ -138,7 +145,10 @@ def _writer(text: str) -> Any:
 
 
 def _is_folded(text: str) -> bool:
-    """Return whether a YAML document wraps its long strings at about 80 columns, as generated files do."""
+    """Return whether a YAML document wraps its long strings at about 80 columns, as generated files do.
+
+    That is assumed if it has longer lines, and none of them has a later space at which it could have been wrapped.
+    """
     lines = [line for line in text.splitlines() if len(line) > _FOLD_COLUMN and not line.lstrip().startswith("#")]
     return bool(lines) and not any(" " in line[_FOLD_COLUMN + 2 :] for line in lines)
 

@@ -17,6 +17,7 @@ PRESERVE: Final = "x-kubernetes-preserve-unknown-fields"
 INT_OR_STRING: Final = "x-kubernetes-int-or-string"
 EMBEDDED: Final = "x-kubernetes-embedded-resource"
 _NON_CONSTRAINTS: Final = frozenset(("description", "title", "example", "externalDocs", "nullable"))
+"""The keywords that restrict no value. A schema with only these keywords accepts anything."""
 _COMBINATORS: Final = ("anyOf", "oneOf")
 
 

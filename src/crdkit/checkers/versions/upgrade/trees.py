@@ -1,4 +1,8 @@
-"""Renames and removes keys in YAML parsed by ruamel.yaml, without losing the user's comments."""
+"""Reads and edits YAML that ruamel.yaml has parsed, without losing the user's comments.
+
+The YAML has not been validated, so a value of the wrong type is skipped here, and reported by the later validation.
+ruamel.yaml keeps the comments of a mapping or a list in its attribute ``ca``, as nested lists of tokens by key.
+"""
 
 from __future__ import annotations
 
@@ -9,6 +13,7 @@ from typing import Any, Final
 from ruamel.yaml.comments import CommentedMap
 
 _OWN_LINE: Final = re.compile(r"(?<=\n) *(?=#)")
+"""Matches the indentation of a comment that starts a line. One token can hold several lines."""
 
 
 def fields(value: Any) -> Any:
@@ -59,6 +64,7 @@ def shift(value: Any, columns: int) -> None:
 
 
 def _tokens(value: Any) -> Iterator[Any]:
+    """Yield the comment tokens of a mapping or a list, and of everything inside it."""
     if not hasattr(value, "ca"):
         return
     yield from _flatten([value.ca.comment, *value.ca.items.values()])
@@ -68,6 +74,7 @@ def _tokens(value: Any) -> Iterator[Any]:
 
 
 def _flatten(comments: Any) -> Iterator[Any]:
+    """Yield the tokens in nested lists, in which ruamel.yaml has None for each place without a comment."""
     for comment in comments:
         if isinstance(comment, list):
             yield from _flatten(comment)

@@ -126,6 +126,7 @@ def _rewrite_schema(version: Any, notes: list[Note], *, keep_unknown: bool) -> N
 
 
 def _rewrite_conversion(conversion: Any, notes: list[Note]) -> None:
+    """Move the webhook's settings in ``spec.conversion`` under ``webhook``, or remove them without a webhook."""
     if conversion.get("strategy") != "Webhook":
         for name in ("webhookClientConfig", "conversionReviewVersions"):
             if name in conversion:
