@@ -9,9 +9,9 @@ resources of the user. The test treats the conversion as a black box, and takes 
    the random objects have missed. The objects respect the `unions` that `union_search` has found.
 3. `round_trips` converts an object as a server would, and `conversions` makes each call. `losses` decides which rule of
    `problems` applies to each difference.
-4. `shrinking` reduces the object of each new problem. If the conversion has failed, `failures` finds the field that
-   causes the failure, and the generator avoids that cause from then on. If a value is lost, `controls` checks whether
-   it has only moved or changed its place in a list.
+4. `shrinking` reduces the object of each new problem. If the conversion has failed, `failures` and `repairs` find the
+   field that causes the failure, and the generator avoids that cause from then on. If a value is lost, `controls`
+   checks whether it has only moved or changed its place in a list.
 5. `applies` tests the incomplete objects of server-side apply, and `edits` tests data that is kept in annotations.
 6. `grouping` groups the problems that are probably fixed together, and `results` has the report.
 

@@ -1,24 +1,137 @@
-"""The checks that a difference must pass before it is reported as a lost or changed value.
+"""The checks that a problem must pass before it is reported as an error, and the `Prover` that runs most of them.
 
-A difference can have three other explanations: the order of a list is random, a made-up value is to blame, or the value
-has moved to another field. Each check repeats a request, or sends a *variant* of the object in which one value is
-different, and looks at what changes in the result.
+A value that seems lost or changed can have other explanations: the order of a list is random, the value has moved to
+another field, the object sets two members of a union, or a value that no user would write is to blame. Each check
+repeats a request, or sends a *variant* of the object in which one value is different, and looks at what changes in the
+result. A *proof* is a problem with the smallest example object that still has it.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath, format_path
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import Outcome, compare_resources, is_empty_or_zero, means_the_same, show
+from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.versions.tester.conversions import REPETITIONS
 from crdkit.checkers.versions.tester.elements import Element, root_element
-from crdkit.checkers.versions.tester.losses import is_deprecated
+from crdkit.checkers.versions.tester.losses import Losses, is_deprecated
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import DIFFERENCES, Problem, Rule
+from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, RoundTripResult
+from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values
+from crdkit.checkers.versions.tester.union_search import UnionSearch
+
+
+class Prover:
+    """Turns a problem of one object into a proof with a small example, after the checks of this module."""
+
+    def __init__(self, round_trip: RoundTrip, generator: ObjectGenerator, unions: UnionSearch) -> None:
+        self._round_trip = round_trip
+        self._generator = generator
+        self._unions = unions
+        self._losses = Losses(round_trip, generator)
+        self._moves = _Moves(round_trip, generator)
+        self.is_trying_unusual_values = False
+        """Whether the test has reached the stage in which it generates unusual values."""
+        self.unusual_keys: set[Key] = set()
+        """The keys of the errors that have turned out to need an unusual value."""
+
+    async def _recheck(self, problem: Problem, obj: JsonObject) -> dict[Key, Problem] | None:
+        """Run the check that has found ``problem`` on another object, and return all problems that it finds, by key.
+
+        Return None if the object shows nothing, because it is invalid, has an incomplete union or fails to convert.
+        """
+        if not self._round_trip.accepts(obj) or self._round_trip.unions.is_incomplete(obj):
+            return None
+        conversions = await self._round_trip.run(obj)
+        if conversions.failure:
+            return None
+        if problem.rule in ABOUT_THE_RESULT:
+            found = self._round_trip.invalid_results(obj, conversions)
+        elif problem.rule is Rule.ORDER_VARIES:
+            found = await find_varying_orders(self._round_trip, obj, conversions)
+        else:
+            found = await self._losses.find(obj, conversions)
+        return {other.key: other for other in found}
+
+    async def _shows(self, problem: Problem, obj: JsonObject) -> bool:
+        """Return whether ``obj`` has a problem with the same rule, field and message as ``problem``."""
+        return problem.key in (await self._recheck(problem, obj) or {})
+
+    async def smallest(self, problem: Problem, obj: JsonObject, *, may_move: bool = True) -> Proof:
+        """Return the proof of a problem of ``obj``, with an example from which nothing more can be removed.
+
+        If ``may_move`` is False, the object is not shrunk to an example whose value comes back in another field.
+        """
+        proof = Proof(problem, obj, self._round_trip.steps(problem.rule))
+
+        async def shows(candidate: JsonObject) -> bool:
+            nonlocal proof
+            found = await self._recheck(problem, candidate) or {}
+            if problem.key not in found:
+                return False
+            if not may_move and await self._moves.destination(candidate, found[problem.key].path):
+                return False
+            proof = Proof(found[problem.key], candidate, proof.steps, frozenset(found))
+            return True
+
+        await shrink(self._generator, obj, shows, problem.path)
+        # Nothing could be removed, so the other problems of the example have not been recorded yet.
+        if proof.example is obj:
+            await shows(obj)
+        return proof
+
+    async def prove(self, problem: Problem, obj: JsonObject, *, is_generated: bool) -> Proof:
+        """Shrink ``obj`` to an example of a problem, and return the proof, whose rule may have become a warning.
+
+        The checks are, in order: whether the value has only moved to another field, whether the problem shows in every
+        call, whether it needs two members of a union, and whether it needs an unusual value. The last two are skipped
+        unless ``is_generated``, since whatever the user's own object sets must survive.
+        """
+        proof = await self.smallest(problem, obj)
+        if move := await self._moves.explain(proof.problem, proof.example):
+            # A value may move in the smallest object and yet be lost in another, as when only its first item moves.
+            is_source = await self._moves.destination(proof.example, move.path) is not None
+            if not is_source or await self._moves.destination(obj, problem.path):
+                return proof._replace(problem=move)
+            proof = await self.smallest(problem, obj, may_move=False)
+        problem = proof.problem
+        if problem.rule in DIFFERENCES:
+            for _ in range(REPETITIONS):
+                if not await self._shows(problem, proof.example):
+                    return proof._replace(problem=problem._replace(result=f"{problem.result}, but not in every call"))
+        if is_generated and (warning := await self._unions.find_rival(problem, proof.example)):
+            return proof._replace(problem=warning)
+        is_unusual = is_generated and await self._needs_unusual_value(problem, proof.example)
+        example = await shrink_values(self._generator, proof.example, partial(self._shows, problem))
+        if example != proof.example:
+            found = await self._recheck(problem, example) or {}
+            problem = found.get(problem.key, problem)
+        if is_unusual:
+            message = f"{problem.message}, but only with unusual values"
+            problem = problem._replace(rule=Rule.UNUSUAL_VALUE, message=message)
+        return proof._replace(problem=problem, example=example)
+
+    async def _needs_unusual_value(self, problem: Problem, example: JsonObject) -> bool:
+        """Return whether a problem is an error that its smallest ``example`` has only because of an unusual value.
+
+        That is so if shrinking could not remove an unusual value from the example. It is also so if the problem goes
+        away with other made-up content in an opaque field, or when two list items no longer share a value.
+        """
+        if problem.rule.severity is not Severity.ERROR:
+            return False
+        if self.is_trying_unusual_values and self._generator.has_unusual_value(example):
+            self.unusual_keys.add(problem.key)
+            return True
+        for variant in _with_other_made_up_values(self._generator, example):
+            found = await self._recheck(problem, variant)
+            if found is not None and problem.key not in found:
+                return True
+        return False
 
 
 async def find_varying_orders(round_trip: RoundTrip, obj: JsonObject, conversions: RoundTripResult) -> list[Problem]:
@@ -40,7 +153,7 @@ async def find_varying_orders(round_trip: RoundTrip, obj: JsonObject, conversion
     return list(problems.values())
 
 
-def with_other_made_up_values(generator: ObjectGenerator, obj: JsonObject) -> Iterator[JsonObject]:
+def _with_other_made_up_values(generator: ObjectGenerator, obj: JsonObject) -> Iterator[JsonObject]:
     """Yield variants of an object that show whether a problem depends on a value that users would not write.
 
     A variant has other content in an opaque field whose content is made up, or another value where two list items or
@@ -60,7 +173,7 @@ def with_other_made_up_values(generator: ObjectGenerator, obj: JsonObject) -> It
         seen.append((element.node, element.value))
 
 
-class Moves:
+class _Moves:
     """Finds the values that a round trip returns in another field, as with an old and a new name for one setting.
 
     For example, ``spec.timeout`` comes back as ``spec.timeouts.total``. The value is not lost, so that is a warning.

@@ -2,7 +2,7 @@
 
 The ``run_`` methods are the stages of the test, and `RoundTripTest._test` handles one object. If the conversion fails,
 `failures` finds the cause, and the generator avoids that cause from then on. If the object comes back with a new
-problem, the object is shrunk to a small example. The problem then becomes a warning if the value has only moved to
+problem, `controls` shrinks the object to a small example. The problem then becomes a warning if the value has only moved to
 another field, or if the example sets two members of a union or needs an unusual value. These last two reasons never
 apply to a *sample*, which is one of the user's objects.
 """
@@ -18,21 +18,18 @@ from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.checkers.comparison import CONVERTIBLE_METADATA, Outcome, is_empty_or_zero, show
-from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.samples.distinct_values import SYNTAXES
 from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.tester import cases
 from crdkit.checkers.versions.tester.applies import Applies
-from crdkit.checkers.versions.tester.controls import Moves, find_varying_orders, with_other_made_up_values
-from crdkit.checkers.versions.tester.conversions import REPETITIONS
+from crdkit.checkers.versions.tester.controls import Prover, find_varying_orders
 from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.failures import Diagnosis
 from crdkit.checkers.versions.tester.losses import Losses
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip, RoundTripResult
-from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values
 from crdkit.checkers.versions.tester.union_search import UnionSearch
 
 _STYLES: Final = (
@@ -91,16 +88,13 @@ class RoundTripTest:
         self._filled: set[FieldPath] = set()
         """The fields of the other version to which the conversion has given a value in some object."""
         self._repeated_failures = 0
-        self._is_trying_unusual_values = False
-        self._unusual_keys: set[Key] = set()
-        """The keys of the errors that have turned out to need an unusual value."""
         self._sample_keys: set[Key] = set()
         """The keys of the problems that the user's own objects have."""
         self._progress = progress
         self._diagnosis = Diagnosis(round_trip, self.generator)
         self._losses = Losses(round_trip, self.generator)
-        self._moves = Moves(round_trip, self.generator)
         self._unions = UnionSearch(round_trip, self.generator, samples)
+        self._prover = Prover(round_trip, self.generator, self._unions)
 
     async def run_random(self) -> None:
         """Test the user's objects, the smallest object, and random objects."""
@@ -127,7 +121,7 @@ class RoundTripTest:
                 await self._test_until_converted(generate)
         await self._fill_rejected_fields()
         await self._test_lists()
-        self._is_trying_unusual_values = True
+        self._prover.is_trying_unusual_values = True
         for style in self._track(_UNUSUAL_STYLES):
             await self._test_until_converted(partial(generator.random, style))
         for node in generator.paths:
@@ -309,7 +303,7 @@ class RoundTripTest:
         for problem in new:
             self.proofs[problem.key] = Proof(problem, obj, self.round_trip.steps(problem.rule))
         for index, problem in enumerate(new):
-            proof = await self._prove(problem, obj, is_generated=is_generated)
+            proof = await self._prover.prove(problem, obj, is_generated=is_generated)
             del self.proofs[problem.key]
             self.proofs.setdefault(proof.problem.key, proof)
             # The object has turned out to be meaningless, so its remaining problems prove nothing.
@@ -322,7 +316,9 @@ class RoundTripTest:
 
     def _new_problems(self, problems: list[Problem], obj: JsonObject) -> list[Problem]:
         """Return the ``problems`` of an object that are not known yet, one for each key."""
-        unknown = (other for other in problems if other.key not in self.proofs and other.key not in self._unusual_keys)
+        unknown = (
+            other for other in problems if other.key not in self.proofs and other.key not in self._prover.unusual_keys
+        )
         return list({other.key: other for other in unknown if not self._may_be_reordered(other, obj)}.values())
 
     def _may_be_reordered(self, problem: Problem, obj: JsonObject) -> bool:
@@ -346,7 +342,7 @@ class RoundTripTest:
         """Repeat a round trip, and note the lists whose order varies."""
         for problem in await find_varying_orders(self.round_trip, obj, conversions):
             if problem.key not in self.proofs:
-                self.proofs[problem.key] = await self._smallest(problem, obj)
+                self.proofs[problem.key] = await self._prover.smallest(problem, obj)
 
     async def _explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> None:
         """Keep a proof for each cause of a failed conversion. A field gets at most one ``unparsable-value`` warning."""
@@ -360,95 +356,3 @@ class RoundTripTest:
         for proof in proofs:
             if proof.problem.rule is not Rule.UNPARSABLE_VALUE or proof.problem.field not in unparsable:
                 self.proofs.setdefault(proof.problem.key, proof)
-
-    async def _recheck(self, problem: Problem, obj: JsonObject) -> dict[Key, Problem] | None:
-        """Run the check that has found ``problem`` on another object, and return all problems that it finds, by key.
-
-        Return None if the object shows nothing, because it is invalid, has an incomplete union or fails to convert.
-        """
-        if not self.round_trip.accepts(obj) or self.round_trip.unions.is_incomplete(obj):
-            return None
-        conversions = await self.round_trip.run(obj)
-        if conversions.failure:
-            return None
-        if problem.rule in ABOUT_THE_RESULT:
-            found = self.round_trip.invalid_results(obj, conversions)
-        elif problem.rule is Rule.ORDER_VARIES:
-            found = await find_varying_orders(self.round_trip, obj, conversions)
-        else:
-            found = await self._losses.find(obj, conversions)
-        return {other.key: other for other in found}
-
-    async def _shows(self, problem: Problem, obj: JsonObject) -> bool:
-        """Return whether ``obj`` has a problem with the same rule, field and message as ``problem``."""
-        return problem.key in (await self._recheck(problem, obj) or {})
-
-    async def _smallest(self, problem: Problem, obj: JsonObject, *, may_move: bool = True) -> Proof:
-        """Return the proof of a problem of ``obj``, with an example from which nothing more can be removed.
-
-        If ``may_move`` is False, the object is not shrunk to an example whose value comes back in another field.
-        """
-        proof = Proof(problem, obj, self.round_trip.steps(problem.rule))
-
-        async def shows(candidate: JsonObject) -> bool:
-            nonlocal proof
-            found = await self._recheck(problem, candidate) or {}
-            if problem.key not in found:
-                return False
-            if not may_move and await self._moves.destination(candidate, found[problem.key].path):
-                return False
-            proof = Proof(found[problem.key], candidate, proof.steps, frozenset(found))
-            return True
-
-        await shrink(self.generator, obj, shows, problem.path)
-        # Nothing could be removed, so the other problems of the example have not been recorded yet.
-        if proof.example is obj:
-            await shows(obj)
-        return proof
-
-    async def _prove(self, problem: Problem, obj: JsonObject, *, is_generated: bool) -> Proof:
-        """Shrink ``obj`` to an example of a problem, and return the proof, whose rule may have become a warning.
-
-        The checks are, in order: whether the value has only moved to another field, whether the problem shows in every
-        call, whether it needs two members of a union, and whether it needs an unusual value.
-        """
-        proof = await self._smallest(problem, obj)
-        if move := await self._moves.explain(proof.problem, proof.example):
-            # A value may move in the smallest object and yet be lost in another, as when only its first item moves.
-            is_source = await self._moves.destination(proof.example, move.path) is not None
-            if not is_source or await self._moves.destination(obj, problem.path):
-                return proof._replace(problem=move)
-            proof = await self._smallest(problem, obj, may_move=False)
-        problem = proof.problem
-        if problem.rule in DIFFERENCES:
-            for _ in range(REPETITIONS):
-                if not await self._shows(problem, proof.example):
-                    return proof._replace(problem=problem._replace(result=f"{problem.result}, but not in every call"))
-        if is_generated and (warning := await self._unions.find_rival(problem, proof.example)):
-            return proof._replace(problem=warning)
-        is_unusual = is_generated and await self._needs_unusual_value(problem, proof.example)
-        example = await shrink_values(self.generator, proof.example, partial(self._shows, problem))
-        if example != proof.example:
-            found = await self._recheck(problem, example) or {}
-            problem = found.get(problem.key, problem)
-        if is_unusual:
-            message = f"{problem.message}, but only with unusual values"
-            problem = problem._replace(rule=Rule.UNUSUAL_VALUE, message=message)
-        return proof._replace(problem=problem, example=example)
-
-    async def _needs_unusual_value(self, problem: Problem, example: JsonObject) -> bool:
-        """Return whether a problem is an error that its smallest ``example`` has only because of an unusual value.
-
-        That is so if shrinking could not remove an unusual value from the example. It is also so if the problem goes
-        away with other made-up content in an opaque field, or when two list items no longer share a value.
-        """
-        if problem.rule.severity is not Severity.ERROR:
-            return False
-        if self._is_trying_unusual_values and self.generator.has_unusual_value(example):
-            self._unusual_keys.add(problem.key)
-            return True
-        for variant in with_other_made_up_values(self.generator, example):
-            found = await self._recheck(problem, variant)
-            if found is not None and problem.key not in found:
-                return True
-        return False

@@ -126,6 +126,14 @@ class RoundTrip:
             conversions.views.append(deep_copy(current) if target.storage else view)
         return conversions
 
+    async def failure(self, obj: JsonObject) -> Failure | None:
+        """Send an object along the round trip, and return the failed conversion, or None if it comes back."""
+        return (await self.run(obj)).failure
+
+    async def converts(self, obj: JsonObject) -> bool:
+        """Return whether `accepts` allows an object, and it comes back from the round trip."""
+        return self.accepts(obj) and await self.failure(obj) is None
+
     def differences(self, obj: JsonObject, conversions: RoundTripResult) -> list[Difference]:
         """Compare an object with the result of its round trip, which must not have failed."""
         return list(compare_resources(self.decode(obj), conversions.views[-1], self.source.root.schema))
