@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Collection, Sequence
-from functools import cached_property
+from functools import cache, cached_property, partial
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.crd.schemas import version_schema
@@ -229,19 +229,12 @@ class EntryConverter:
         }
         fields = {field.path: field for field in self._fields(obj)}
         has_status = value_at(self._versions[self._api_version], "subresources", "status") is not None
-        probers: dict[str, Prober] = {}
-
-        def prober(field: Field) -> Prober:
-            endpoint = f"{path}/status" if has_status and field.path[0] == "f:status" else path
-            if endpoint not in probers:
-                probers[endpoint] = Prober(self._client, endpoint, obj, old)
-            return probers[endpoint]
-
-        effects = {
-            field.path: prober(field).effects(field)
-            for field in fields.values()
-            if not (field.is_container and field.value)
-        }
+        prober_for = cache(partial(Prober, self._client, obj=obj, old=old))
+        effects = {}
+        for field in fields.values():
+            if not (field.is_container and field.value):
+                endpoint = f"{path}/status" if has_status and field.path[0] == "f:status" else path
+                effects[field.path] = prober_for(endpoint).effects(field)
         taken = [entry.fields for entry in read_entries(obj).values() if entry.api_version == self._api_version]
         types = {entry.api_version: self._types[entry.api_version] for entry in old.values()}
         observed = Observations(fields, effects, sets.union_all([EMPTY, *taken]))

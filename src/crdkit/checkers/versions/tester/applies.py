@@ -46,12 +46,11 @@ class Applies:
 
         If the apply fails even with all fields, the result is one proof for the whole object.
         """
-        generator = self._generator
-        field = generator.paths[node]
+        field = self._generator.paths[node]
         names = [name for name in node.subfields if isinstance(name, str) and self._can_be_missing(field, name)]
         if not names:
             return []
-        generated = generator.around(node, generator.shallow(node))
+        generated = self._generator.around(node, self._generator.shallow(node))
         if generated is None or not self._round_trip.accepts(generated):
             return []
         obj = self._round_trip.decode(generated)
@@ -66,23 +65,22 @@ class Applies:
 
         The server removes all of ``metadata`` with that label, and converts what is left.
         """
-        round_trip = self._round_trip
         example = self._small_object()
         if example is None:
             return None
-        plain = round_trip.decode(example)
+        plain = self._round_trip.decode(example)
         labeled = paths.replace(plain, METADATA / "labels", {"app": "example"})
         _, other_error = await self._change_version(plain, plain)
         converted, error = await self._change_version(plain, labeled)
-        failure = round_trip.converter.last_failure
+        failure = self._round_trip.converter.last_failure
         # A failure that also happens without the label is not about the metadata, and `test` reports it.
         if not (error and failure) or other_error:
             return None
         sent, _ = failure
         if size_of(sent) > _MAX_EXAMPLE_SIZE:
             sent = paths.replace(example, METADATA, ABSENT)
-        source = round_trip.source.version.name
-        other = round_trip.other.version.name
+        source = self._round_trip.source.version.name
+        other = self._round_trip.other.version.name
         message = "the conversion fails for an object without metadata, which server-side apply can send"
         steps = (
             Step("create", source, example, "with a name"),
@@ -93,10 +91,9 @@ class Applies:
 
     def _small_object(self) -> JsonObject | None:
         """Return a small valid object with a field that its creator can own, or None if there is none."""
-        generator = self._generator
-        for node, field in generator.paths.items():
-            if field and field[0] != "status" and not node.subfields and not generator.is_excluded(node):
-                obj = generator.around(node, generator.minimal(node))
+        for node, field in self._generator.paths.items():
+            if field and field[0] != "status" and not node.subfields and not self._generator.is_excluded(node):
+                obj = self._generator.around(node, self._generator.minimal(node))
                 if obj and self._round_trip.accepts(obj):
                     return obj
         return None
@@ -180,27 +177,26 @@ class Applies:
 
     async def _prove(self, obj: JsonObject, field: FieldPath) -> Proof:
         """Return the proof that an apply fails without ``field``, or with all fields if ``field`` is empty."""
-        round_trip = self._round_trip
 
         async def fails(candidate: JsonObject) -> bool:
-            if not round_trip.accepts(candidate):
+            if not self._round_trip.accepts(candidate):
                 return False
-            complete = round_trip.decode(candidate)
+            complete = self._round_trip.decode(candidate)
             complete_error, error = await self._apply(complete, [complete, self._without(complete, field)], field)
             return bool(error) and not (field and complete_error)
 
-        smallest = round_trip.decode(await shrink(self._generator, obj, fails))
+        smallest = self._round_trip.decode(await shrink(self._generator, obj, fails))
         second = self._without(smallest, field)
         (error,) = await self._apply(smallest, [second], field)
-        source = round_trip.source.version.name
-        other = round_trip.other.version.name
+        source = self._round_trip.source.version.name
+        other = self._round_trip.other.version.name
         effect = f"server-side apply in {source} once the object also has a field manager in {other}"
         message = f"the conversion breaks {effect}"
         detail = "again"
         if field:
             message = f"the conversion fails without this field, which breaks {effect}"
             detail = f"again, without {format_path(field)}"
-        created = (await round_trip.run(smallest)).views[:1]
+        created = (await self._round_trip.run(smallest)).views[:1]
         steps = (
             Step("create", other, next(iter(created), None), "(the example, converted)"),
             Step("apply", source),

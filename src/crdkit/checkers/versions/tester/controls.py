@@ -33,7 +33,8 @@ class Prover:
         self._round_trip = round_trip
         self._generator = generator
         self._unions = unions
-        self._losses = Losses(round_trip, generator)
+        self.losses = Losses(round_trip, generator)
+        """Finds the values that an object loses on the round trip."""
         self._moves = _Moves(round_trip, generator)
         self.is_trying_unusual_values = False
         """Whether the test has reached the stage in which it generates unusual values."""
@@ -55,7 +56,7 @@ class Prover:
         elif problem.rule is Rule.ORDER_VARIES:
             found = await find_varying_orders(self._round_trip, obj, conversions)
         else:
-            found = await self._losses.find(obj, conversions)
+            found = await self.losses.find(obj, conversions)
         return {other.key: other for other in found}
 
     async def _shows(self, problem: Problem, obj: JsonObject) -> bool:

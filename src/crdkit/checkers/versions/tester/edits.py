@@ -128,11 +128,10 @@ class Edits:
         edited = view
         for element in elements:
             edited = paths.replace(edited, element.path, values[element.path])
-        round_trip = self._round_trip
-        version = round_trip.source.version
+        version = self._round_trip.source.version
         is_status = elements[0].path[0] == "status" and version.has_status
-        is_accepted = round_trip.source.write(edited, view, "status" if is_status else "").accepted
-        conversions = await round_trip.run(edited) if is_accepted else None
+        is_accepted = self._round_trip.source.write(edited, view, "status" if is_status else "").accepted
+        conversions = await self._round_trip.run(edited) if is_accepted else None
         if conversions and not conversions.failure:
             reverted = await self._restored(elements, edited, conversions)
             return [

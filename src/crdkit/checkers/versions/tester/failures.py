@@ -186,15 +186,14 @@ class Diagnosis:
         If a made-up value needed values of another sort, such as durations, the field gets those values from now on.
         """
         element = repair.element
-        generator = self._generator
-        if generator.is_made_up(element):
-            values = generator.values(element.node)
+        if self._generator.is_made_up(element):
+            values = self._generator.values(element.node)
             if repair.values.ordinary[0] not in values.ordinary:
-                generator.use(element.node, repair.values)
+                self._generator.use(element.node, repair.values)
             # The field's other unusual values would only give the same warning.
             elif element.value in values.unusual:
-                generator.use(element.node, values._replace(unusual=[]))
-        generator.avoid(element.node, element.value)
+                self._generator.use(element.node, values._replace(unusual=[]))
+        self._generator.avoid(element.node, element.value)
 
     async def _exclude(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> Proof:
         """Return the proof of a failure that no repair avoids, and keep the suspected field out of random objects.
@@ -203,18 +202,19 @@ class Diagnosis:
         the cause if the object converts without it, and is excluded from all objects if it causes the failure by
         itself. The proof becomes a warning if the error turns out to depend on a made-up value.
         """
-        generator = self._generator
         elements = self._generator.elements(obj)
         optional = [element for element in elements if element.is_optional and isinstance(element.field[-1], str)]
-        optional.sort(key=lambda element: (not generator.has_tested(element.node, element.value), len(element.path)))
+        optional.sort(
+            key=lambda element: (not self._generator.has_tested(element.node, element.value), len(element.path))
+        )
         proof = self.unexplained(obj, failure)
         if optional:
             innermost = optional[-1]
-            generator.isolated.add(innermost.node)
+            self._generator.isolated.add(innermost.node)
             if await self._round_trip.converts(paths.replace(obj, innermost.path, ABSENT)):
                 is_sole_cause = await self._causes_failure_alone(obj, innermost)
                 if is_sole_cause:
-                    generator.exclude(innermost.node)
+                    self._generator.exclude(innermost.node)
                 # The object converts without the suspect, so the made-up values outside the optional fields are not to
                 # blame. Only the values inside the fields that the failure needs can be unparsable.
                 needed = [innermost] if is_sole_cause else _innermost(optional)

@@ -120,10 +120,14 @@ class _RandomChoices(Choices):
 
     @override
     def finish(self, node: Node, value: Json) -> Json:
-        style = self._style
-        if node.properties and node.is_free_form and style.unusual and self._happens(style.unusual):
+        if node.properties and node.is_free_form and self._style.unusual and self._happens(self._style.unusual):
             return value | {UNDECLARED: "kept"}
-        if node.items and style.repeated and self._happens(style.repeated) and node.accepts(value + value[:1]):
+        if (
+            node.items
+            and self._style.repeated
+            and self._happens(self._style.repeated)
+            and node.accepts(value + value[:1])
+        ):
             return value + value[:1]
         return value
 

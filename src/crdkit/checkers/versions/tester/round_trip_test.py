@@ -2,9 +2,9 @@
 
 The ``run_`` methods are the stages of the test, and `RoundTripTest._test` handles one object. If the conversion fails,
 `failures` finds the cause, and the generator avoids that cause from then on. If the object comes back with a new
-problem, `controls` shrinks the object to a small example. The problem then becomes a warning if the value has only moved to
-another field, or if the example sets two members of a union or needs an unusual value. These last two reasons never
-apply to a *sample*, which is one of the user's objects.
+problem, `controls` shrinks the object to a small example. The problem then becomes a warning if the value has only
+moved to another field, or if the example sets two members of a union or needs an unusual value. The last two reasons
+never apply to a *sample*, which is one of the user's objects.
 """
 
 from __future__ import annotations
@@ -26,7 +26,6 @@ from crdkit.checkers.versions.tester.applies import Applies
 from crdkit.checkers.versions.tester.controls import Prover, find_varying_orders
 from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.failures import Diagnosis
-from crdkit.checkers.versions.tester.losses import Losses
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip, RoundTripResult
@@ -92,40 +91,37 @@ class RoundTripTest:
         """The keys of the problems that the user's own objects have."""
         self._progress = progress
         self._diagnosis = Diagnosis(round_trip, self.generator)
-        self._losses = Losses(round_trip, self.generator)
         self._unions = UnionSearch(round_trip, self.generator, samples)
         self._prover = Prover(round_trip, self.generator, self._unions)
 
     async def run_random(self) -> None:
         """Test the user's objects, the smallest object, and random objects."""
-        generator = self.generator
         await self._unions.find_selectors()
         for sample in self._samples:
             await self._test(sample, is_generated=False)
         self._sample_keys = set(self.proofs)
-        await self._test_until_converted(partial(generator.minimal, generator.root))
+        await self._test_until_converted(partial(self.generator.minimal, self.generator.root))
         for style in self._track(_STYLES):
-            await self._test_until_converted(partial(generator.random, style))
+            await self._test_until_converted(partial(self.generator.random, style))
 
     async def run_untested(self) -> None:
         """Test the cases that the random objects have missed, then the order of lists, and then unusual values.
 
         Unusual values come last, so that the errors which ordinary values cause too have been found by then.
         """
-        generator = self.generator
         for union in self._unions.suggested:
-            for generate in cases.selections(generator, union):
+            for generate in cases.selections(self.generator, union):
                 await self._test_until_converted(generate)
-        for node in self._track(generator.paths):
-            for generate in cases.untested(generator, node):
+        for node in self._track(self.generator.paths):
+            for generate in cases.untested(self.generator, node):
                 await self._test_until_converted(generate)
         await self._fill_rejected_fields()
         await self._test_lists()
         self._prover.is_trying_unusual_values = True
         for style in self._track(_UNUSUAL_STYLES):
-            await self._test_until_converted(partial(generator.random, style))
-        for node in generator.paths:
-            for generate in cases.untested_unusual(generator, node):
+            await self._test_until_converted(partial(self.generator.random, style))
+        for node in self.generator.paths:
+            for generate in cases.untested_unusual(self.generator, node):
                 await self._test_until_converted(generate)
         await self._downgrade_losses_without_member()
 
@@ -294,7 +290,7 @@ class RoundTripTest:
         self.equivalent.update(other.field for other in differences if other.outcome is Outcome.EQUIVALENT)
         self._note_filled(conversions)
         self._note_returned(obj, conversions)
-        problems = await self._losses.find(obj, conversions) + self.round_trip.invalid_results(obj, conversions)
+        problems = await self._prover.losses.find(obj, conversions) + self.round_trip.invalid_results(obj, conversions)
         # A random order looks like changed items, so it must be known before the problems are proven.
         if self._new_problems(problems, obj):
             await self._test_order(obj, conversions)

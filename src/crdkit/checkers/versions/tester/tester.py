@@ -11,7 +11,7 @@ import time
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
-from itertools import islice
+from itertools import islice, product
 from typing import Final
 
 from crdkit.apimachinery.meta.offload import run_sync
@@ -157,15 +157,12 @@ class ConversionTest:
         too.
         """
         storage = self.crd.stored.storage_version.name
-        for source, other in self._pairs():
-            yield source, other, source
-        for source, other in self._pairs():
-            if storage not in (source, other):
+        for source, other in product(self.crd.versions, self._samplers):
+            if other != source:
+                yield source, other, source
+        for source, other in product(self.crd.versions, self._samplers):
+            if other != source and storage not in (source, other):
                 yield source, storage, other, storage, source
-
-    def _pairs(self) -> Iterator[tuple[str, str]]:
-        """Yield each served version together with each other version that is served or stored."""
-        return ((source, other) for source in self.crd.versions for other in self._samplers if other != source)
 
     def _count_round_trips(self, source: str) -> int:
         """Return the number of `_round_trips` that start in a served version."""

@@ -255,14 +255,13 @@ class UnionSearch:
 
         Return None if the object is invalid or the conversion fails.
         """
-        generator = self._generator
-        obj = generator.around(node, generator.minimal(node) | fields)
+        obj = self._generator.around(node, self._generator.minimal(node) | fields)
         if obj is None or not self._round_trip.accepts(obj):
             return None
         conversions = await self._round_trip.run(obj)
         if conversions.failure:
             return None
-        returned = paths.get(self._round_trip.decode(conversions.views[-1]), generator.paths[node])
+        returned = paths.get(self._round_trip.decode(conversions.views[-1]), self._generator.paths[node])
         return returned if isinstance(returned, dict) else {}
 
     async def find_rival(self, problem: Problem, example: JsonObject) -> Problem | None:

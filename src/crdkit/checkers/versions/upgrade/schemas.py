@@ -18,7 +18,6 @@ INT_OR_STRING: Final = "x-kubernetes-int-or-string"
 EMBEDDED: Final = "x-kubernetes-embedded-resource"
 _NON_CONSTRAINTS: Final = frozenset(("description", "title", "example", "externalDocs", "nullable"))
 """The keywords that restrict no value. A schema with only these keywords accepts anything."""
-_COMBINATORS: Final = ("anyOf", "oneOf")
 
 
 def make_structural(schema: Any, notes: list[Note], *, keep_unknown: bool) -> None:
@@ -64,7 +63,7 @@ def _merge_int_or_string(node: Any) -> None:
 
     The same is done for ``oneOf``.
     """
-    for combinator in _COMBINATORS:
+    for combinator in ("anyOf", "oneOf"):
         branches = node.get(combinator)
         if "type" in node or not isinstance(branches, list):
             continue

@@ -38,7 +38,9 @@ def rename(mapping: Any, old: str, new: str) -> None:
 
 
 def remove(mapping: Any, name: str) -> None:
-    """Remove a key from a YAML mapping, and preserve its comments by moving them to an adjacent key."""
+    """Remove a key from a YAML mapping if it is there, and move its comments to an adjacent key."""
+    if name not in mapping:
+        return
     names = list(mapping)
     position = names.index(name)
     comments = mapping.ca.items.pop(name, None) or []

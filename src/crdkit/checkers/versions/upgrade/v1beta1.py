@@ -58,8 +58,7 @@ def rewrite(crd: Any, notes: list[Note], *, prune: bool, indent: int = 2) -> Non
 def _pop_preserve_unknown_fields(spec: Any, notes: list[Note]) -> bool:
     """Remove spec.preserveUnknownFields and return its value, which defaults to true in v1beta1."""
     preserve = spec.get("preserveUnknownFields")
-    if "preserveUnknownFields" in spec:
-        remove(spec, "preserveUnknownFields")
+    remove(spec, "preserveUnknownFields")
     if preserve is None:
         notes.append(Note("preserveUnknownFields was not set and defaults to true in v1beta1"))
     return preserve is None or bool(preserve)
@@ -80,8 +79,7 @@ def _versions(spec: Any, notes: list[Note]) -> Any:
             remove(spec, "version")
         return versions
     created = CommentedSeq([CommentedMap(name=name, served=True, storage=True)] if name else [])
-    if "versions" in spec:
-        remove(spec, "versions")
+    remove(spec, "versions")
     if not name:
         notes.append(Note("neither spec.version nor spec.versions is set", needs_action=True))
         spec["versions"] = created
@@ -128,9 +126,8 @@ def _rewrite_schema(version: Any, notes: list[Note], *, keep_unknown: bool) -> N
 def _rewrite_conversion(conversion: Any, notes: list[Note]) -> None:
     """Move the webhook's settings in ``spec.conversion`` under ``webhook``, or remove them without a webhook."""
     if conversion.get("strategy") != "Webhook":
-        for name in ("webhookClientConfig", "conversionReviewVersions"):
-            if name in conversion:
-                remove(conversion, name)
+        remove(conversion, "webhookClientConfig")
+        remove(conversion, "conversionReviewVersions")
         return
     webhook = CommentedMap()
     if "webhookClientConfig" in conversion:
