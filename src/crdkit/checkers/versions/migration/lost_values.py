@@ -129,7 +129,7 @@ def _is_new_default(difference: Difference, defaults: list[Difference]) -> bool:
 
 
 def _is_rewritten_annotation(difference: Difference, written: DryRun) -> bool:
-    """Return whether a changed annotation is one that a webhook maintains, so that the change is expected.
+    """Return whether a changed annotation is maintained by a webhook, so that the change is expected.
 
     If the new version has the annotation, it must change in the dry run ``written`` too, as a timestamp would. If only
     the old version has it, its value must look like a JSON object, in which a conversion keeps its data.

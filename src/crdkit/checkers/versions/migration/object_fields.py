@@ -161,7 +161,7 @@ def contains(outer: Path, inner: Path) -> bool:
 
 
 def is_item_or_key(path: Path) -> bool:
-    """Return whether ``path`` is that of an item in a list of type ``map``, or of one of the item's key fields."""
+    """Return whether ``path`` leads to an item in a list of type ``map``, or to one of the item's key fields."""
     item = enclosing_item(path)
     if not item or not item[-1].startswith("k:"):
         return False

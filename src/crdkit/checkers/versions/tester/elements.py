@@ -40,7 +40,7 @@ class Element(NamedTuple):
         return Element(self.path / key, self.field / step, node, value, key not in self.node.required)
 
     def children(self) -> list[Element]:
-        """Return the elements directly inside this one that belong to the `Node.subfields`."""
+        """Return the elements directly inside this element that belong to the `Node.subfields`."""
         steps = self.node.subfields
         if not steps or not isinstance(self.value, dict | list):
             return []

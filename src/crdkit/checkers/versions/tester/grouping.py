@@ -72,7 +72,7 @@ def _groups_of_test(test: RoundTripTest) -> Iterator[tuple[set[Hashable], list[P
             member = member._replace(section=_lost_section(test, problem.field))
         errors[category, member.section[:-1]].append(member)
     for (category, parent), members in errors.items():
-        # A problem with a whole section is clearer than one with a field deep inside it.
+        # A problem with a whole section comes first, since it is clearer than a problem deep inside the section.
         members.sort(key=lambda member: len(member.proof.problem.field) - len(member.section))
         fields = frozenset(member.section[-1:] for member in members)
         # A bug in one direction shows on the round trips from both versions. A bug in the conversion of a Go type shows

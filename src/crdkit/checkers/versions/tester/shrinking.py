@@ -1,4 +1,4 @@
-"""Reduces a custom resource that shows a problem to a smallest one that still shows it."""
+"""Reduces a custom resource that shows a problem to a smallest object that still shows the problem."""
 
 from __future__ import annotations
 
