@@ -31,25 +31,25 @@ class Client:
 
     def take(self, step):
         """Take a step, and return the object in its last response. Raises `RequestFailed`."""
-        if step.verb == "store":
+        if step.action == "store":
             return None  # The test has changed the CRD.
         obj = step.object or self._example
         path = f"/{self._name}"
-        if step.verb == "create":
+        if step.action == "create":
             return self._create(step.version, obj, self._name)
-        if step.verb == "apply":
+        if step.action == "apply":
             applied = self._named(obj, self._name)
             return self._send("PATCH", step.version, f"{path}?fieldManager=b", applied, "application/apply-patch+yaml")
-        if step.verb == "label":
+        if step.action == "label":
             label = {"metadata": {"labels": {"added": "yes"}}}
             return self._send("PATCH", step.version, path, label, "application/merge-patch+json")
         read = self._send("GET", step.version, path)
-        if step.verb == "copy":
+        if step.action == "copy":
             return self._create(step.version, read, f"{self._name}-copy")
-        if step.verb == "update":
+        if step.action == "update":
             edited = read | {name: value for name, value in (step.object or {}).items() if name in ("spec", "status")}
             return self._write_status(step.version, edited, self._send("PUT", step.version, path, edited))
-        assert step.verb == "get"
+        assert step.action == "get"
         return read
 
     def _named(self, obj, name):
@@ -83,7 +83,7 @@ def values_at(value, steps):
 
 def check_difference(finding, result, crd):
     steps = finding.field.replace("[*]", ".[*]").split(".")
-    sent = next((step.object for step in finding.steps if step.verb == "update" and step.object), finding.example)
+    sent = next((step.object for step in finding.steps if step.action == "update" and step.object), finding.example)
     before = values_at(crd.default(sent), steps)
     after = values_at(result, steps)
     assert before != after
@@ -129,7 +129,7 @@ def test_a_client_runs_into_every_finding(server, name):
         storage = "v1"
         for number, finding in enumerate(finding for finding in report.findings if finding.rule != "not-tested"):
             first = finding.steps[0]
-            if (wanted := first.version if first.verb == "store" else "v1") != storage:
+            if (wanted := first.version if first.action == "store" else "v1") != storage:
                 storage = wanted
                 cluster.install(
                     *(entry | {"storage": entry["name"] == storage} for entry in versions), conversion=conversion

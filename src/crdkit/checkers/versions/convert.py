@@ -21,7 +21,7 @@ from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.apiserver.registry.metadata import metadata_of
 from crdkit.apiserver.webhooks.services import ServiceResolver
-from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.versions.webhooks import GuardedCaller
@@ -62,12 +62,14 @@ async def convert_all(
         await caller.close()
 
 
-def _split_inputs(inputs: Iterable[Input], kube: KubeVersion) -> tuple[dict[tuple[str, str], CRD], list[Document]]:
+def _split_inputs(
+    inputs: Iterable[Input], kube: KubeVersion
+) -> tuple[dict[tuple[str, str], InternalCRD], list[Document]]:
     """Separate parsed manifests into CRDs, keyed by ``(group, kind)``, and all other documents.
 
     Raises `NoInput` for a malformed document or an invalid CRD.
     """
-    crds: dict[tuple[str, str], CRD] = {}
+    crds: dict[tuple[str, str], InternalCRD] = {}
     objects: list[Document] = []
     for document in parsed(inputs):
         if not is_crd(document.value):
@@ -78,24 +80,24 @@ def _split_inputs(inputs: Iterable[Input], kube: KubeVersion) -> tuple[dict[tupl
     return crds, objects
 
 
-def load_crd(document: Document, kube: KubeVersion) -> CRD:
+def load_crd(document: Document, kube: KubeVersion) -> InternalCRD:
     """Return the CRD in a manifest. Raises `NoInput` if the server would reject it."""
     try:
-        return CRD.from_manifest(document.value, kube)
+        return InternalCRD.from_manifest(document.value, kube)
     except InvalidCRD as error:
         raise NoInput(f"{document.file}:{document.line()}: {error}") from error
 
 
-def converter_for(crd: CRD, function: ConversionFunction | None, factory: ConverterFactory) -> Converter:
+def converter_for(crd: InternalCRD, function: ConversionFunction | None, factory: ConverterFactory) -> Converter:
     """Return a version converter that calls the user's ``function``, or else follows the CRD's ``spec.conversion``."""
     if function is not None:
-        return FunctionConverter(function, kube=crd.kube_version)
-    return factory.converter(crd.name, crd.stored.conversion, crd.kube_version)
+        return FunctionConverter(function, kube=crd.kube)
+    return factory.converter(crd.name, crd.stored.conversion, crd.kube)
 
 
 async def _convert_document(
     document: Document,
-    crds: dict[tuple[str, str], CRD],
+    crds: dict[tuple[str, str], InternalCRD],
     version: str,
     function: ConversionFunction | None,
     factory: ConverterFactory,
@@ -125,12 +127,12 @@ def _describe_pruned(paths: list[FieldPath], version: CRDVersion) -> list[str]:
     return [f"{path} is lost: it is not in {version.name}" for path in paths]
 
 
-def _validate(crd: CRD, obj: JsonObject) -> list[str]:
+def _validate(crd: InternalCRD, obj: JsonObject) -> list[str]:
     """Validate a converted object against its new version and return the error messages. This modifies ``obj``."""
     version = crd.stored.require_version(obj["apiVersion"])
     version.compiled.apply_defaults(obj)
     # A create alone would ignore the status, and is impossible in a version that is not served.
-    errors = [error.text(crd.kube_version) for error in version.compiled.validate(obj)]
+    errors = [error.text(crd.kube) for error in version.compiled.validate(obj)]
     if version.served and not errors:
         errors = [str(error) for error in crd.admit(obj).errors]
     return [f"invalid in {version.name}: {error}" for error in errors]

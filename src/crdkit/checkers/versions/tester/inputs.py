@@ -53,7 +53,6 @@ class Settings(NamedTuple):
     function: ConversionFunction | None
     services: ServiceResolver
     allow_remote: bool
-    seed: int
     time_limit: float
 
 
@@ -95,7 +94,7 @@ class Results:
                 async with asyncio.TaskGroup() as tasks:
                     for test, _, _ in targets:
                         converter = converter_for(test.crd, settings.function, factory)
-                        tasks.create_task(test.run(converter, settings.seed, deadline, progress))
+                        tasks.create_task(test.run(converter, deadline, progress))
         finally:
             await caller.close()
         if targets and all(target.test.unreachable for target in targets):

@@ -165,8 +165,8 @@ class Step:
     If the CRD has a status subresource, a step that writes the object also writes its status.
     """
 
-    verb: Literal["store", "create", "get", "update", "copy", "label", "apply"]
-    """The action. ``"create"`` creates the object, ``"get"`` reads it, and ``"update"`` reads it and writes it back.
+    action: Literal["store", "create", "get", "update", "copy", "label", "apply"]
+    """``"create"`` creates the object, ``"get"`` reads it, and ``"update"`` reads it and writes it back.
     ``"copy"`` reads the object and creates a copy with another name, ``"label"`` adds a label, and ``"apply"`` is a
     server-side apply. ``"store"`` changes the CRD, so that ``version`` is its storage version."""
     version: str
@@ -178,7 +178,7 @@ class Step:
     """A phrase that says what is special about ``object``, such as ``"again, without spec.size"``, or ``""``."""
 
     def __str__(self) -> str:
-        return f"{_STEP_TEXTS[self.verb].format(self.version)} {self.detail}".rstrip()
+        return f"{_STEP_TEXTS[self.action].format(self.version)} {self.detail}".rstrip()
 
 
 Key: TypeAlias = tuple[Rule, FieldPath, str]

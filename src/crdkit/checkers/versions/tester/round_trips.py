@@ -164,7 +164,7 @@ class RoundTrip:
         """Yield a problem for each error that a client would get for creating a copy of the `first_result`."""
         target = self.samplers[self._first_served()]
         result = self.first_result(conversions)
-        errors = [(result.find(error.location), error) for error in write_errors(target, result.value)]
+        errors = [(result.find(error.path), error) for error in write_errors(target, result.value)]
         if not errors:
             return
         original = root_element(self.source.root, self.decode(obj))

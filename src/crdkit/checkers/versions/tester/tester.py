@@ -21,7 +21,7 @@ from crdkit.apimachinery.meta.values import value_at
 from crdkit.apiserver.conversion.converter import Converter, NoneConverter
 from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.checkers import limits
-from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
+from crdkit.checkers.dry_run.crd import CRD, InternalCRD, NeedsWebhook
 from crdkit.checkers.limits import TIME_LIMIT_SECONDS
 from crdkit.checkers.report.findings import Severity, field_text
 from crdkit.checkers.report.formats import abbreviate
@@ -54,6 +54,8 @@ def check_conversion(
 ) -> ConversionReport:
     """Test that a conversion function fails for no valid object and loses nothing, as ``crdkit versions test`` does.
 
+    This function and its results are experimental: they rest on heuristics, and any minor release can change them.
+
     ``using(obj, api_version)`` stands in for the CRD's webhook. It gets a custom resource and an API version such as
     ``"example.com/v2"``, and returns the converted custom resource. ``objects`` are custom resources to test besides
     the generated objects. The same ``seed`` gives the same generated objects. ``time_limit`` is in seconds. If it ends
@@ -64,15 +66,16 @@ def check_conversion(
     """
     if using is None and crd.uses_webhook:
         raise NeedsWebhook(f"{crd.name} converts with a webhook")
-    converter = NoneConverter() if using is None else FunctionConverter(using, kube=crd.kube_version)
-    test = ConversionTest(crd)
+    internal = InternalCRD.from_public(crd)
+    converter = NoneConverter() if using is None else FunctionConverter(using, kube=internal.kube)
+    test = ConversionTest(internal)
     if not test.has_round_trips:
         raise ValueError(f"{crd.name} has no two versions to convert between")
     for obj in objects:
         test.add_sample(obj)
     deadline = time.monotonic() + time_limit
     with suppress(limits.LimitReached), enforce_limits(deadline):
-        run_sync(test.run(converter, seed, deadline))
+        run_sync(test.run(converter, deadline, seed=seed))
     (report,) = report_together([test], deadline)
     return report
 
@@ -107,7 +110,7 @@ def enforce_limits(deadline: float) -> AbstractContextManager[None]:
 class ConversionTest:
     """The test of the conversion between the versions of a CRD that are served or stored."""
 
-    def __init__(self, crd: CRD) -> None:
+    def __init__(self, crd: InternalCRD) -> None:
         self.crd: Final = crd
         in_use = [version for version in crd.stored.versions if version.served or version.storage]
         self._samplers = {version.name: Sampler(crd, version.name) for version in in_use}
@@ -169,7 +172,7 @@ class ConversionTest:
         direct = len(self._samplers) - 1
         return direct if self._samplers[source].version.storage else 2 * direct - 1
 
-    async def run(self, converter: Converter, seed: int, deadline: float, progress: Progress = NO_PROGRESS) -> None:
+    async def run(self, converter: Converter, deadline: float, progress: Progress = NO_PROGRESS, seed: int = 0) -> None:
         """Run the test until ``deadline``, in the seconds of `time.monotonic`. Call this within `enforce_limits`."""
         tests = self.round_trip_tests.values()
         try:
