@@ -1,4 +1,8 @@
-"""`Pool`, the worker processes in which the clusters and the operators run."""
+"""`Pool`, the worker processes in which the clusters and the operators run.
+
+A worker exchanges messages with the main process while it performs a job: it sends each trace, and asks whether a step
+may end. crdkit's other pools return only one result for each task, so they cannot serve here.
+"""
 
 from __future__ import annotations
 

@@ -76,25 +76,6 @@ def test_path_survives_pickling_and_slicing():
 
 
 @pytest.mark.parametrize(
-    ("text", "steps"),
-    [
-        ("data.tls.crt", ("data", "tls.crt")),
-        ("data[tls.crt]", ("data", "tls.crt")),
-        ("data.tls", ("data", "tls")),
-        ("ports[1].port", ("ports", 1, "port")),
-        ('.ports[name="dns"].port', ("ports", 1, "port")),
-        ("ports[port=80,protocol=TCP]", ("ports", 0)),
-        ("ports[7].port", ("ports", 7, "port")),
-        ("data.gone.too", ("data", "gone", "too")),
-        ("some warning", ("some warning",)),
-        ("", ()),
-    ],
-)
-def test_locate_reads_the_text_of_a_message(text, steps):
-    assert paths.locate(text, OBJECT) == steps
-
-
-@pytest.mark.parametrize(
     ("text", "value"),
     [
         ("data[tls.crt]", "b"),

@@ -1,8 +1,7 @@
 """The path of a field, such as ``spec.ports[0].name``: its type, its text, and access to the value at it.
 
 A path has two texts. `format_path` writes the syntax of crdkit's options and reports, and `parse` reads it. ``str()``
-writes what kube-apiserver has in its messages. That does not escape dots, so it cannot be read back without the
-object. `locate` does so for the fields that an admission webhook names.
+writes what kube-apiserver has in its messages. That does not escape dots, so it cannot always be read back.
 
 Other syntaxes belong to the Kubernetes API, and are read where the server needs them, with its errors: JSON Pointer,
 JSONPath, the ``fieldPath`` of a validation rule, the paths of the scale subresource, and those of managedFields.
@@ -204,45 +203,6 @@ def _parse_step(match: re.Match[str]) -> Step:
     if _INDEX.fullmatch(match["bare"]):
         return int(match["bare"])
     return ANY_ITEM if match["bare"] == "*" else Key(match["bare"])
-
-
-def locate(text: str, value: Json) -> FieldPath:
-    """Return the path that an admission webhook means by a ``text`` such as ``data.tls.crt``, in the object ``value``.
-
-    The longest key that the object has wins. From the first field that it lacks, the text is read by `parse`, or else
-    becomes a single step.
-    """
-    path = ROOT
-    while text := text.removeprefix("."):
-        found = _locate_item(text, value) if isinstance(value, list) else _locate_field(text, value)
-        if found is None:
-            try:
-                return path.join(parse(text))
-            except MalformedPath:
-                return path / text
-        step, length = found
-        path /= step
-        value = value[step]
-        text = text[length:]
-    return path
-
-
-def _locate_field(text: str, value: Json) -> tuple[str, int] | None:
-    """Return the field with which a text starts, and the length of its spelling."""
-    names = value if isinstance(value, dict) else ()
-    for name in sorted(names, key=len, reverse=True):
-        for spelling in (f"[{name}]", name):
-            if text.startswith(spelling) and text[len(spelling) : len(spelling) + 1] in ("", ".", "["):
-                return name, len(spelling)
-    return None
-
-
-def _locate_item(text: str, items: list[Json]) -> tuple[int, int] | None:
-    """Return the index of the item with which a text starts, and the length of its spelling."""
-    digits = text.partition("]")[0].removeprefix("[")
-    if _INDEX.fullmatch(digits) and int(digits) < len(items):
-        return int(digits), len(digits) + 2
-    return None
 
 
 def json_pointer(path: FieldPath) -> str:

@@ -170,7 +170,7 @@ class TargetCluster:
         except StatusError as error:
             if error.code == 409 and retries and self._stored(resource, manifest) != entry:
                 return await self.apply(resource, manifest, deployer, dry_run=dry_run, retries=retries - 1)
-            errors = status_errors(error, manifest)
+            errors = status_errors(error)
             unknown_paths = unknown_field_paths(request.warnings)
             return ValidationResult(error.code, None, errors, request.warnings, unknown_paths, str(error))
         assert isinstance(response, Response)

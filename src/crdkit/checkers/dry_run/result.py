@@ -88,8 +88,8 @@ def error_at(path: FieldPath, message: str, reason: str, value: Json = None) -> 
     return ValidationError(str(path), message, reason, value, path=path)
 
 
-def status_errors(error: StatusError, obj: JsonObject) -> list[ValidationError]:
-    """Return the distinct field errors with which a write of ``obj`` was rejected, or its message if it has none."""
+def status_errors(error: StatusError) -> list[ValidationError]:
+    """Return the distinct field errors with which a write was rejected, or its message if it has none."""
     causes = items_at(error.status, "details", "causes") if error.code == 422 else []
     if not causes:
         message = error.status["message"]
@@ -100,12 +100,20 @@ def status_errors(error: StatusError, obj: JsonObject) -> list[ValidationError]:
         text = cause.get("field", "")
         message = cause["message"]
         reason = cause.get("reason", "")
-        if source is None:  # An admission webhook has named the field, in text that crdkit did not write.
-            errors.append(ValidationError(text, message, reason, None, message, paths.locate(text, obj), error.check))
+        if source is None:  # The cause comes from an admission webhook or a policy.
+            errors.append(ValidationError(text, message, reason, None, message, _named_field(text), error.check))
         else:
             value = source.value if source.shows_value else None
             errors.append(ValidationError(text, message, reason, value, source.detail, source.location, source.check))
     return list(dict.fromkeys(errors))
+
+
+def _named_field(text: str) -> FieldPath:
+    """Return the path that an admission webhook has written in a cause, or the root if the text is not a path."""
+    try:
+        return paths.parse(text)
+    except paths.MalformedPath:
+        return ROOT
 
 
 def _undecodable_field(error: BaseException) -> FieldPath:

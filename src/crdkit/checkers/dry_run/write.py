@@ -127,4 +127,4 @@ class DryRunWrite:
         reason = error.status.get("reason", "")
         if self.validation is FieldValidation.STRICT and self.unknown_paths:
             return [error_at(path, f'unknown field "{path}"', reason) for path in self.unknown_paths]
-        return status_errors(error, self.obj)
+        return status_errors(error)
