@@ -46,7 +46,7 @@ def diff_with(text: str) -> DiffReport:
     name = f"{text}a"
     (document,) = documents.scan_bytes(b"spec: {versions: []}", name)
     change = Change(name, name, name, Verdict.BREAKING, text, proof=Proof({name: text}, text))
-    affected = AffectedObject(f"{name}:1", text, text, [], [text], updatable=True)
+    affected = AffectedObject(name, 1, text, text, [], [text], updatable=True)
     return DiffReport({name: document}, [change], ObjectReport(1, 0, [affected]))
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import field, replace
+from dataclasses import asdict, field, replace
 
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.records import record
@@ -27,18 +27,24 @@ class AffectedObject:
     ratcheting (KEP-4008) still allows updates that leave the invalid values unchanged.
     """
 
-    source: str
+    file: str
+    line: int
     kind: str
     name: str
     errors: list[str]
     pruned: list[str]
     updatable: bool
     stale_versions: list[str] = field(default_factory=list)
-    """The removed versions that its managedFields name, which make server-side apply fail."""
+    """The removed versions that the object's managedFields name, which make server-side apply fail."""
     unconverted_versions: list[str] = field(default_factory=list)
-    """The other versions that its managedFields name, if their fields differ and the conversion webhook is removed."""
+    """The versions in the object's managedFields that lack stored fields, if the conversion webhook is removed."""
     defaulted: JsonObject = field(default_factory=dict)
-    """The values that new defaults give it, by the path of their field."""
+    """The values that new defaults give the object, by the path of their field."""
+
+    def as_json(self) -> JsonObject:
+        """Return the object as ``crdkit diff -o json`` prints it, with its file and line joined in ``source``."""
+        details = {name: value for name, value in asdict(self).items() if name not in ("file", "line")}
+        return {"source": f"{self.file}:{self.line}", **details}
 
     def describe(self) -> Iterator[str]:
         """Yield the effect on the object, and then each of its causes."""
@@ -113,31 +119,39 @@ def _fetch(source: str, crds: list[InternalCRD], new: Revision) -> Iterator[Docu
 
 
 def _check(document: Document, old: InternalCRD, new: InternalCRD | None) -> AffectedObject | None:
-    source, metadata = f"{document.file}:{document.line()}", document.value.get("metadata")
+    metadata = document.value.get("metadata")
     if not isinstance(metadata, dict):
-        raise NoInput(f"{source}: the object has no metadata")
+        raise NoInput(f"{document.file}:{document.line()}: the object has no metadata")
     name = "/".join(str(metadata[key]) for key in ("namespace", "name") if key in metadata)
     if new is None:
-        return AffectedObject(source, old.kind, name, ["its CRD is removed"], [], updatable=False)
+        return AffectedObject(
+            document.file, document.line(), old.kind, name, ["its CRD is removed"], [], updatable=False
+        )
     identity = {key: metadata[key] for key in ("name", "generateName", "namespace") if key in metadata}
     stored = old.default(old.prune(document.value | {"metadata": identity}))
     if (decoded := old.admit(stored, field_validation=FieldValidation.WARN)).code == 400:
-        raise NoInput(f"{source}: {decoded.message}")
+        raise NoInput(f"{document.file}:{document.line()}: {decoded.message}")
     before, after = _write(old, stored, None), _write(new, stored, None)
+    # An update that only sets a label shows whether ratcheting lets the invalid values stay.
     relabeled = stored | {"metadata": identity | {"labels": {"updated": "true"}}}
     updates = after if after[0].code == 400 else _write(new, relabeled, stored)
     known = {error for result in before + _write(old, relabeled, stored) for error in result.errors}
     errors = sorted({str(error) for result in after + updates for error in result.errors if error not in known})
     updatable = all(result.accepted for result in updates)
-    # The storage version and nullable also drop values, without reporting them as unknown fields.
+    # A value is also lost if the storage version lacks its field, or if it is a null in a field that is no longer
+    # nullable. The server reports neither as an unknown field.
     dropped = removed_fields(before[-1].object, after[-1].object)
     pruned = sorted(map(format_path, {*after[0].unknown_paths, *dropped}))
     stale = sorted(
-        name for name in entry_versions(document.value) if old.stored.version(name) and not new.stored.version(name)
+        version
+        for version in entry_versions(document.value)
+        if old.stored.version(version) and not new.stored.version(version)
     )
     unconverted = _unconverted_versions(document.value, old, new)
     defaulted = _new_defaults(stored, old, new)
-    affected = AffectedObject(source, old.kind, name, errors, pruned, updatable, stale, unconverted, defaulted)
+    affected = AffectedObject(
+        document.file, document.line(), old.kind, name, errors, pruned, updatable, stale, unconverted, defaulted
+    )
     return affected if errors or pruned or stale or unconverted or defaulted else None
 
 

@@ -11,7 +11,7 @@ from typing import Final
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import deep_equal
+from crdkit.apimachinery.meta.values import deep_equal, value_at
 from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.diff.release.charts import ChartUpgrade, chart_directory, is_created_by_install
 from crdkit.checkers.diff.release.crds import diff_crds
@@ -26,7 +26,7 @@ from crdkit.checkers.manifests.renderers.helm.rendering import UPGRADE_FAILS
 from crdkit.checkers.report.unchecked import Reason
 
 FAILURES: Final = (Reason.NOT_COMPARED, Reason.NO_SUBMODULE)
-"""The reasons for a failed build and a missing submodule, past which the comparison goes on."""
+"""The reasons that mark a failed build and a missing submodule. The remaining CRDs are still compared."""
 _MAYBE_REMOVED: Final = "CRD removed, or in a part that is not rendered"
 _MAYBE_ADDED: Final = "CRD added, or not compared, since a part of the old side is not rendered"
 
@@ -43,8 +43,9 @@ class Revision:
     def __init__(self, source: str, other: str, options: ReadOptions, *, is_old: bool = False) -> None:
         self.is_cluster = source.startswith(sources.CLUSTER)
         self.documents: dict[str, Document] = {}
+        """The manifest that is compared for each CRD, by the CRD's name."""
         self.copies: dict[str, list[Document]] = {}
-        """All manifests of each CRD, such as one in ``config/crd`` and one in a chart. `documents` has the first."""
+        """All manifests of each CRD, such as a file in ``config/crd`` and a template of a chart."""
         self.rendered: set[Overlay] = set()
         """The charts whose templates have rendered any object."""
         self.options = options
@@ -60,7 +61,7 @@ class Revision:
                         self.rendered.add(document.origin.overlay)
                     if is_crd(document.value):
                         self._add(document)
-        # A chart without CRDs can be compared, since an upgrade to it deletes the old ones.
+        # A chart without CRDs can be compared, since an upgrade to that chart deletes the old CRDs.
         has_charts = self.manifests.charts and not self.manifests.unrendered
         if not (self.documents or self.is_cluster or has_charts or (self.manifests.warnings and self._is_base)):
             causes = [entry.cause.with_remedy() for entry in self.manifests.unrendered]
@@ -96,8 +97,9 @@ class Revision:
         skipped = self.manifests.skipped
         failed_files = {_path(file).name for file in skipped if skipped[file].detail == RENDERING_FAILED}
         directories = {_path(file).parent.name for file in _newly_unrendered(other, self)}
-        unrendered = self.manifests.unrendered
-        submodules = {_path(entry.file).name for entry in unrendered if entry.cause.reason is Reason.NO_SUBMODULE}
+        submodules = {
+            _path(entry.file).name for entry in self.manifests.unrendered if entry.cause.reason is Reason.NO_SUBMODULE
+        }
         for copy in other.copies.get(name, []):
             file = _path(copy.file)
             overlay = copy.origin.overlay.path
@@ -115,18 +117,17 @@ class Revision:
         return [copy for copy in copies if copy.template and copy.origin.overlay == chart.overlay]
 
     def _add(self, document: Document) -> None:
-        match document.value:
-            case {"metadata": {"name": str(name)}}:
-                first = self.documents.setdefault(name, document)
-                self.copies.setdefault(name, []).append(document)
-                is_same_template = (first.origin, first.template) == (document.origin, document.template)
-                if is_same_template and first.is_kept and not document.is_kept:
-                    self.documents[name] = document  # An upgrade renders it differently from an installation.
-                elif not deep_equal(_without_webhook_address(first.value), _without_webhook_address(document.value)):
-                    places = [item.origin.label or item.file for item in (first, document)]
-                    raise NoInput(f"{' and '.join(places)} define {name} differently")
-            case _:
-                raise NoInput(f"{document.file}:{document.line()}: the CRD has no name")
+        name = value_at(document.value, "metadata", "name")
+        if not isinstance(name, str):
+            raise NoInput(f"{document.file}:{document.line()}: the CRD has no name")
+        first = self.documents.setdefault(name, document)
+        self.copies.setdefault(name, []).append(document)
+        is_same_template = (first.origin, first.template) == (document.origin, document.template)
+        if is_same_template and first.is_kept and not document.is_kept:
+            self.documents[name] = document  # An upgrade renders the template differently from an installation.
+        elif not deep_equal(_without_webhook_address(first.value), _without_webhook_address(document.value)):
+            places = [item.origin.label or item.file for item in (first, document)]
+            raise NoInput(f"{' and '.join(places)} define {name} differently")
 
     def load(self, name: str) -> InternalCRD:
         """Validate and return the CRD with this name, which must exist. Raises `NoInput` if the CRD is invalid."""
@@ -162,7 +163,8 @@ def read_revisions(old_source: str, new_source: str, options: ReadOptions) -> tu
     """Read both revisions. The charts of the new one are rendered as an upgrade in a cluster with the old CRDs."""
     old = Revision(old_source, new_source, replace(options, installed_crds=()), is_old=True)
     installed = [copy for copies in old.copies.values() for copy in copies if is_created_by_install(copy)]
-    installed.sort(key=lambda copy: bool(copy.template))  # The last copy counts, and only a chart's has a release.
+    # The last copy of a CRD wins. Put the charts' copies last, since only they belong to a Helm release.
+    installed.sort(key=lambda copy: bool(copy.template))
     return old, Revision(new_source, old_source, replace(options, is_update=True, installed_crds=tuple(installed)))
 
 
@@ -195,12 +197,14 @@ def lost_to_failures(old: Revision, new: Revision) -> list[str]:
     return [name for name in compared_names(old, new) if has_failed and new.may_hide(name, old)]
 
 
-def _newly_unrendered(old: Revision, new: Revision) -> set[str]:
-    """Return the files of the charts and kustomizations that lack objects for a reason that the old ones did not."""
-    known = {entry.cause for entry in old.manifests.unrendered}
-    entries = [entry for entry in new.manifests.unrendered if entry.cause not in known]
-    entries = [entry for entry in entries if entry.cause.reason is not Reason.NO_SUBMODULE]
-    return {entry.file for entry in entries if entry.cause.detail != UPGRADE_FAILS}
+def _newly_unrendered(reference: Revision, revision: Revision) -> set[str]:
+    known = {entry.cause for entry in reference.manifests.unrendered}
+    return {
+        entry.file
+        for entry in revision.manifests.unrendered
+        if entry.cause not in known
+        if entry.cause.reason is not Reason.NO_SUBMODULE and entry.cause.detail != UPGRADE_FAILS
+    }
 
 
 def _spec_changes(old: Revision, new: Revision, name: str, *, checks_objects: bool) -> list[Change]:
@@ -228,7 +232,7 @@ def _chart_changes(old: Revision, new: Revision, name: str, *, is_changed: bool)
         copies = list(filter(chart_directory, new.copies_in(chart, name)))
         previous = _previous_chart(old, new, chart) if chart else None
         if previous and previous.file not in old.manifests.used and previous.file in _newly_unrendered(new, old):
-            continue  # The old chart has failed to render, so what it has installed is unknown.
+            continue  # The old chart has failed to render, so the CRDs that it installed are unknown.
         if chart and previous:
             upgrade = ChartUpgrade(name, old.copies_in(previous, name), copies)
             if upgrade.old and not copies and chart.file in _newly_unrendered(old, new):
@@ -253,7 +257,7 @@ def _uncertain_removal(upgrade: ChartUpgrade, *, is_rendered: bool) -> Change:
 def _deletions_if_renamed(old: Revision, new: Revision, chart: RenderedChart, name: str) -> Iterator[Change]:
     """Yield the deletions of a CRD that happen if an added chart takes the place of one that was removed."""
     if name not in new.documents:
-        return  # The removal is breaking in any case.
+        return  # `diff_revisions` reports the removal as breaking, whether or not a chart was renamed.
     previous = {other: _previous_chart(old, new, other) for other in new.manifests.charts}
     added = [other for other in previous if previous[other] is None]
     removed = [other for other in old.manifests.charts if other not in previous.values()]

@@ -216,11 +216,6 @@ def test_status_is_proven_through_its_subresource():
     assert proof.outcome.startswith("rejected: status: Invalid value: 6: ")
 
 
-def test_different_crds_are_not_compared():
-    with pytest.raises(ValueError, match="are different CRDs"):
-        changes(manifest(), manifest(plural="gadgets"))
-
-
 @pytest.mark.parametrize(
     ("old", "new", "outcomes"),
     [

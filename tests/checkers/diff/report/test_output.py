@@ -19,7 +19,7 @@ REVIEW = Change("widgets", "v1", SPEC / "a", Verdict.REVIEW, "changed")
 UNDECIDED = replace(REVIEW, undecided=True)
 COMPATIBLE = replace(REVIEW, verdict=Verdict.COMPATIBLE)
 BREAKING = replace(REVIEW, verdict=Verdict.BREAKING, proof=Proof({"a": 2}, "rejected", {"status": 1}, "status"))
-OBJECTS = ObjectReport(2, 1, [AffectedObject("a.yaml:1", "Widget", "one", [], ["spec.a"], updatable=True)])
+OBJECTS = ObjectReport(2, 1, [AffectedObject("a.yaml", 1, "Widget", "one", [], ["spec.a"], updatable=True)])
 MANIFEST = b"""\
 spec:
   scope: Cluster

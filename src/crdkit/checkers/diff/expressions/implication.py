@@ -14,6 +14,7 @@ from itertools import permutations, product
 from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import regexp
+from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.cel_terms import (
     COMPARISONS,
     EQUALITY,
@@ -60,7 +61,7 @@ def is_implied(rule: Term, premises: Sequence[Term], node: Node) -> bool:
     """
     names = {term[2] for term in subterms(rule) if term[0] == "field"}
     expanded = [_expand_equalities(premise, node, names) for premise in premises]
-    # The old rules stay, since the new one may repeat a comparison within an expression that cannot be analyzed.
+    # Keep the unexpanded premises too. An opaque condition of the new rule only matches one that is written alike.
     return _is_implied(rule, list(dict.fromkeys((*expanded, *premises))), node, iter(range(_MAX_CASES)))
 
 
@@ -113,6 +114,7 @@ def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterat
     if rule[:2] == ("all", SELF) and len(rule) == 4:
         loops = [premise for premise in premises if premise[:3] == rule[:3]]
         return _is_implied(_for_any_item(rule), [*premises, *map(_for_any_item, loops)], node, budget)
+    # Evaluating the premises that resemble the rule first rules a case out after fewer splits.
     terms = set(subterms(rule))
     related_first = sorted(premises, key=lambda premise: -len(terms.intersection(subterms(premise))))
     literals = [term[2] for term in subterms(("list", rule, *premises)) if term[0] == "const" and term[1] in (int, str)]
@@ -122,7 +124,7 @@ def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterat
         if not pending:
             return True
         assumptions = pending.pop()
-        case = _Case(node, literals, stand_ins, assumptions, budget)
+        case = _Case(node, literals, stand_ins, assumptions, lambda term: _is_implied(term, (), node, budget))
         if not case.is_possible():
             continue
         try:
@@ -167,6 +169,7 @@ def _for_any_item(loop: Term) -> Term:
     return substitute(predicate, variable, ("item", collection, variable[1]))
 
 
+@record
 class _Case:
     """One case in a proof about CEL rules: a set of assumptions, such as "``self.a`` is set and equals 3".
 
@@ -175,19 +178,11 @@ class _Case:
     ``stand_ins`` is the result of `_stand_ins`.
     """
 
-    def __init__(
-        self,
-        root: Node,
-        literals: list[Any],
-        stand_ins: dict[Term, Term],
-        assumptions: dict[Term, Any],
-        budget: Iterator[int],
-    ) -> None:
-        self._stand_ins = stand_ins
-        self._budget = budget
-        self._root = root
-        self._literals = literals
-        self._assumptions = assumptions
+    root: Node
+    literals: list[Any]
+    stand_ins: dict[Term, Term]
+    assumptions: dict[Term, Any]
+    always_holds: Callable[[Term], bool]
 
     def truth(self, term: Term) -> Any:
         """Evaluate a CEL condition from assumed field values: ``self.a > 0`` is True if ``self.a`` is assumed to be 3.
@@ -197,7 +192,7 @@ class _Case:
         """
         if term[0] == "_?_:_":
             return self._choose(term[1], term[2], term[3], self.truth)
-        if term in self._stand_ins and (value := self.truth(self._stand_ins[term])) is not _ERROR:
+        if term in self.stand_ins and (value := self.truth(self.stand_ins[term])) is not _ERROR:
             return value
         value = self._evaluate(term)
         return self._assume(term, (True, False, _ERROR)) if value is _UNKNOWN else value
@@ -207,18 +202,17 @@ class _Case:
 
         For example, no string can match ``^a+$`` but fail to match ``^[a-z]+$``.
         """
-        calls = [(term[1], regex, value) for term, value in self._assumptions.items() if (regex := _as_regex(term))]
-        return not any(map(self._is_rejected, self._assumptions)) and not any(
+        calls = [(term[1], regex, value) for term, value in self.assumptions.items() if (regex := _as_regex(term))]
+        return not any(map(self._is_rejected, self.assumptions)) and not any(
             string == other and matches is True and also_matches is not True and check_inclusion(narrow, wide).proven
             for (string, narrow, matches), (other, wide, also_matches) in permutations(calls, 2)
         )
 
     def _is_rejected(self, key: Term) -> bool:
         """Return whether the assumption ``key`` gives a field a literal value that the field's schema rejects."""
-        value = self._assumptions[key]
-        # Any other representative also stands for values that the schema may accept.
-        node = self._declared(key[1]) if key[0] == "representative" and value in self._literals else None
-        # With optionalOldSelf, an update may set a value that a create cannot.
+        value = self.assumptions[key]
+        node = self._declared(key[1]) if key[0] == "representative" and value in self.literals else None
+        # `accepts` validates a create. With optionalOldSelf, an update may set a value that a create cannot.
         return bool(
             node
             and not any(rule.get("optionalOldSelf") for rule in node.schema.validations)
@@ -226,9 +220,9 @@ class _Case:
         )
 
     def _assume(self, term: Term, options: Sequence[Any]) -> Any:
-        if term not in self._assumptions:
+        if term not in self.assumptions:
             raise _Undecided(term, options)
-        return self._assumptions[term]
+        return self.assumptions[term]
 
     def _evaluate(self, term: Term) -> Any:
         """Evaluate a CEL expression from assumptions such as "``self.a`` equals 3", instead of from a real object.
@@ -308,7 +302,7 @@ class _Case:
     def _declared(self, term: Term) -> Node | None:
         if term[0] in ("field", "item") and (parent := self._declared(term[1])):
             return parent.child(term[2]) if term[0] == "field" else parent.items
-        return self._root if term in (SELF, OLD_SELF) else None
+        return self.root if term in (SELF, OLD_SELF) else None
 
     def _has(self, operand: Term, name: str) -> Any:
         parent = self._resolve(operand)
@@ -319,7 +313,6 @@ class _Case:
             return _UNKNOWN
         if child is None:
             return False
-        # The status subresource removes the status from a create after defaulting.
         defaulted = name in parent.properties and child.schema.has_default and name != "status"
         return defaulted or name in parent.schema.required or self._assume(("set", operand, name), (True, False))
 
@@ -359,7 +352,7 @@ class _Case:
             return node
         schema, key = node.schema, ("representative", term)
         if schema.type == "string" and not schema.format and not is_size and function in EQUALITY:
-            strings = sorted({literal for literal in self._literals if type(literal) is str})
+            strings = sorted({literal for literal in self.literals if type(literal) is str})
             return self._assume(key, [*strings, "".join(strings) + "?"])
         bounds = {
             (False, "integer"): (schema.minimum, schema.maximum),
@@ -367,7 +360,7 @@ class _Case:
             (True, "object"): (schema.min_properties or 0, schema.max_properties),
             (True, "string"): (0, None) if schema.format else (schema.min_length or 0, schema.max_length),
         }.get((is_size, schema.type))
-        return self._assume(key, _integers(self._literals, *bounds)) if bounds else _UNKNOWN
+        return self._assume(key, _integers(self.literals, *bounds)) if bounds else _UNKNOWN
 
     def _loop(self, term: Term) -> Any:
         function, collection, variable, predicate = term
@@ -375,19 +368,21 @@ class _Case:
         if items is _UNKNOWN and isinstance(self._resolve(collection), Node):
             # If no item can affect the result, the loop behaves as it does on an empty list.
             condition = _for_any_item(term)
-            if _is_implied(condition if function == "all" else ("!_", condition), (), self._root, self._budget):
+            if self.always_holds(condition if function == "all" else ("!_", condition)):
                 items = []
         if not isinstance(items, list) or any(isinstance(item, list) for item in items):
             return _ERROR if items is _ERROR else _UNKNOWN
-        # An item is not a literal of the rules, so it must not be compared with a representative value.
-        if any(type(item) is not bool and item not in self._literals for item in items):
+        # Representatives are chosen around the rules' literals, so comparing one with any other constant is unsound.
+        if any(type(item) is not bool and item not in self.literals for item in items):
             return _UNKNOWN
         conditions = [substitute(predicate, variable, constant(item)) for item in items]
         if function in ("all", "exists"):
             return self._logical(conditions, decisive=function == "exists")
         results = [self.truth(condition) for condition in conditions]
+        if _ERROR in results:
+            return _ERROR
         selected = [item for item, result in zip(items, results, strict=True) if result is True]
-        return _ERROR if _ERROR in results else selected if function == "filter" else len(selected) == 1
+        return selected if function == "filter" else len(selected) == 1
 
 
 def _as_regex(term: Term) -> str | None:
@@ -400,10 +395,10 @@ def _as_regex(term: Term) -> str | None:
 
 
 def _apply(function: str, values: list[Any]) -> Any:
-    if _ERROR in values or _UNKNOWN in values:
-        return _ERROR if _ERROR in values else _UNKNOWN
+    if _ERROR in values:
+        return _ERROR
     match function, values:
-        case "list", _:
+        case "list", _ if _UNKNOWN not in values:
             return values
         case "size", [list(items) | str(items)]:
             return len(items)

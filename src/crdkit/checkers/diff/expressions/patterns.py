@@ -48,25 +48,29 @@ def check_inclusion(old: str, new: str, *, negate: bool = False, min_length: int
     than ``min_length`` are left out.
     """
     try:
-        left, right = _Automaton(old), _Automaton(new)
+        old_machine, new_machine = _Automaton(old), _Automaton(new)
     except (_Unsupported, re.error, OverflowError, RecursionError):
         return Inclusion(False)
-    classes = {characters for automaton in (left, right) for characters, _ in automaton.moves.values()}
+    # Characters that are in the same character classes behave alike, so one of each group is enough.
+    classes = {characters for automaton in (old_machine, new_machine) for characters, _ in automaton.moves.values()}
     representatives: dict[tuple[bool, ...], str] = {}
     for character in _ALPHABET:
         representatives.setdefault(tuple(character in members for members in classes), character)
-    pending = deque([("", left.initial, right.initial)])
+    # The search is breadth first, so the first counterexample is a shortest one.
+    pending = deque([("", old_machine.initial, new_machine.initial)])
     seen, steps = set(), 0
     while pending and steps < _MAX_STEPS:
         prefix, old_states, new_states = pending.popleft()
         steps += len(old_states) + len(new_states)
         anchors = "$" if prefix else "^$"
-        is_valid = len(prefix) >= min_length and _MATCH in left.close(old_states, anchors)
-        if is_valid and (_MATCH in right.close(new_states, anchors)) is negate:
+        is_valid = len(prefix) >= min_length and _MATCH in old_machine.close(old_states, anchors)
+        if is_valid and (_MATCH in new_machine.close(new_states, anchors)) is negate:
             return Inclusion(False, prefix)
+        # Up to min_length, the same states at another length are a different position in the search.
         length = min(len(prefix) + 1, min_length)
         for character in representatives.values():
-            states = left.advance(old_states, character), right.advance(new_states, character)
+            states = old_machine.advance(old_states, character), new_machine.advance(new_states, character)
+            # Once the new pattern has matched, it matches every longer string too.
             if (length, states) not in seen and (negate or _MATCH not in states[1]):
                 seen.add((length, states))
                 pending.append((prefix + character, *states))
@@ -83,7 +87,9 @@ class _Automaton:
         if _DIFFERS_IN_RE2.search(pattern):
             raise _Unsupported
         self.moves: dict[int, tuple[frozenset[str], int]] = {_MATCH: (_ALL, _MATCH)}
+        """For each state that reads a character: the characters that it accepts, and the next state."""
         self._jumps: list[tuple[str, list[int]]] = [("", [])]
+        """For each state: the anchor that must hold there, if any, and the states that follow without a character."""
         with warnings.catch_warnings(action="ignore", category=FutureWarning):
             self._start = self._sequence(_PARSER.parse(pattern), _MATCH)
         self.initial = self.close(frozenset({self._start}), "^")

@@ -53,7 +53,7 @@ def update_through(path: FieldPath, source: Sampler, other: Sampler) -> Proof | 
     node = source.root.find(path)
     assert node is not None
     subresource = "status" if path[0] == "status" and other.version.has_status else ""
-    # A default can restore the deleted value, so the first one does not always show the loss.
+    # A default can restore the deleted value, so the first value that is tried does not always show the loss.
     for value in islice(source.generator.variants(node, Hints(set(node.properties))), _MAX_VALUES):
         example = source.embed(path, value)
         if not source.root.accepts(example):

@@ -12,6 +12,7 @@ from typing import Final, TypeAlias
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.checkers.cel_terms import COMPARISONS, OLD_SELF, SELF, Term, selection, subterms
 from crdkit.checkers.samples.generator import Generator
@@ -40,18 +41,18 @@ def violating_values(rule: Term, node: Node, generator: Generator) -> Iterator[t
         yield values[SELF], values.get(OLD_SELF)
 
 
+@record(frozen=False)
 class _Builder:
     """Edits the values of a rule's variables, so that a condition has a chosen result. ``nodes`` has their schemas."""
 
-    def __init__(self, nodes: dict[Term, Node], generator: Generator) -> None:
-        self._nodes = nodes
-        self._generator = generator
-        self._steps = 0
+    nodes: dict[Term, Node]
+    generator: Generator
+    steps: int = 0
 
     def make(self, term: Term, values: _Values, *, result: bool) -> Iterator[_Values]:
         """Yield edited copies of ``values`` for which a condition should have ``result``."""
-        self._steps += 1
-        if self._steps > _MAX_STEPS:
+        self.steps += 1
+        if self.steps > _MAX_STEPS:
             return
         match term:
             case ("const", _, value):
@@ -59,6 +60,7 @@ class _Builder:
                     yield values
             case ("!_", operand):
                 yield from self.make(operand, values, result=not result)
+            # A true && and a false || need that result from every operand. Otherwise one operand is enough.
             case ("_&&_" | "_||_" as function, *operands) if result is (function == "_&&_"):
                 yield from self._make_all([(operand, result) for operand in operands], values)
             case ("_&&_" | "_||_", *operands):
@@ -82,6 +84,7 @@ class _Builder:
         match term:
             case ("has", field) if self._node(field):
                 yield self._assign(field, self._value(field, values) if result else ABSENT, values)
+            # One more item can make exists() true or all() false.
             case ("exists" | "all" as function, collection, _, _) if result is (function == "exists"):
                 yield from self._append(term, collection, 1, values, result=result)
             case ("_==_" | "_!=_" as function, ("has", _) as left, ("has", _) as right):
@@ -94,17 +97,15 @@ class _Builder:
                 for count in (limit - 1, limit, limit + 1):
                     if 0 <= count <= _MAX_ITEMS and COMPARISONS[function](count, limit) is result:
                         yield from self._append(loop, collection, count, values, result=True)
-            case ("_==_" | "_!=_" as function, left, right) if self._node(left):
-                yield from self._compare(left, right, values, is_equal=result is (function == "_==_"))
+            case ("_==_" | "_!=_" as function, left, right) if node := self._node(left):
+                yield from self._compare(left, node, right, values, is_equal=result is (function == "_==_"))
             case _ if (node := self._node(term)) and node.schema.type == "boolean":
                 yield self._assign(term, result, values)
             case _:
                 yield values  # The condition may have the result by chance.
 
-    def _compare(self, field: Term, other: Term, values: _Values, *, is_equal: bool) -> Iterator[_Values]:
+    def _compare(self, field: Term, node: Node, other: Term, values: _Values, *, is_equal: bool) -> Iterator[_Values]:
         """Yield values in which a field equals a constant or another field, or differs from it."""
-        node = self._node(field)
-        assert node is not None
         if other[0] == "const" and other[1] in (bool, int, float, str):
             value = other[2]
         elif self._node(other):
@@ -117,7 +118,7 @@ class _Builder:
             if node.accepts(value):
                 yield self._assign(field, value, values)
             return
-        variants = islice(self._generator.variants(node, Hints(set(node.properties))), _MAX_VARIANTS)
+        variants = islice(self.generator.variants(node, Hints(set(node.properties))), _MAX_VARIANTS)
         for variant in (self._value(field, values), *variants):
             if variant != value and node.accepts(variant):
                 yield self._assign(field, variant, values)
@@ -130,9 +131,9 @@ class _Builder:
             yield values
             return
         _, _, variable, predicate = loop
-        self._nodes[variable] = node.items
-        with_item = values | {variable: self._generator.minimal(node.items)}
-        # A later loop uses the same variable with another schema, so this one has to finish first.
+        self.nodes[variable] = node.items
+        with_item = values | {variable: self.generator.minimal(node.items)}
+        # A later loop uses the same variable with another schema, so list() finishes this loop's edits first.
         for edited in list(islice(self.make(predicate, with_item, result=result), _MAX_CANDIDATES)):
             items = self._value(collection, edited) + [edited[variable]] * count
             yield self._assign(collection, items, edited)
@@ -140,7 +141,7 @@ class _Builder:
     def _node(self, term: Term) -> Node | None:
         """Return the schema of an expression such as ``self.a.b``, or None if it is not a variable or its field."""
         variable, path = selection(term)
-        return self._nodes[variable].find(path) if variable in self._nodes else None
+        return self.nodes[variable].find(path) if variable in self.nodes else None
 
     def _value(self, field: Term, values: _Values) -> Json:
         """Return the value of a field, or a minimal one if it is not set."""
@@ -148,7 +149,7 @@ class _Builder:
         value = paths.get(values[variable], path)
         node = self._node(field)
         assert node is not None
-        return self._generator.minimal(node) if value is ABSENT else value
+        return self.generator.minimal(node) if value is ABSENT else value
 
     def _assign(self, field: Term, value: Json, values: _Values) -> _Values:
         """Return a copy of ``values`` in which a field has ``value`` or is `ABSENT`, and its parents are repaired."""
@@ -161,4 +162,4 @@ class _Builder:
         if not isinstance(fields, dict):  # A field without a type may have been given a scalar.
             fields = {}
         edited = {key: item for key, item in (fields | {name: value}).items() if item is not ABSENT}
-        return self._assign(parent, self._generator.repair(node, edited, ROOT / name, _REPAIR_ATTEMPTS), values)
+        return self._assign(parent, self.generator.repair(node, edited, ROOT / name, _REPAIR_ATTEMPTS), values)

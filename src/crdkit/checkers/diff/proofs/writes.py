@@ -38,7 +38,7 @@ def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
                 continue
             after = new.write(example, old_object, subresource if new.version.has_status else "")
             if value is None and probe.violates and not after.accepted:
-                # The old CRD dropped the null. If the object fails in the same way without it, the null is harmless.
+                # The old CRD dropped the null. If the same errors occur without the null, they are not its fault.
                 control = new.write(before.object | {"metadata": example["metadata"]}, old_object, subresource)
                 if set(after.errors) <= set(control.errors):
                     continue
@@ -61,7 +61,7 @@ def _candidates(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, 
     candidates = chain(probe.values, sized, old.generator.variants(node, probe.hints))
     valid, invalid = [], []
     for candidate in islice(candidates, probe.attempts):
-        # The parent drops a null that the node does not accept.
+        # A null is always worth a try: if the field is not nullable, the server drops the null before validation.
         if candidate is None or node.accepts(candidate):
             valid.append(candidate)
             if probe.violates is None or probe.violates(candidate, None):

@@ -27,12 +27,12 @@ def missing_settings(old: InternalCRD, added: Sampler) -> Iterator[Change]:
     name = added.version.name
     shares_fields = not (old.uses_webhook or added.crd.uses_webhook)
     own = _settings(added, shares_fields=shares_fields)
-    holders: dict[tuple[FieldPath, str], list[str]] = {}
+    versions_with: dict[tuple[FieldPath, str], list[str]] = {}
     for other in old.stored.versions:
         if other.name != name and is_in_use(old, other.name):
             for setting in _settings(Sampler(old, other.name), shares_fields=shares_fields):
-                holders.setdefault(setting, []).append(other.name)
-    for (path, description), names in holders.items():
+                versions_with.setdefault(setting, []).append(other.name)
+    for (path, description), names in versions_with.items():
         is_in_missing_scale = path.parent == SCALE and not added.version.scale
         if (path, description) not in own and not is_in_missing_scale:
             message = f"the added version lacks {description} of {', '.join(names)}"

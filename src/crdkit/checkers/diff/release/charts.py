@@ -57,7 +57,7 @@ class ChartUpgrade:
         return [document for document in self.new if not document.is_kept and _hook_events(document) & set(events)]
 
     def _deletes(self) -> bool:
-        released = [document for document in self.old if _is_in_release(document) or _unknown_release(document)]
+        released = [document for document in self.old if _is_in_release(document) or _owning_release(document)]
         if not released or any(map(_is_in_release, self.new)):
             return False
         in_cluster = self._hooks("pre-upgrade") or released
@@ -81,7 +81,7 @@ class ChartUpgrade:
         message = f"{cause}, so helm upgrade deletes it with all its objects; {remedy}"
         if any(map(_is_in_release, self.old)):
             return Change(self.name, None, ROOT, Verdict.BREAKING, message)
-        release = next(filter(None, map(_unknown_release, self.old)))
+        release = next(filter(None, map(_owning_release, self.old)))
         return Change(self.name, None, ROOT, Verdict.REVIEW, f"if the release {release} uses this chart, {message}")
 
     def _failure(self) -> str:
@@ -163,7 +163,7 @@ def _is_in_release(document: Document) -> bool:
     return not document.is_kept and HOOK not in _annotations(document) and chart_directory(document) == "templates"
 
 
-def _unknown_release(document: Document) -> str:
+def _owning_release(document: Document) -> str:
     """Return the name of the release that owns a CRD from a cluster, or an empty string."""
     return "" if chart_directory(document) else string_at(_annotations(document), RELEASE_NAME)
 

@@ -23,11 +23,9 @@ def diff_crds(
     """Return the changes from one revision of a CRD to another.
 
     ``stored_versions`` is the old CRD's ``status.storedVersions`` in a cluster, if known. ``checks_objects`` says
-    that the caller also checks that cluster's objects. Raises `ValueError` if the CRDs have different names.
+    that the caller also checks that cluster's objects.
     """
-    if old.name != new.name:
-        raise ValueError(f"{old.name} and {new.name} are different CRDs")
-    changes = [*_names(old, new), *_storage(old, new)]
+    changes = [*_name_changes(old, new), *_storage_changes(old, new)]
     for version in old.stored.versions:
         successor = new.stored.version(version.name)
         stops_serving = version.served and version.name not in new.versions
@@ -37,8 +35,9 @@ def diff_crds(
         if successor is None or old.kind != new.kind:
             continue
         may_be_stored = version.storage or not stored_versions or version.name in stored_versions
-        samplers = Sampler(old, version.name), Sampler(new, version.name)
-        comparison = VersionComparison(*samplers, may_be_stored=may_be_stored)
+        comparison = VersionComparison(
+            Sampler(old, version.name), Sampler(new, version.name), may_be_stored=may_be_stored
+        )
         if stops_serving and not version.storage:
             changes += comparison.removed_fields()
         else:
@@ -67,14 +66,14 @@ def _added_versions(old: InternalCRD, new: InternalCRD, problems: list[Change]) 
     for version in new.stored.versions:
         is_new = old.stored.version(version.name) is None
         is_newly_served = version.served and version.name not in old.versions
-        # Every mismatch is one with the storage version.
+        # A mismatch is always between the storage version and another version, so it concerns both.
         has_problems = bool(problems) if version.storage else version.name in affected
         if (is_new or is_newly_served) and not has_problems:
             message = "version added" if is_new else "version is now served"
             yield Change(new.name, None, version_path(version.name), Verdict.COMPATIBLE, message)
 
 
-def _names(old: InternalCRD, new: InternalCRD) -> Iterator[Change]:
+def _name_changes(old: InternalCRD, new: InternalCRD) -> Iterator[Change]:
     before, after = old.stored.names, new.stored.names
     for path, verdict, old_value, new_value in (
         (SPEC / "scope", Verdict.BREAKING, old.stored.scope, new.stored.scope),
@@ -93,7 +92,7 @@ def _names(old: InternalCRD, new: InternalCRD) -> Iterator[Change]:
             yield Change(new.name, None, SPEC / "names" / name, compatible_if(set(old_names) < set(new_names)), message)
 
 
-def _storage(old: InternalCRD, new: InternalCRD) -> Iterator[Change]:
+def _storage_changes(old: InternalCRD, new: InternalCRD) -> Iterator[Change]:
     before, after = old.stored.storage_version.name, new.stored.storage_version.name
     if before != after:
         message = f"the storage version changed from {before} to {after}; existing objects need a migration"

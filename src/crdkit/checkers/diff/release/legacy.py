@@ -39,13 +39,13 @@ def load_installed(manifest: JsonObject, kube: KubeVersion) -> InternalCRD:
         except (AttributeError, KeyError, TypeError) as error:
             raise InvalidCRD(ValidationResult(400, None, [], message="the v1beta1 CRD has a malformed spec")) from error
     result = validate_crd(manifest, kube)
+    if result.accepted:
+        return InternalCRD.from_result(result, kube)
     if result.code == 422:
         result = _update_unchanged(manifest, kube)
-        if result.accepted:
-            return load_stored(manifest, kube)
     if not result.accepted:
         raise InvalidCRD(result)
-    return InternalCRD.from_result(result, kube)
+    return load_stored(manifest, kube)
 
 
 def _as_stored(manifest: JsonObject, kube: KubeVersion) -> JsonObject:
@@ -75,7 +75,8 @@ def pruning_changes(
         proof = _prove_pruning(old, new)
         verdict = Verdict.BREAKING if proof else Verdict.REVIEW
         yield Change(new.name, None, path, verdict, "now false, so objects lose their unknown fields", proof)
-        # A file without a uid may also be an export that someone has tidied, and that was never applied.
+        # A file without a uid may be an export from which someone removed the uid. The server's default then set the
+        # field, and it stays true, so that outcome is reported as well.
         if is_set or string_at(old_manifest, "metadata", "uid"):
             return
     applied = new.stored.raw | {"spec": new.stored.spec | {_PRESERVE: True}}

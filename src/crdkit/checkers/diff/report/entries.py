@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Iterable
 from typing import NamedTuple
 
@@ -65,8 +64,8 @@ class Entry:
 
 def group(changes: Iterable[Change]) -> list[Entry]:
     """Combine the changes that have the same verdict and message."""
-    groups: dict[tuple[object, ...], list[Change]] = defaultdict(list)
+    groups: dict[tuple[object, ...], list[Change]] = {}
     for change in changes:
         is_in_schema = change.version is not None
-        groups[is_in_schema, change.label, change.message, change.kubernetes_type].append(change)
+        groups.setdefault((is_in_schema, change.label, change.message, change.kubernetes_type), []).append(change)
     return list(map(Entry, groups.values()))

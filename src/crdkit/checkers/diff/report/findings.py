@@ -66,7 +66,6 @@ def entry_finding(entry: Entry, documents: Mapping[str, Document], *, fail_on_un
 
 def object_finding(obj: AffectedObject) -> Finding:
     """Return the finding for an existing object that a change affects."""
-    file, _, line = obj.source.rpartition(":")
-    subject = Subject(file, 0, f"{obj.kind} {obj.name}")
+    subject = Subject(obj.file, 0, f"{obj.kind} {obj.name}")
     effect, *details = obj.describe()
-    return Finding(subject, int(line), Severity.ERROR, "", f"{effect}: {'; '.join(details)}", "affected-object")
+    return Finding(subject, obj.line, Severity.ERROR, "", f"{effect}: {'; '.join(details)}", "affected-object")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import asdict
 from itertools import dropwhile, groupby, takewhile
 from typing import Final
 
@@ -50,7 +49,7 @@ class DiffReport:
     """The number of places that filters or a baseline left out."""
     fail_on: FailOn = FailOn()
     unchecked: Sequence[Finding] = ()
-    """Warnings about failed builds and missing submodules, or with ``--fail-on unchecked`` errors about all gaps."""
+    """Warnings about failed builds and submodules. With ``--fail-on unchecked``, an error for any skipped input."""
 
     @property
     def verdict(self) -> Verdict:
@@ -74,7 +73,7 @@ class DiffReport:
             result["objects"] = {
                 "checked": self.objects.checked,
                 "skipped": self.objects.skipped,
-                "affected": [asdict(affected) for affected in self.objects.affected],
+                "affected": [affected.as_json() for affected in self.objects.affected],
             }
         result["findings"] = list(map(finding_json, self.as_report().ordered()))
         return escaping.json(result, whole=WHOLE_IN_JSON, indented=True)
@@ -84,18 +83,18 @@ class DiffReport:
         return self._report(
             [
                 findings.change_finding(change, self.documents[change.crd], fail_on_unchecked=self.fail_on.unchecked)
-                for change in self._notable
+                for change in self._incompatible
             ]
         )
 
     @property
-    def _notable(self) -> list[Change]:
+    def _incompatible(self) -> list[Change]:
         return [change for change in self.changes if change.verdict is not Verdict.COMPATIBLE]
 
     def _entry_findings(self, output: Output) -> list[Finding]:
-        entries = group(self._notable)
-        if output is Output.JUNIT:  # Each CRD is a test case, which must fail if it has any of the places.
-            by_crd = ([change for change in self._notable if change.crd == name] for name in self.documents)
+        entries = group(self._incompatible)
+        if output is Output.JUNIT:  # Each CRD is a test case, so an entry that spans CRDs is split by CRD.
+            by_crd = ([change for change in self._incompatible if change.crd == name] for name in self.documents)
             entries = [entry for changes in by_crd for entry in group(changes)]
         return [
             findings.entry_finding(entry, self.documents, fail_on_unchecked=self.fail_on.unchecked) for entry in entries
@@ -225,4 +224,4 @@ def _describe_unchecked(finding: Finding) -> str:
 
 def _describe_object(obj: AffectedObject) -> list[str]:
     effect, *details = obj.describe()
-    return [f"{obj.source}: {obj.kind} {obj.name} {effect}", *details]
+    return [f"{obj.file}:{obj.line}: {obj.kind} {obj.name} {effect}", *details]

@@ -12,6 +12,7 @@ from typing import Final
 from crdkit.apiextensions.schema.formats.recognized import is_recognized
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_if
@@ -61,18 +62,18 @@ def _digest(text: str) -> str:
     return f"(digest {hashlib.sha256(text.encode(errors='replace')).hexdigest()[:8]})"
 
 
+@record
 class Constraints:
     """Compares one field's bounds, pattern, format, enum and similar keywords between an old and a new schema."""
 
-    def __init__(self, old: Node, new: Node, path: FieldPath) -> None:
-        self._old = old
-        self._new = new
-        self._path = path
+    old: Node
+    new: Node
+    path: FieldPath
 
     def differences(self) -> Iterator[Difference]:
         """Yield a difference for each changed keyword."""
         for compare in (self._sizes, self._numbers, self._pattern, self._format, self._enum, self._junctors):
-            yield from compare(self._old.schema, self._new.schema)
+            yield from compare(self.old.schema, self.new.schema)
 
     def _difference(
         self, message: str, *attributes: str, safe: bool, values: Sequence[Json] = (), size: int | None = None
@@ -82,21 +83,21 @@ class Constraints:
         Set ``safe`` if every value that was valid stays valid. ``values`` and ``size`` suggest values, and a length,
         that could prove the change breaking. For example, a ``size`` of 4 suits a maxLength lowered from 5 to 3.
         """
-        old, new = self._old, self._new
-        keywords = {name: getattr(new.schema, name) for name in attributes}
-        changed = old.replace(validations=(), **keywords)
-        if old.finite_values:
-            safe = all(map(changed.accepts, filter(old.accepts, old.finite_values)))
+        keywords = {name: getattr(self.new.schema, name) for name in attributes}
+        changed = self.old.replace(validations=(), **keywords)
+        if self.old.finite_values:
+            safe = all(map(changed.accepts, filter(self.old.accepts, self.old.finite_values)))
         probe = Probe(
-            self._path,
-            lambda candidate, _: not changed.accepts(candidate) and not new.accepts(candidate),
-            Hints.of(changed.schema, old.schema),
+            self.path,
+            lambda candidate, _: not changed.accepts(candidate) and not self.new.accepts(candidate),
+            Hints.of(changed.schema, self.old.schema),
             values=values,
             size=size,
         )
-        # A looser numeric bound can still reject everything, if it does not fit the format.
-        is_number = old.schema.type in ("integer", "number")
-        return Difference(self._path, compatible_if(safe), message, probe if is_number or not safe else None)
+        # Numbers are probed even if the change looks safe: a bound that does not fit the format, such as a maximum
+        # of 2**40 with int32, makes the server reject every value.
+        is_number = self.old.schema.type in ("integer", "number")
+        return Difference(self.path, compatible_if(safe), message, probe if is_number or not safe else None)
 
     def _sizes(self, old: Structural, new: Structural) -> Iterator[Difference]:
         for attribute, (keyword, type_) in _SIZES.items():
@@ -110,7 +111,8 @@ class Constraints:
                 or (after <= (before or 0) if is_minimum else before is not None and after >= before)
                 or self._size_is_implied(attribute, after)
             )
-            size = None if safe else after - 1 if is_minimum else after + 1
+            step_outside = -1 if is_minimum else 1
+            size = None if safe else after + step_outside
             yield self._difference(describe(keyword, before, after), attribute, safe=safe, size=size)
 
     def _size_is_implied(self, attribute: str, limit: int) -> bool:
@@ -119,7 +121,7 @@ class Constraints:
         ``attribute`` names the limit. For example, a ``max_length`` of 5 adds nothing to the pattern
         ``^[a-z]{1,5}$``.
         """
-        old = self._old
+        old = self.old
         if (
             old.schema.type == "string"
             and (lengths := _FORMAT_LENGTHS.get(old.schema.format))
@@ -148,7 +150,7 @@ class Constraints:
             if before != after:
                 keywords = zip((name, f"exclusive{name.title()}"), before, after, strict=True)
                 message = ", ".join(describe(*keyword) for keyword in keywords if keyword[1] != keyword[2])
-                safe = ignored or _reach(old, sign, *after) >= _reach(old, sign, *before)
+                safe = ignored or _looseness(old, sign, *after) >= _looseness(old, sign, *before)
                 yield self._difference(message, *attributes, "format", safe=safe)
         if old.multiple_of != new.multiple_of:
             step, factor = old.multiple_of or 1, new.multiple_of
@@ -174,7 +176,7 @@ class Constraints:
             bounded = all(bound is not None and -(2**31) <= bound < 2**31 for bound in (old.minimum, old.maximum))
             safe = (
                 new.format in _UNRESTRICTED_FORMATS
-                or not any(is_recognized(new.format, type_, self._new.kube) for type_ in (new.type, ""))
+                or not any(is_recognized(new.format, type_, self.new.kube) for type_ in (new.type, ""))
                 or (new.format == "int32" and bounded)
             )
             yield self._difference(describe("format", old.format or None, new.format or None), "format", safe=safe)
@@ -185,7 +187,7 @@ class Constraints:
         if removed and new.enum:
             yield self._difference(describe("enum values", removed, None), "enum", safe=False)
         if added and old.enum:
-            yield Difference(self._path, Verdict.COMPATIBLE, describe("enum values", None, added))
+            yield Difference(self.path, Verdict.COMPATIBLE, describe("enum values", None, added))
         if bool(old.enum) != bool(new.enum):
             yield self._difference(describe("enum", removed or None, added or None), "enum", safe=not new.enum)
 
@@ -193,14 +195,14 @@ class Constraints:
         for attribute, keyword in _JUNCTORS.items():
             before, after = getattr(old, attribute), getattr(new, attribute)
             if before != after:
-                message = f"{keyword} {'changed' if before and after else 'added' if after else 'removed'}"
+                message = f"{keyword} {'changed' if before else 'added'}" if after else f"{keyword} removed"
                 safe = not after or self._junctor_is_looser(keyword)
                 if not safe:
                     message += f" {_digest(repr(after))}"
                 yield self._difference(message, attribute, safe=safe)
 
     def _junctor_is_looser(self, keyword: str) -> bool:
-        old, new = self._old.schema, self._new.schema
+        old, new = self.old.schema, self.new.schema
         match keyword:
             case "allOf":
                 return all(branch in old.all_of or self._always_matches(branch) for branch in new.all_of)
@@ -210,43 +212,45 @@ class Constraints:
                 extended = bool(branches) and all(branch in new.any_of for branch in branches)
                 return extended or any(map(self._always_matches, new.any_of))
             case "oneOf":
-                before, after = self._possible(old.one_of), self._possible(new.one_of)
+                before, after = self._possible_branches(old.one_of), self._possible_branches(new.one_of)
                 same = bool(before) and sorted(map(repr, before)) == sorted(map(repr, after))
                 return same or (len(after) == 1 and self._always_matches(after[0]))
-        return new.not_ is not None and not self._possible((new.not_,))
+        return new.not_ is not None and not self._possible_branches((new.not_,))
 
     def _always_matches(self, branch: Structural) -> bool:
-        old = self._old.schema
+        old = self.old.schema
         only_requires = replace(branch, required=(), type="") == Structural()
         return only_requires and branch.type in ("", old.type) and set(branch.required) <= set(old.required)
 
-    def _possible(self, branches: tuple[Structural, ...]) -> tuple[Structural, ...]:
+    def _possible_branches(self, branches: tuple[Structural, ...]) -> tuple[Structural, ...]:
         """Filter out the alternatives of a ``oneOf`` or ``not`` that no existing object can match.
 
         For example, ``required: [x]`` cannot match if the old schema pruned ``x``. Alternatives nested in ``not:
         {anyOf: [...]}`` are filtered in the same way.
         """
-        if self._old.schema.type != "object":
+        if self.old.schema.type != "object":
             return branches
         possible = []
         for branch in branches:
-            if not all(map(self._old.child, branch.required)):
+            if not all(map(self.old.child, branch.required)):
                 continue
-            if branch.not_ and (excluded := self._possible(branch.not_.any_of)):
+            if branch.not_ and (excluded := self._possible_branches(branch.not_.any_of)):
                 possible.append(replace(branch, not_=replace(branch.not_, any_of=excluded)))
             else:
                 possible.append(branch)
         return tuple(possible)
 
 
-def _reach(schema: Structural, sign: int, bound: float | None, exclusive: bool) -> tuple[float, bool]:
+def _looseness(schema: Structural, sign: int, bound: float | None, exclusive: bool) -> tuple[float, bool]:
     """Return a sort key for a numeric bound, such that a bound which allows more values compares as greater.
 
     ``sign`` is 1 for a maximum and -1 for a minimum. A ``bound`` of None means no limit.
     """
     if bound is None:
         return math.inf, True
-    return (sign * int(bound) - exclusive, True) if schema.type == "integer" else (sign * bound, not exclusive)
+    if schema.type == "integer":  # For integers, < 5 is the same as <= 4.
+        return sign * int(bound) - (1 if exclusive else 0), True
+    return sign * bound, not exclusive
 
 
 def _missing_values(values: Sequence[Json], others: Sequence[Json]) -> list[Json]:

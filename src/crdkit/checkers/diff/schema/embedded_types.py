@@ -22,7 +22,7 @@ def followed_type(difference: Difference, old: Node, new: Node) -> str:
     if old_parent is None or parent is None:
         return ""
     if difference.aspect is Aspect.REMOVAL and not any(name in struct.fields for struct in recognize(old_parent)):
-        return ""  # The field was the author's own.
+        return ""  # The CRD's author had added the field beside those of the built-in type.
     for struct in structs_at(new, path[:index]):
         if _agrees(difference, struct, parent, name, new.find(path)):
             return struct.declaring_type(name)
@@ -39,16 +39,15 @@ def _agrees(difference: Difference, struct: Struct, parent: Node, name: str, nod
         return field is None and difference.aspect is Aspect.REMOVAL
     if not conforms(parent.schema.properties.get(name), field.type, struct.kube):
         return False
-    schema = node.schema
     match difference.aspect:
         case Aspect.REQUIRED:
             return field.required == (name in parent.schema.required)
         case Aspect.DEFAULT:
-            return has_default_of(schema, field)
-        case Aspect.TOPOLOGY if schema.type == "array":
-            keys = ",".join(schema.list_map_keys) or None
-            return (schema.list_type, keys) == (field.options.get("listType"), field.options.get("listMapKeys"))
+            return has_default_of(node.schema, field)
+        case Aspect.TOPOLOGY if node.schema.type == "array":
+            keys = ",".join(node.schema.list_map_keys) or None
+            return (node.schema.list_type, keys) == (field.options.get("listType"), field.options.get("listMapKeys"))
         case Aspect.TOPOLOGY:
             child = struct.child(name)
-            return schema.map_type == (field.options.get("mapType") or (child and child.map_type))
+            return node.schema.map_type == (field.options.get("mapType") or (child and child.map_type))
     return difference.aspect is Aspect.ADDITION

@@ -71,7 +71,7 @@ def compare_rules(
         probe = None
         if unproven:
             probe = _probe(old, new, path, {rule: after[rule] for rule in unproven})
-        elif edit.added:  # The search is only a cross-check of the proof.
+        elif edit.added:  # The rules are implied. A short search guards against a mistake in that analysis.
             probe = replace(_probe(old, new, path, {rule: after[rule] for rule in edit.added}), attempts=50)
         yield Difference(path, compatible_if(not unproven), message, probe)
 

@@ -54,7 +54,7 @@ class _Comparison:
     ancestors: tuple[Node, ...]
     old_ancestors: tuple[Node, ...] = ()
     altered: set[str] = field(default_factory=set)
-    """The fields at or below this node whose value after pruning and defaulting, or whose CEL type, may differ."""
+    """The names of the altered fields at or below ``path`` that the comparison has found so far."""
 
     def differences(self) -> Iterator[Difference]:
         old, new = self.old.schema, self.new.schema
@@ -63,10 +63,11 @@ class _Comparison:
         if (before := type_name(old)) != (after := type_name(new)):
             self._mark_altered()
             is_wider = after in ("any", *_WIDER_TYPES.get(before, ()))
-            safe = is_wider and before not in ("object", "array") and not self._is_observed()
-            # A wider type can only break the rules that stay, so a new constraint must not count against it.
+            is_wider_scalar = is_wider and before not in ("object", "array")
+            safe = is_wider_scalar and not self._is_read_by_validation()
+            # A wider type can only break the CEL rules that stay, so the example must not rely on a new constraint.
             widened = _with_common_rules(self.old, self.new).replace(type=new.type, int_or_string=new.int_or_string)
-            probe = self._probe(widened if is_wider and before not in ("object", "array") else None)
+            probe = self._probe(widened if is_wider_scalar else None)
             message = f"type changed from {before} to {after}"
             yield Difference(self.path, compatible_if(safe), message, probe, aspect=Aspect.TYPE)
             if not is_wider:
@@ -75,6 +76,7 @@ class _Comparison:
         yield from self._representation(old, new)
         yield from self._topology(old, new)
         yield from self._required()
+        # The nested fields are compared first, since `compare_rules` needs to know which of them are altered.
         below = [*self._fields(), *self._elements()]
         yield from compare_rules(self.old, self.new, self.path, self.altered, self._was_immutable)
         yield from below
@@ -95,13 +97,13 @@ class _Comparison:
         return False
 
     def _mark_altered(self) -> None:
-        self.altered.update(self._field_name())
+        self.altered.update(self._last_name())
 
-    def _field_name(self) -> set[str]:
+    def _last_name(self) -> set[str]:
         """Return the path's last field name as a set: ``{"ports"}`` for ``spec.ports[*]``, empty for the root."""
         return set([step for step in self.path if isinstance(step, str)][-1:])
 
-    def _observer(self, names: set[str]) -> int | None:
+    def _reader_depth(self, names: set[str]) -> int | None:
         """Find the outermost schema along ``self.path`` whose validation may read one of the fields in ``names``.
 
         Returns its depth, or None if there is none. For example, if a CEL rule or ``oneOf`` mentions ``replicas``,
@@ -114,8 +116,8 @@ class _Comparison:
                 return depth
         return None
 
-    def _is_observed(self) -> bool:
-        return self._observer(self._field_name()) is not None
+    def _is_read_by_validation(self) -> bool:
+        return self._reader_depth(self._last_name()) is not None
 
     def _probe(self, changed: Node | None = None, hints: Hints | None = None) -> Probe:
         """Return a `Probe`, which says what example would prove a change breaking: a value that the new schema rejects.
@@ -126,23 +128,23 @@ class _Comparison:
         nodes = [changed, self.new] if changed else [self.new]
         return Probe(self.path, lambda value, _: not any(node.accepts(value) for node in nodes), hints or Hints())
 
-    def _observer_probe(self, names: set[str], path: FieldPath, keyword: str) -> Probe | None:
+    def _indirect_probe(self, names: set[str], path: FieldPath, keyword: str) -> Probe | None:
         """Return a `Probe` for finding an example object that changes to the fields in ``names`` break indirectly.
 
         For example, a field's new default can violate a CEL rule or ``oneOf`` of its parent. Returns None if no such
         validation depends on the fields. The example must fail because ``keyword`` changed at ``path``: undoing only
         that change removes an error, or making only that change causes one.
         """
-        depth = self._observer(names)
+        depth = self._reader_depth(names)
         if depth is None:
             return None
         node = (*self.ancestors, self.new)[depth]
         relaxed = node.replace(
             validations=(), all_of=(), any_of=(), one_of=(), not_=None, min_properties=None, max_properties=None
         )
-        old, below = (*self.old_ancestors, self.old)[depth], path[depth:]
-        undone = Node(_copy_keyword(node.schema, old.schema, below, keyword), node.kube)
-        alone = Node(_copy_keyword(_with_common_rules(old, node).schema, node.schema, below, keyword), node.kube)
+        old = (*self.old_ancestors, self.old)[depth]
+        undone = Node(_copy_keyword(node.schema, old.schema, path[depth:], keyword), node.kube)
+        alone = Node(_copy_keyword(_with_common_rules(old, node).schema, node.schema, path[depth:], keyword), node.kube)
 
         def violates(value: Json, _: Json) -> bool:
             errors = node.count_errors(value) if relaxed.accepts(value) else 0
@@ -166,9 +168,9 @@ class _Comparison:
             probe = Probe(self.path, values=(None,))
             yield Difference(self.path, Verdict.REVIEW, "no longer nullable", probe, aspect=Aspect.NULLABLE)
         elif new.nullable and not old.nullable:
-            # A null used to be dropped or defaulted. Now it is kept, and has to pass validation.
+            # A null used to be dropped or defaulted. Now the null is kept, and has to pass validation.
             self._mark_altered()
-            safe = self.new.accepts(None) and not (old.has_default or self._is_observed())
+            safe = self.new.accepts(None) and not (old.has_default or self._is_read_by_validation())
             probe = Probe(self.path, lambda value, _: value is None, values=(None,))
             yield Difference(
                 self.path,
@@ -178,11 +180,11 @@ class _Comparison:
                 affects_storage=old.has_default,
                 aspect=Aspect.NULLABLE,
             )
-        if old.format != new.format and _CEL_FORMATS & {old.format, new.format} and self._is_observed():
+        if old.format != new.format and _CEL_FORMATS & {old.format, new.format} and self._is_read_by_validation():
             self._mark_altered()
             message = "the format changes the type that CEL rules see"
             yield Difference(
-                self.path, Verdict.REVIEW, message, self._observer_probe(self._field_name(), self.path, "format")
+                self.path, Verdict.REVIEW, message, self._indirect_probe(self._last_name(), self.path, "format")
             )
         if old.embedded_resource != new.embedded_resource:
             message = describe("x-kubernetes-embedded-resource", old.embedded_resource, new.embedded_resource)
@@ -244,7 +246,7 @@ class _Comparison:
             yield Difference(path, Verdict.COMPATIBLE, message, aspect=Aspect.DEFAULT)
         else:
             self.altered.add(name)
-            probe = self._observer_probe({name}, path, "default")
+            probe = self._indirect_probe({name}, path, "default")
             yield Difference(path, Verdict.REVIEW, message, probe, affects_storage=True, aspect=Aspect.DEFAULT)
 
     def _elements(self) -> Iterator[Difference]:
