@@ -1,8 +1,14 @@
 """Represents CEL expressions as nested tuples, called terms, which are easy to compare and pattern-match.
 
 A term is ``("const", type, value)``, ``("var", name)``, ``("field", operand, name)``, ``("list", *elements)``, or a
-call ``(function, *operands)``. Expressions that differ only in spacing, quoting or the names of loop variables give
-equal terms. Macros such as ``all`` remain calls.
+call ``(function, *operands)``. Operators have CEL's internal names, such as ``_==_``, ``!_``, ``_?_:_`` and ``@in``,
+and the receiver of a method is its first operand. So ``self.a > 0`` is
+``("_>_", ("field", SELF, "a"), ("const", int, 0))``.
+
+Macros remain calls. A *loop*, one of the macros in `LOOPS`, is ``(function, collection, variable, predicate)``. Its
+variable is named by its depth of nesting, such as ``("var", 0)``. Expressions that differ only in spacing, quoting or
+the names of loop variables therefore give equal terms. Any other syntax, such as a map literal, gives a term that is
+equal to no other, not even to a second parse of the same text.
 """
 
 from __future__ import annotations
@@ -53,7 +59,10 @@ def selection(term: Term) -> tuple[Term, FieldPath]:
 
 
 def read_paths(term: Term) -> set[FieldPath]:
-    """Return the fields of ``self`` or ``oldSelf`` that a CEL expression uses. The whole value has the empty path."""
+    """Return the paths of the fields of ``self`` or ``oldSelf`` that a CEL expression reads.
+
+    For example, ``self.a.b > size(oldSelf)`` reads ``a.b`` and the empty path, which stands for the whole value.
+    """
     start, names = selection(term)
     if start in (SELF, OLD_SELF):
         return {names}
@@ -68,6 +77,7 @@ def substitute(term: Term, variable: Term, replacement: Term) -> Term:
 
 
 def _convert(node: ast.Node, depth: int) -> Term:
+    """Return the term for a node of CEL's syntax tree. ``depth`` is the number of loops around the node."""
     match node:
         case ast.Literal():
             return constant(node.value)

@@ -1,4 +1,8 @@
-"""The data types of ``crdkit diff``: changes, how serious they are, and examples that prove them breaking."""
+"""The data types of ``crdkit diff``: changes, their verdicts, and the examples that prove them breaking.
+
+Comparing two schemas gives a `Difference` for each changed keyword. Its `Probe` guides the search for a `Proof`. The
+difference and the result of that search become a `Change`, which is what the report shows.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +34,11 @@ class Verdict(enum.StrEnum):
 
 
 class Aspect(enum.Enum):
-    """The part of a field's schema that a change is about. ``CONSTRAINT`` is any that has no other member."""
+    """The part of a field's schema that a change is about.
+
+    ``ADDITION`` and ``REMOVAL`` are about the field itself. ``TOPOLOGY`` is the list type, the list map keys or the map
+    type. ``CONSTRAINT`` covers all remaining keywords, such as bounds, patterns and CEL rules.
+    """
 
     ADDITION = enum.auto()
     REMOVAL = enum.auto()
@@ -44,10 +52,10 @@ class Aspect(enum.Enum):
 
 @record
 class Proof:
-    """Evidence that a CRD change is breaking: an ``example`` that the old CRD accepts and the new one does not.
+    """Evidence that a CRD change is breaking: an ``example`` that works with the old CRD and not with the new CRD.
 
-    ``outcome`` says how the new CRD rejects or prunes it. If ``old_object`` is set, the example is an update of that
-    object, sent to ``subresource`` if there is one.
+    ``outcome`` says how the new CRD rejects or prunes the example. If ``old_object`` is set, the example is an update
+    of that object. ``subresource`` is the subresource to which the example is sent, if any.
     """
 
     example: JsonObject

@@ -1,4 +1,8 @@
-"""The effect of a CRD change on existing custom resources."""
+"""Finds the existing custom resources that a CRD change invalidates or alters, for ``crdkit diff --objects``.
+
+Each object is written in a dry run with the old CRD and with the new CRD, and the results are compared. An error that
+the object already has with the old CRD is not reported.
+"""
 
 from __future__ import annotations
 
@@ -71,8 +75,8 @@ class AffectedObject:
 class ObjectReport:
     """The result of checking existing custom resources against changed CRDs.
 
-    ``affected`` lists those that become invalid or change. ``skipped`` counts objects of other kinds or
-    versions. ``files`` has what was loaded from each source that is not a cluster.
+    ``affected`` lists the objects that become invalid or change. ``skipped`` counts objects of other kinds or versions.
+    ``files`` has the manifests of each source that is not a cluster.
     """
 
     checked: int = 0
@@ -84,7 +88,7 @@ class ObjectReport:
 def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -> ObjectReport:
     """Find the custom resources, in files or clusters, that the new CRDs would invalidate or change.
 
-    Raises `NoInput` if a source is unreadable or the files contain no such resources to check.
+    Raises `NoInput` if a source is unreadable, or if all sources are files and none has a resource of the old CRDs.
     """
     names = [name for name in compared_names(old, new) if name in old.documents and not new.may_hide(name, old)]
     crds = list(map(old.load, names))
@@ -110,6 +114,7 @@ def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -
 
 
 def _fetch(source: str, crds: list[InternalCRD], new: Revision) -> Iterator[Document]:
+    """Yield a cluster's objects of the old ``crds``, in a version that the new CRD still serves if there is one."""
     for crd in crds:
         remaining = new.load(crd.name).versions if crd.name in new.documents else []
         versions = sorted(crd.stored.served_versions, key=lambda version: version.name not in remaining)
@@ -119,6 +124,11 @@ def _fetch(source: str, crds: list[InternalCRD], new: Revision) -> Iterator[Docu
 
 
 def _check(document: Document, old: InternalCRD, new: InternalCRD | None) -> AffectedObject | None:
+    """Return how the new CRD affects an existing object, or None if it does not. ``new`` is None for a removed CRD.
+
+    The object is first pruned and defaulted with the old CRD, as a cluster would have stored it. Of its metadata, only
+    the name and the namespace are kept, because a create may not have fields such as resourceVersion.
+    """
     metadata = document.value.get("metadata")
     if not isinstance(metadata, dict):
         raise NoInput(f"{document.file}:{document.line()}: the object has no metadata")
@@ -165,7 +175,7 @@ def _new_defaults(obj: JsonObject, old: InternalCRD, new: InternalCRD) -> JsonOb
 
 
 def _with_defaults(obj: JsonObject, crd: InternalCRD) -> JsonObject:
-    """Return an object with the defaults of its version, and those that reading it from the storage version adds."""
+    """Return an object with the defaults of its own version and, without a webhook, those of the storage version."""
     defaulted = crd.default(obj)
     if not crd.uses_webhook:
         crd.stored.storage_version.compiled.apply_defaults(defaulted)
@@ -173,7 +183,11 @@ def _with_defaults(obj: JsonObject, crd: InternalCRD) -> JsonObject:
 
 
 def _unconverted_versions(obj: JsonObject, old: InternalCRD, new: InternalCRD) -> list[str]:
-    """Return the versions in an object's managedFields to which only a removed webhook could convert it."""
+    """Return the versions in an object's managedFields that need the conversion webhook, if the new CRD removes it.
+
+    Server-side apply converts the object to each version in its managedFields. Without the webhook, that fails for a
+    version which lacks a field of the storage version.
+    """
     if new.uses_webhook or not old.uses_webhook:
         return []
     named = entry_versions(obj)

@@ -1,4 +1,13 @@
-"""The two sets of CRDs that ``crdkit diff`` compares."""
+"""Reads the two sets of CRDs that ``crdkit diff`` compares, and finds the CRDs that are added, removed or changed.
+
+A *revision* is one of the two sets. Its CRDs can be plain files, or the output of a *build*: rendering a kustomization
+or a Helm chart. A build that fails does not stop the comparison, since it often has no CRDs: kubernetes-sigs/lws has
+had such a broken overlay. But a CRD that seems to be missing may then only be *hidden* in the failed build, so it is
+reported for review instead of as removed or added.
+
+The second half of the module pairs each new chart with the old chart that it upgrades, so that `release.charts` can
+predict what ``helm upgrade`` does to each CRD.
+"""
 
 from __future__ import annotations
 
@@ -35,9 +44,11 @@ class Revision:
     """The old or the new set of CRDs that ``crdkit diff`` compares, read from files, git or a cluster.
 
     ``source`` is the command-line argument to read. If it is just a git revision, the path comes from the ``other``
-    argument: in ``crdkit diff main crds/``, ``main`` means ``main:crds/``. Raises `NoInput` if the source is
-    unreadable or malformed. What is missing or malformed in the old revision of a git repository is only a warning,
-    and so is a build whose input is rejected.
+    argument: in ``crdkit diff main crds/``, ``main`` means ``main:crds/``.
+
+    Raises `NoInput` if the source is unreadable or malformed. A failed build is only a warning. So is any missing or
+    malformed input in a *git base*, an old revision that is read from git, because the user cannot correct a past
+    commit.
     """
 
     def __init__(self, source: str, other: str, options: ReadOptions, *, is_old: bool = False) -> None:
@@ -70,6 +81,7 @@ class Revision:
 
     @contextmanager
     def _tolerating(self, file: str) -> Iterator[None]:
+        """Turn a `NoInput` error about ``file`` into a warning if this revision is a git base."""
         try:
             yield
         except NoInput as error:
@@ -78,17 +90,19 @@ class Revision:
             self.manifests.notes.append((file, f"left out of the comparison: {error}"))
 
     def has_valid(self, name: str) -> bool:
-        """Return whether there is a valid CRD with a name. Raises `NoInput` if one outside a git base is invalid."""
+        """Return whether a CRD exists and is valid. An invalid CRD raises `NoInput`, except in a git base."""
         if name in self.documents:
             with self._tolerating(self.documents[name].file):
                 self.load(name)
         return name in self._loaded
 
     def may_hide(self, name: str, other: Revision) -> bool:
-        """Return whether a CRD that only the other revision has may be in a part of this one that is not rendered.
+        """Return whether a CRD that ``other`` has may be missing here only because input was not rendered.
 
-        The revisions can be in different directories. So the parts are matched by the names of the CRD's file and of
-        its kustomization, chart or submodule.
+        That is so if nothing at all was read here, or if the place in which ``other`` has the CRD has failed here: its
+        file, its kustomization or its submodule. For example, ``other`` gets the CRD from the kustomization
+        ``config/crd``, and here a kustomization in a directory ``crd`` does not build. Only the last part of each path
+        is compared, because the revisions can be in different directories.
         """
         if name in self.documents:
             return False
@@ -110,13 +124,14 @@ class Revision:
         return False
 
     def copies_in(self, chart: RenderedChart | None, name: str) -> list[Document]:
-        """Return the manifests of a CRD in a rendered chart, or for None those outside all of them."""
+        """Return the manifests of a CRD that come from ``chart``, or from no rendered chart if ``chart`` is None."""
         copies = self.copies.get(name, [])
         if chart is None:
             return [copy for copy in copies if not copy.template]
         return [copy for copy in copies if copy.template and copy.origin.overlay == chart.overlay]
 
     def _add(self, document: Document) -> None:
+        """Record a CRD's manifest. Raises `NoInput` if it has no name, or another spec than an earlier copy."""
         name = value_at(document.value, "metadata", "name")
         if not isinstance(name, str):
             raise NoInput(f"{document.file}:{document.line()}: the CRD has no name")
@@ -151,7 +166,11 @@ def _path(file: str) -> Path:
 
 
 def _without_webhook_address(crd: JsonObject) -> Json:
-    """Return the spec of a CRD without the address of its conversion webhook, in which overlays usually differ."""
+    """Return the spec of a CRD without the address of its conversion webhook.
+
+    Two copies that differ only in the address count as the same CRD. For example, each overlay of a kustomization may
+    put the webhook's Service in its own namespace.
+    """
     spec: Json = crd.get("spec")
     match crd.get("spec"):
         case {"conversion": {"webhook": dict(webhook)}}:
@@ -160,7 +179,7 @@ def _without_webhook_address(crd: JsonObject) -> Json:
 
 
 def read_revisions(old_source: str, new_source: str, options: ReadOptions) -> tuple[Revision, Revision]:
-    """Read both revisions. The charts of the new one are rendered as an upgrade in a cluster with the old CRDs."""
+    """Read both revisions. The new charts are rendered as an upgrade in a cluster that has the old CRDs."""
     old = Revision(old_source, new_source, replace(options, installed_crds=()), is_old=True)
     installed = [copy for copies in old.copies.values() for copy in copies if is_created_by_install(copy)]
     # The last copy of a CRD wins. Put the charts' copies last, since only they belong to a Helm release.
@@ -178,7 +197,10 @@ def compared_names(old: Revision, new: Revision) -> list[str]:
 
 
 def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: bool = False) -> list[Change]:
-    """Return the changes to one CRD, which may have been added or removed. Raises `NoInput` if it is invalid."""
+    """Return the changes to one CRD, which may have been added or removed. Raises `NoInput` if the CRD is invalid.
+
+    ``checks_objects`` says that the caller also checks the objects of the old revision's cluster.
+    """
     if new.may_hide(name, old):
         return [Change(name, None, ROOT, Verdict.REVIEW, _MAYBE_REMOVED)]
     if name not in new.documents:
@@ -192,12 +214,21 @@ def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: b
 
 
 def lost_to_failures(old: Revision, new: Revision) -> list[str]:
-    """Return the names of the old CRDs that cannot be compared because of `FAILURES` in the new revision."""
+    """Return the names of the old CRDs that a failed build or a missing submodule of the new revision may hide.
+
+    The command must not pass if there are any, or breaking a chart would be a way to hide a breaking change.
+    """
     has_failed = any(entry.cause.reason in FAILURES for entry in new.manifests.unrendered)
     return [name for name in compared_names(old, new) if has_failed and new.may_hide(name, old)]
 
 
 def _newly_unrendered(reference: Revision, revision: Revision) -> set[str]:
+    """Return the files of the builds of ``revision`` that are incomplete for a cause that ``reference`` lacks.
+
+    A cause that both revisions have, such as the same dependency that is not downloaded, cannot explain why only one of
+    them has a CRD. Missing submodules are left to `Revision.may_hide`. A chart that fails to render as an upgrade is
+    left out too, because the loader renders it again in another way.
+    """
     known = {entry.cause for entry in reference.manifests.unrendered}
     return {
         entry.file
@@ -208,6 +239,7 @@ def _newly_unrendered(reference: Revision, revision: Revision) -> set[str]:
 
 
 def _spec_changes(old: Revision, new: Revision, name: str, *, checks_objects: bool) -> list[Change]:
+    """Return the changes to the spec of a CRD. It counts as added if the old revision has no valid definition."""
     crd = new.load(name)
     old_manifest = old.documents[name].value if name in old.documents else {}
     new_manifest = new.documents[name].value
@@ -224,7 +256,11 @@ def _spec_changes(old: Revision, new: Revision, name: str, *, checks_objects: bo
 
 
 def _chart_changes(old: Revision, new: Revision, name: str, *, is_changed: bool) -> list[Change]:
-    """Return what upgrading each chart does to a CRD, other than applying it."""
+    """Return a change for each chart whose upgrade deletes the CRD ``name``, skips it or fails because of it.
+
+    ``is_changed`` says whether the CRD's spec has changed. After the rendered charts, the loop has a turn for None: the
+    manifests that were read as plain files, which may still lie in the directory of a chart.
+    """
     if not (old.documents or old.is_cluster or old.manifests.charts):  # A first release has no installations.
         return []
     changes: list[Change] = []
@@ -247,7 +283,11 @@ def _chart_changes(old: Revision, new: Revision, name: str, *, is_changed: bool)
 
 
 def _uncertain_removal(upgrade: ChartUpgrade, *, is_rendered: bool) -> Change:
-    """Return the change for a CRD that is missing from a new chart which was rendered only in part, or not at all."""
+    """Return the change for a CRD that is missing from a new chart which was rendered only in part, or not at all.
+
+    If the chart's own templates were rendered (``is_rendered``), a deletion is still reported, with a caveat. For
+    example, an unrelated dependency that is not downloaded must not hide that the CRD's template was removed.
+    """
     deletion = upgrade.deletion()
     if deletion is None or not is_rendered:
         return Change(upgrade.name, None, ROOT, Verdict.REVIEW, _MAYBE_REMOVED)
@@ -255,7 +295,11 @@ def _uncertain_removal(upgrade: ChartUpgrade, *, is_rendered: bool) -> Change:
 
 
 def _deletions_if_renamed(old: Revision, new: Revision, chart: RenderedChart, name: str) -> Iterator[Change]:
-    """Yield the deletions of a CRD that happen if an added chart takes the place of one that was removed."""
+    """Yield the deletions of a CRD that happen if the added ``chart`` is a removed chart under a new name.
+
+    For example, the chart ``app`` is split into ``operator`` and ``crds``. Upgrading an installation of ``app`` to
+    ``operator`` deletes the CRD. The files do not say which chart users upgrade to, so the verdict is review.
+    """
     if name not in new.documents:
         return  # `diff_revisions` reports the removal as breaking, whether or not a chart was renamed.
     previous = {other: _previous_chart(old, new, other) for other in new.manifests.charts}
@@ -271,7 +315,12 @@ def _deletions_if_renamed(old: Revision, new: Revision, chart: RenderedChart, na
 
 
 def _previous_chart(old: Revision, new: Revision, chart: RenderedChart) -> RenderedChart | None:
-    """Return the old chart with the name or the path of a new one, or the only chart if each revision has one."""
+    """Return the old chart that users upgrade to the new ``chart``, or None if the chart is added.
+
+    If neither revision has more than one chart, the two are paired even after a rename. Otherwise the old chart must
+    have the same name or the same overlay. Several can qualify, such as ``stable/app`` and ``edge/app``, or one chart
+    that was rendered with several values files. The closest in name, path and then values is chosen.
+    """
     candidates = old.manifests.charts
     if any(len({other.file for other in revision.manifests.charts}) > 1 for revision in (old, new)):
         candidates = [other for other in candidates if other.name == chart.name or other.overlay == chart.overlay]

@@ -1,4 +1,19 @@
-"""Evaluates CEL expressions from assumptions about an object."""
+"""Evaluates a CEL expression from assumptions about an object, instead of from a real object.
+
+`implication` proves a CEL rule by dividing all objects that a schema accepts into *cases*. A `Case` stands for the
+objects that meet its assumptions. When an evaluation needs a fact that is not assumed yet, it raises `Undecided` with
+all possible values of the fact, and `implication` tries a case for each. These facts are assumed:
+
+- Whether an optional field is set.
+- The value of a boolean or enum field.
+- A *representative* of an integer, a size or a string that is compared with constants. It stands for all values that
+  compare with the rules' constants in the same way. If the only constant is 5, then 6 stands for 7 and 100.
+- The result of an *opaque* condition, which this module cannot analyze, such as ``self.a == self.b``. It may be true,
+  false or an error, but is the same wherever the condition is repeated.
+
+The values that are offered for a fact must cover every real object, or the proof is unsound. Offering an impossible
+value is harmless. Expressions are *terms*, the nested tuples that `crdkit.checkers.cel_terms` describes.
+"""
 
 from __future__ import annotations
 
@@ -24,9 +39,12 @@ from crdkit.checkers.diff.expressions.patterns import check_inclusion
 from crdkit.checkers.samples.nodes import Node
 
 _SEARCHES: Final = {"matches": "{}", "contains": "{}", "startsWith": "^{}", "endsWith": "{}$"}
+"""CEL's string tests, each with the template that turns its argument into an equivalent regular expression."""
 
 
 class _Result(enum.Enum):
+    """The results that are not values: evaluation fails (``ERROR``), or the expression is opaque (``UNKNOWN``)."""
+
     ERROR = enum.auto()
     UNKNOWN = enum.auto()
 
@@ -36,9 +54,10 @@ _UNKNOWN: Final = _Result.UNKNOWN
 
 
 class Undecided(Exception):
-    """Raised when a proof about a CEL rule needs the value of a subexpression, ``term``, such as ``has(self.a)``.
+    """Raised when an evaluation needs a fact that the case does not assume yet, such as whether ``self.a`` is set.
 
-    The caller then tries the proof again for each possible value in ``options``, such as True and False.
+    ``term`` is the fact's key in `Case.assumptions`, and ``options`` are all its possible values, such as True and
+    False.
     """
 
     def __init__(self, term: Term, options: Sequence[Any]) -> None:
@@ -47,18 +66,21 @@ class Undecided(Exception):
 
 
 def for_any_item(loop: Term) -> Term:
-    """Rewrite a CEL loop as a condition on one item: ``self.all(x, x > 0)`` becomes ``<any item of self> > 0``."""
+    """Return the predicate of a CEL loop for one arbitrary item: ``self.all(x, x > 0)`` gives ``<item of self> > 0``.
+
+    Only the schema is known about the item, so whatever is proven for it holds for every item.
+    """
     _, collection, variable, predicate = loop
     return substitute(predicate, variable, ("item", collection, variable[1]))
 
 
 @record
 class Case:
-    """One case in a proof about CEL rules: a set of assumptions, such as "``self.a`` is set and equals 3".
+    """One case in a proof about CEL rules: a set of ``assumptions``, such as "``self.a`` is set and equals 3".
 
-    Its methods evaluate CEL expressions from those assumptions, without a real object. ``root`` is the schema of
-    ``self``. ``literals`` are the constants in the rules, from which the values to assume are chosen.
-    ``stand_ins`` is the result of `_stand_ins`.
+    ``root`` is the schema of ``self`` and ``oldSelf``. ``literals`` are the integer and string constants in the rules,
+    from which representatives are chosen. ``stand_ins`` maps a loop to another loop whose result it shares, unless that
+    result is an error. ``always_holds`` returns whether the schema alone proves a condition.
     """
 
     root: Node
@@ -68,10 +90,10 @@ class Case:
     always_holds: Callable[[Term], bool]
 
     def truth(self, term: Term) -> Any:
-        """Evaluate a CEL condition from assumed field values: ``self.a > 0`` is True if ``self.a`` is assumed to be 3.
+        """Evaluate a CEL condition: ``self.a > 0`` is True if ``self.a`` is assumed to be 3.
 
-        Returns True, False or `_ERROR`. Raises `Undecided` if the result depends on a value that is not assumed
-        yet.
+        Returns True, False or `_ERROR`. The result of an opaque condition is itself an assumption. Raises `Undecided`
+        if the result depends on a fact that is not assumed yet.
         """
         if term[0] == "_?_:_":
             return self._choose(term[1], term[2], term[3], self.truth)
@@ -81,9 +103,10 @@ class Case:
         return self._assume(term, (True, False, _ERROR)) if value is _UNKNOWN else value
 
     def is_possible(self) -> bool:
-        """Return whether the field values and string tests that a proof has assumed might all hold at once.
+        """Return False if the assumptions contradict the schema or each other, so that the proof may skip this case.
 
-        For example, no string can match ``^a+$`` but fail to match ``^[a-z]+$``.
+        A field cannot have a value that its schema rejects. And if a string matches one pattern, it matches every wider
+        pattern: no string matches ``^a+$`` but fails to match ``^[a-z]+$``.
         """
         calls = [(term[1], regex, value) for term, value in self.assumptions.items() if (regex := _as_regex(term))]
         return not any(map(self._is_rejected, self.assumptions)) and not any(
@@ -92,7 +115,11 @@ class Case:
         )
 
     def _is_rejected(self, key: Term) -> bool:
-        """Return whether the assumption ``key`` gives a field a literal value that the field's schema rejects."""
+        """Return whether the assumption ``key`` gives a field a literal value that the field's schema rejects.
+
+        With ``multipleOf: 2``, the case ``self.a == 3`` is impossible. This is sound only for a literal of the rules,
+        which represents just itself. If 3 merely represents all numbers above 2, it also stands for the valid 4.
+        """
         value = self.assumptions[key]
         node = self._declared(key[1]) if key[0] == "representative" and value in self.literals else None
         # `accepts` validates a create. With optionalOldSelf, an update may set a value that a create cannot.
@@ -103,14 +130,16 @@ class Case:
         )
 
     def _assume(self, term: Term, options: Sequence[Any]) -> Any:
+        """Return the assumed value of the fact ``term``, or raise `Undecided` to have each of ``options`` tried."""
         if term not in self.assumptions:
             raise Undecided(term, options)
         return self.assumptions[term]
 
     def _evaluate(self, term: Term) -> Any:
-        """Evaluate a CEL expression from assumptions such as "``self.a`` equals 3", instead of from a real object.
+        """Return the value of a CEL expression in this case, `_ERROR` if it fails, or `_UNKNOWN` if it is opaque.
 
-        Returns its value, `_ERROR` if it would fail, or `_UNKNOWN` if this kind of expression cannot be analyzed.
+        ``in`` is rewritten by its definition: ``x in [1, 2]`` as ``x == 1 || x == 2``, and ``1 in self.list`` as
+        ``self.list.exists(x, x == 1)``.
         """
         match term:
             case ("const", kind, value):
@@ -130,6 +159,7 @@ class Case:
         return self._call(term)
 
     def _call(self, term: Term) -> Any:
+        """Evaluate a string test, a comparison, a loop or a function. Any other term is evaluated as a field."""
         match term:
             case (_, operand, _) if regex := _as_regex(term):
                 return self._search(operand, regex)
@@ -155,13 +185,18 @@ class Case:
         return result
 
     def _choose(self, condition: Term, if_true: Term, if_false: Term, evaluate: Callable[[Term], Any]) -> Any:
+        """Evaluate ``condition ? if_true : if_false``. As in CEL, an error in the branch not taken is ignored."""
         value = self.truth(condition)
         if not isinstance(value, bool):
             return _ERROR
         return evaluate(if_true if value else if_false)
 
     def _search(self, operand: Term, regex: str) -> Any:
-        """Return whether a string matches ``regex``, if its assumed value or its schema's ``pattern`` decides that."""
+        """Return whether a string matches ``regex``, if its assumed value or its schema's ``pattern`` decides that.
+
+        For example, every value of a field with the pattern ``^https?://`` starts with ``http``, and none starts with
+        ``oci``. The field must be a string, since a pattern does not restrict the integers of an int-or-string.
+        """
         if isinstance(value := self._evaluate(operand), str):
             return regexp.compile_pattern(regex).matches(value)
         node = self._resolve(operand)
@@ -172,10 +207,10 @@ class Case:
         return _ERROR if value is _ERROR else _UNKNOWN
 
     def _resolve(self, term: Term) -> Node | _Result:
-        """Return the schema of the field that a CEL expression such as ``self.a.b`` refers to.
+        """Return the schema of the field that a CEL expression such as ``self.a.b`` reads, if the field has a value.
 
-        Returns `_ERROR` if this case of the proof assumes that the field is unset. Returns `_UNKNOWN` if the field
-        is nullable or ``term`` is not a field.
+        Returns `_ERROR` if the field or a parent is unset in this case, since reading it then fails in CEL. Returns
+        `_UNKNOWN` if ``term`` is not a field, or if the field is nullable, since no assumption stands for a null.
         """
         if term[0] == "field" and (is_set := self._has(*term[1:])) is not True:
             return _UNKNOWN if is_set is _UNKNOWN else _ERROR
@@ -183,11 +218,18 @@ class Case:
         return _UNKNOWN if node is None or node.schema.nullable else node
 
     def _declared(self, term: Term) -> Node | None:
+        """Return the schema of ``self``, ``oldSelf`` or a field or item in them, set or not. Other terms give None."""
         if term[0] in ("field", "item") and (parent := self._declared(term[1])):
             return parent.child(term[2]) if term[0] == "field" else parent.items
         return self.root if term in (SELF, OLD_SELF) else None
 
     def _has(self, operand: Term, name: str) -> Any:
+        """Evaluate ``has(operand.name)``.
+
+        A field that the schema prunes is never set. A required or defaulted field is always set, because rules run
+        after defaulting, and an object without a required field is invalid anyway. Any other field may be set or not. A
+        nullable field, or a parent that is not declared as an object, gives `_UNKNOWN`.
+        """
         parent = self._resolve(operand)
         if not isinstance(parent, Node):
             return parent
@@ -196,14 +238,15 @@ class Case:
             return _UNKNOWN
         if child is None:
             return False
+        # A default does not guarantee a status: the status subresource removes it from a create after defaulting.
         defaulted = name in parent.properties and child.schema.has_default and name != "status"
         return defaulted or name in parent.schema.required or self._assume(("set", operand, name), (True, False))
 
     def _enumerate(self, term: Term) -> Any:
-        """Return the value that this case of a proof assumes for a boolean or enum field, such as ``self.enabled``.
+        """Return the value that this case assumes for a boolean or enum field, such as ``self.enabled``.
 
-        If no value is assumed yet, raises `Undecided`, which makes the proof try each one. Returns `_ERROR` if the
-        field is assumed to be unset, and `_UNKNOWN` if ``term`` is not such a field.
+        Each of the field's values gets a case. Returns `_ERROR` if the field is unset, and `_UNKNOWN` if ``term`` is
+        not such a field. An enum with a format is opaque, because CEL may see another type: ``60s`` as a duration.
         """
         node = self._resolve(term)
         if not isinstance(node, Node):
@@ -212,6 +255,11 @@ class Case:
         return self._assume(term, options) if options and not node.schema.format else _UNKNOWN
 
     def _compare(self, function: str, left: Term, right: Term) -> Any:
+        """Evaluate a comparison such as ``self.a > 5``, if both sides have known values of the same type.
+
+        A field gets a representative only if the other side is a constant. Representatives say nothing about
+        ``self.a < self.b``: 7 and 100 may both be represented by 6.
+        """
         values = []
         for operand, other in ((left, right), (right, left)):
             value = self._evaluate(operand)
@@ -223,11 +271,15 @@ class Case:
         return _UNKNOWN
 
     def _represent(self, term: Term, function: str) -> Any:
-        """Return the value that this case of a proof assumes for ``term``, such as the ``self.a`` in ``self.a > 5``.
+        """Return the representative that this case assumes for ``term``, such as the ``self.a`` in ``self.a > 5``.
 
-        A proof cannot try every number or string, so it tries a few that cover every outcome, such as 4, 5 and 6.
-        ``function`` is the comparison operator. Returns `_ERROR` for an unset field, and `_UNKNOWN` if no such
-        values can be chosen.
+        An integer or a size gets the values of `_integers`, within the bounds of its schema. The length limits of a
+        string with a format are not used, because CEL sees decoded bytes for the format ``byte``.
+
+        A string is represented by each string literal of the rules, and by one string that differs from them all. That
+        covers ``==`` and ``!=``, but not ``<``, so the operator ``function`` matters.
+
+        Returns `_ERROR` for an unset field, and `_UNKNOWN` for any other type, such as a floating-point number.
         """
         is_size = term[0] == "size"
         node = self._resolve(term[1] if is_size else term)
@@ -246,6 +298,12 @@ class Case:
         return self._assume(key, _integers(self.literals, *bounds)) if bounds else _UNKNOWN
 
     def _loop(self, term: Term) -> Any:
+        """Evaluate ``all``, ``exists``, ``exists_one`` or ``filter``, if the items are known or cannot matter.
+
+        The items of a list such as ``[has(self.a), has(self.b)]`` are known, so the predicate is evaluated for each.
+        The items of a list field cannot matter if the schema decides the predicate: with ``minimum: 0`` for the items,
+        ``all(x, x >= 0)`` is true and ``exists(x, x < 0)`` is false for any list, as they are for an empty list.
+        """
         function, collection, variable, predicate = term
         items = self._evaluate(collection)
         if items is _UNKNOWN and isinstance(self._resolve(collection), Node):
@@ -255,7 +313,7 @@ class Case:
                 items = []
         if not isinstance(items, list) or any(isinstance(item, list) for item in items):
             return _ERROR if items is _ERROR else _UNKNOWN
-        # Representatives are chosen around the rules' literals, so comparing one with any other constant is unsound.
+        # Representatives are chosen around the rules' literals, so they must not be compared with other constants.
         if any(type(item) is not bool and item not in self.literals for item in items):
             return _UNKNOWN
         conditions = [substitute(predicate, variable, constant(item)) for item in items]
@@ -278,6 +336,7 @@ def _as_regex(term: Term) -> str | None:
 
 
 def _apply(function: str, values: list[Any]) -> Any:
+    """Evaluate a list literal or a simple function for known ``values``. A sum that may overflow is `_UNKNOWN`."""
     if _ERROR in values:
         return _ERROR
     match function, values:
@@ -293,10 +352,10 @@ def _apply(function: str, values: list[Any]) -> Any:
 
 
 def _integers(literals: list[Any], minimum: float | None, maximum: float | None) -> list[int]:
-    """Return test values for an integer field, to search for one that an old CEL rule accepts and a new one rejects.
+    """Return representatives for an integer between ``minimum`` and ``maximum`` that is compared with ``literals``.
 
-    ``literals`` are the constants in the rules. Only values near them can change a comparison's outcome, so the
-    constant 5 and the minimum 0 give ``[0, 4, 5, 6]``.
+    All integers between two neighboring literals compare alike with every literal. So it is enough to try the minimum,
+    each literal, and the numbers next to each literal. The literal 5 and the minimum 0 give ``[0, 4, 5, 6]``.
     """
     low, high = -(2**63) if minimum is None else int(minimum), 2**63 if maximum is None else int(maximum)
     near = {literal + offset for literal in literals if type(literal) is int for offset in (-1, 0, 1)}

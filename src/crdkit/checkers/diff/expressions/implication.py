@@ -1,8 +1,18 @@
-"""Proves that a newly added CEL rule is harmless, because the old schema and rules already guarantee it.
+"""Proves that a new CEL rule is harmless, because the old schema and the old rules already guarantee it.
 
-The proof divides all possible objects into cases, such as "``self.a`` is set and equals 3". A condition that cannot
-be analyzed gets three cases: true, false and error. The new rule is harmless if it holds in every case in which the
-old rules hold. A rule may be harmless even if no proof is found.
+The old rules are the *premises*. The proof divides all possible objects into *cases*. A case is a set of assumptions,
+such as "``self.a`` is set and equals 3". The rule is implied if no case makes all premises true without making the rule
+true. An evaluation error counts as not true, since the server then rejects the object.
+
+The proof starts with one case that assumes nothing. Whenever `cases.Case` needs a fact that is not assumed yet, the
+case is split into one case for each possible value of the fact. For example, take the premise ``self.n > 5`` and the
+rule ``self.n != 5``. The proof tries an ``n`` far below 5, and 4, 5 and 6. Only 5 fails the rule, and 5 fails the
+premise too, so the rule is implied.
+
+This is sound because every real object falls in some case. Some cases may match no real object, but a needless case can
+only make the proof fail. So a rule may be harmless although no proof is found.
+
+Expressions are *terms*, the nested tuples that `crdkit.checkers.cel_terms` describes.
 """
 
 from __future__ import annotations
@@ -24,6 +34,7 @@ from crdkit.checkers.diff.expressions.cases import Case, Undecided, for_any_item
 from crdkit.checkers.samples.nodes import Node
 
 _MAX_CASES: Final = 4000
+"""The number of cases after which a proof gives up. Each independent condition can double or triple the cases."""
 
 
 def is_implied(rule: Term, premises: Sequence[Term], node: Node) -> bool:
@@ -38,9 +49,12 @@ def is_implied(rule: Term, premises: Sequence[Term], node: Node) -> bool:
 
 
 def _expand_equalities(term: Term, root: Node, names: set[str]) -> Term:
-    """Rewrite each comparison of two objects in a CEL condition, so that it also compares their fields in ``names``.
+    """Rewrite each comparison of an object with its old value in a premise, so that it also compares their fields.
 
-    The meaning stays the same, but ``self.a == oldSelf.a`` then follows from ``self == oldSelf``.
+    The proof treats ``self == oldSelf`` as an opaque condition, from which ``self.a == oldSelf.a`` would not follow. So
+    the comparison becomes ``self == oldSelf ? <the fields are equal> : false``. That has the same meaning, provided
+    that equal objects have equal fields, which `_has_exact_equality` checks. Only the fields in ``names``, which the
+    new rule mentions, are written out.
     """
     match term:
         case ("_&&_" | "_||_" | "!_" | "_?_:_" as function, *operands):
@@ -54,10 +68,10 @@ def _expand_equalities(term: Term, root: Node, names: set[str]) -> Term:
 
 
 def _has_exact_equality(node: Node) -> bool:
-    """Return whether two values of a schema that are equal in CEL have the same fields throughout.
+    """Return whether two values of a schema that are equal in CEL are sure to have the same fields at every depth.
 
-    kube-apiserver counts the fields of both objects, but does not compare a null, an unknown field or one whose name
-    looks escaped. So ``{a: null}`` equals ``{b: 1}``.
+    kube-apiserver counts the fields of both objects, but does not compare a null, an unknown field or a field whose
+    name looks escaped, such as ``a__b``. So ``{a: null}`` equals ``{b: 1}``.
     """
     schema = node.schema
     if schema.nullable or schema.preserve_unknown_fields or schema.additional_properties is True:
@@ -66,7 +80,11 @@ def _has_exact_equality(node: Node) -> bool:
 
 
 def _equal_fields(left: Term, right: Term, node: Node, names: set[str]) -> Term:
-    """Return a CEL condition on the fields ``names`` that holds if two values of the schema ``node`` are equal."""
+    """Return a CEL condition on the fields ``names`` that holds if two values of the schema ``node`` are equal.
+
+    For a field ``a``, it says that both values lack ``a``, or both have it and ``left.a == right.a``. Each equality is
+    written in both directions, since the proof does not know that ``x == y`` and ``y == x`` are the same.
+    """
     conditions: list[Term] = [("_==_", left, right), ("_==_", right, left)]
     for name, child in node.properties.items():
         if name in names:
@@ -80,8 +98,12 @@ def _equal_fields(left: Term, right: Term, node: Node, names: set[str]) -> Term:
 def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterator[int]) -> bool:
     """Try to prove that a CEL rule holds whenever the ``premises`` do, as ``self > 0`` follows from ``self > 5``.
 
-    ``budget`` limits the work: each combination of assumed values that is tried takes one item from it. Returns
-    False if no proof is found before it runs out.
+    A rule ``self.all(x, P)`` is proven by proving ``P`` for one arbitrary item. A premise ``self.all(x, Q)`` holds for
+    every item, so ``Q`` may be assumed for that item. Thus ``self.all(x, x > 0)`` follows from ``self.all(x, x > 1)``,
+    but not from ``self.exists(x, x > 1)``.
+
+    ``budget`` limits the work, and is shared with nested proofs: each case takes one item from it. Returns False if the
+    budget runs out.
     """
     if rule[:2] == ("all", SELF) and len(rule) == 4:
         loops = [premise for premise in premises if premise[:3] == rule[:3]]
@@ -108,9 +130,13 @@ def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterat
 
 
 def _stand_ins(rule: Term, premises: Sequence[Term], node: Node, budget: Iterator[int]) -> dict[Term, Term]:
-    """Map loops in a new CEL rule to loops in the ``premises`` that have the same result, unless they fail.
+    """Map loops in a new CEL rule to loops in the ``premises`` that have the same result, unless the old loop fails.
 
-    For example, ``self.exists(x, x.a > 0)`` stands in for ``self.exists(x, has(x.a) && x.a > 0)``.
+    For example, ``self.exists(x, x.a > 0)`` stands in for ``self.exists(x, has(x.a) && x.a > 0)``. Both loops must
+    apply the same macro to the same list. For an arbitrary item, the new predicate must be true whenever the old
+    predicate is true, and false whenever it is false. The predicates then differ only where the old one is an error, so
+    an old loop that gives true or false gives the same as the new loop. ``filter`` is left out because its result is a
+    list.
     """
     known = dict.fromkeys(loop for premise in premises for loop in _outer_loops(premise))
     stand_ins = {}

@@ -1,6 +1,12 @@
-"""Decides whether a changed ``pattern`` still matches every string that the old one did.
+"""Decides whether a changed ``pattern`` still matches every string that the old pattern did.
 
-Both regular expressions are turned into state machines, which are searched for a string that only the old accepts.
+Both regular expressions are turned into state machines, which read the same strings side by side. The machines have
+finitely many states, so the search can visit every combination. If none has a match for the old pattern only, the new
+pattern is safe. Otherwise the string that led there is a counterexample. Karpenter 1.4 narrowed a pattern of its
+NodePool by moving a parenthesis, so that ``1hx`` no longer matched.
+
+Kubernetes uses Go's RE2 syntax, but the patterns are read with Python's parser. A pattern that the two may read
+differently is not compared, and neither is a pattern with flags, word boundaries or non-ASCII characters.
 """
 
 from __future__ import annotations
@@ -16,11 +22,13 @@ from typing import Any, Final, NamedTuple
 _PARSER: Final = importlib.import_module("re._parser")  # has no type stubs
 _MAX_STATES: Final = 5000
 _MAX_STEPS: Final = 200_000
+"""Beyond this many steps in one search, or `_MAX_STATES` states in one machine, nothing is proven."""
 _ALPHABET: Final = tuple(dict.fromkeys(string.ascii_letters + string.printable + "é" + "".join(map(chr, range(128)))))
 """The characters of counterexamples, readable ones first. Patterns are ASCII, so ``é`` represents all non-ASCII."""
 _ALL: Final = frozenset(_ALPHABET)
 _CATEGORIES: Final = {"DIGIT": string.digits, "SPACE": "\t\n\f\r ", "WORD": string.ascii_letters + string.digits + "_"}
 _DIFFERS_IN_RE2: Final = re.compile(r"\[:\^?[a-z]{4,6}:\]|\{,|[{,]0\d|\(\?[^:P]|\\\d")
+"""Syntax that Python and RE2 may read differently: ``[[:alpha:]]``, ``a{,3}``, ``a{01}``, ``(?i)`` and ``\\1``."""
 _ANCHORS: Final = {"AT_BEGINNING": "^", "AT_BEGINNING_STRING": "^", "AT_END": "$"}
 _MATCH: Final = 0
 
@@ -42,10 +50,10 @@ class _Unsupported(Exception):
 
 @functools.lru_cache(maxsize=128)
 def check_inclusion(old: str, new: str, *, negate: bool = False, min_length: int = 0) -> Inclusion:
-    """Check whether the regex ``new`` matches every string that ``old`` does, or else find one that it does not.
+    """Check whether the regex ``new`` matches every string that ``old`` matches, or else find a counterexample.
 
-    With ``negate``, check whether it matches none of them, or else find one that it does. Strings that are shorter
-    than ``min_length`` are left out.
+    With ``negate``, check instead that ``new`` matches none of those strings. Strings that are shorter than
+    ``min_length`` are left out. As in a schema, a pattern without anchors may match anywhere in a string.
     """
     try:
         old_machine, new_machine = _Automaton(old), _Automaton(new)
@@ -95,7 +103,10 @@ class _Automaton:
         self.initial = self.close(frozenset({self._start}), "^")
 
     def advance(self, states: frozenset[int], character: str) -> frozenset[int]:
-        """Return the states that the regex state machine is in after reading ``character`` in the given states."""
+        """Return the states that the machine is in after reading ``character`` in the given states.
+
+        The start state is added each time, since a match may begin at any position.
+        """
         moves = (self.moves[state] for state in states if state in self.moves)
         targets = {target for characters, target in moves if character in characters}
         return self.close(frozenset({_MATCH} if _MATCH in targets else {self._start, *targets}), "")
@@ -114,6 +125,7 @@ class _Automaton:
         return frozenset(reached)
 
     def _state(self, targets: list[int], anchor: str = "") -> int:
+        """Add and return a state that leads to ``targets`` without reading a character, where ``anchor`` holds."""
         if len(self._jumps) > _MAX_STATES:
             raise _Unsupported
         self._jumps.append((anchor, targets))
@@ -130,6 +142,7 @@ class _Automaton:
         return following
 
     def _element(self, operator: str, argument: Any, following: int) -> int:
+        """Add the states for one element of a parsed regex, which lead to ``following``, and return the first."""
         match operator:
             case "AT" if argument.name in _ANCHORS:
                 return self._state([following], _ANCHORS[argument.name])
@@ -144,6 +157,10 @@ class _Automaton:
         return state
 
     def _repeat(self, following: int, minimum: int, maximum: int, body: Any) -> int:
+        """Add the states for ``body{minimum,maximum}``, which lead to ``following``, and return the first.
+
+        They are built from the end: a loop or the optional copies of ``body``, and then the required copies.
+        """
         targets = [following]
         first = self._state(targets)
         if maximum == _PARSER.MAXREPEAT:

@@ -1,6 +1,8 @@
-"""Proves the failures that a create or update of one version cannot show.
+"""Proves the failures that a single create or update in one version cannot show.
 
-They involve storage, a second version or server-side apply. A search returns None if it finds no example.
+They involve storage, a second version or server-side apply. Each search builds an example object, takes it through the
+steps that the API server would take, and returns a `Proof`, or None if the example shows no failure. A `Sampler` stands
+for one version of one CRD, and generates its objects.
 """
 
 from __future__ import annotations
@@ -28,9 +30,10 @@ _TIME: Final = "2000-01-01T00:00:00Z"
 
 
 def read_stored(path: FieldPath, old: Sampler, new: Sampler) -> Proof | None:
-    """Prove that an object which is stored in a version loses the field at ``path``, or a part of it, when it is read.
+    """Prove that a stored object loses the field at ``path``, or a part of that field, when the new CRD reads it.
 
-    The server prunes a stored object with the schema of the version that it is stored in, even if that is unserved.
+    The server prunes a stored object with the schema of the version that it is stored in, even if that version is not
+    served. ``old`` and ``new`` are that version in the old and the new CRD.
     """
     node = old.root.find(path)
     if node is None:
@@ -71,7 +74,10 @@ def update_through(path: FieldPath, source: Sampler, other: Sampler) -> Proof | 
 
 
 def apply_list(path: FieldPath, old: Sampler, new: Sampler) -> Proof | None:
-    """Prove that server-side apply starts to fail for an object that has an item in the list at ``path``."""
+    """Prove that server-side apply starts to fail for an object that has an item in the list at ``path``.
+
+    This happens when the list becomes a set of objects, since server-side apply supports only sets of scalars.
+    """
     if old.root.find(path / ANY_ITEM) is None:
         return None
     example = old.with_field(path / ANY_ITEM)
@@ -84,7 +90,9 @@ def apply_list(path: FieldPath, old: Sampler, new: Sampler) -> Proof | None:
 def apply_again(path: FieldPath, first: Sampler, second: Sampler) -> Proof | None:
     """Prove that the default at ``path`` makes server-side apply fail for an object that does not set the field.
 
-    The object is applied in the version ``first``, and then in ``second``, which may belong to a later release.
+    The object is applied in the version ``first``, and gets the defaults of the storage version. It is then applied in
+    ``second``, which may belong to the new CRD. That second apply must fail for the stored object but succeed as a
+    create, which shows that the default is to blame.
     """
     storage = second.crd.stored.storage_version
     if first.root.find(path[:-1]) is None or (second.crd.uses_webhook and not second.version.storage):
@@ -107,7 +115,10 @@ def apply_again(path: FieldPath, first: Sampler, second: Sampler) -> Proof | Non
 
 
 def defaults_that_set(path: FieldPath, root: Node) -> list[FieldPath]:
-    """Return the paths of the defaults that give the field at ``path`` a value: its own, and those of its parents."""
+    """Return the paths of the defaults that give the field at ``path`` a value.
+
+    For ``spec.tls.mode``, that can be the field's own default, or the default ``{mode: strict}`` of ``spec.tls``.
+    """
     defaults = []
     for depth in range(1, len(path) + 1):
         node = root.find(path[:depth])
@@ -144,7 +155,7 @@ def _defaulted(obj: JsonObject, version: CRDVersion) -> JsonObject:
 
 
 def _pruned(obj: JsonObject, version: CRDVersion) -> JsonObject:
-    """Return a copy of an object in ``version``, as the conversion strategy None gives it."""
+    """Return a copy of an object converted to ``version`` without a webhook: with a new apiVersion, and pruned."""
     result: JsonObject = deep_copy(obj) | {"apiVersion": version.api_version}
     version.compiled.prune(result)
     return result

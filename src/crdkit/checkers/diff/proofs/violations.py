@@ -1,7 +1,10 @@
 """Builds values that violate a CEL rule, by following the rule's own conditions.
 
-Editing a value at random rarely meets several conditions at once, such as two list items of a certain type. The
-results here are only candidates: a later edit can undo an earlier one, so callers must validate them.
+Editing a value at random rarely meets several conditions at once. For example, ``self.type != 'a' || has(self.b)`` is
+false only if both operands are, so this module sets ``type`` to ``a`` and removes ``b``.
+
+The results are only candidates: a later edit can undo an earlier edit, so callers must validate them. The limits below
+only bound the time. Expressions are *terms*, the nested tuples that `crdkit.checkers.cel_terms` describes.
 """
 
 from __future__ import annotations
@@ -43,7 +46,10 @@ def violating_values(rule: Term, node: Node, generator: Generator) -> Iterator[t
 
 @record(frozen=False)
 class _Builder:
-    """Edits the values of a rule's variables, so that a condition has a chosen result. ``nodes`` has their schemas."""
+    """Edits the values of a rule's variables, so that a condition has a chosen result.
+
+    ``nodes`` has the schema of each variable. ``steps`` counts the conditions visited, to end a long search.
+    """
 
     nodes: dict[Term, Node]
     generator: Generator
@@ -73,6 +79,7 @@ class _Builder:
                 yield from self._make_test(term, values, result=result)
 
     def _make_all(self, goals: Sequence[tuple[Term, bool]], values: _Values) -> Iterator[_Values]:
+        """Yield edited copies of ``values`` that meet all ``goals``: conditions with their wanted results."""
         if not goals:
             yield values
             return
@@ -81,6 +88,11 @@ class _Builder:
             yield from self._make_all(goals[1:], edited)
 
     def _make_test(self, term: Term, values: _Values, *, result: bool) -> Iterator[_Values]:
+        """Yield edited copies of ``values`` in which a condition that is not a logical operator should have ``result``.
+
+        The known forms are ``has(a)``, ``exists`` and ``all``, ``has(a) == has(b)``, ``size(list.filter(...)) <= 1``
+        with any comparison, ``a == b``, and a boolean field. Any other condition leaves the values as they are.
+        """
         match term:
             case ("has", field) if self._node(field):
                 yield self._assign(field, self._value(field, values) if result else ABSENT, values)
@@ -105,7 +117,7 @@ class _Builder:
                 yield values  # The condition may have the result by chance.
 
     def _compare(self, field: Term, node: Node, other: Term, values: _Values, *, is_equal: bool) -> Iterator[_Values]:
-        """Yield values in which a field equals a constant or another field, or differs from it."""
+        """Yield values in which ``field``, of the schema ``node``, equals or differs from a constant or field."""
         if other[0] == "const" and other[1] in (bool, int, float, str):
             value = other[2]
         elif self._node(other):
@@ -152,7 +164,10 @@ class _Builder:
         return self.generator.minimal(node) if value is ABSENT else value
 
     def _assign(self, field: Term, value: Json, values: _Values) -> _Values:
-        """Return a copy of ``values`` in which a field has ``value`` or is `ABSENT`, and its parents are repaired."""
+        """Return a copy of ``values`` in which a field has ``value``, or is removed if ``value`` is `ABSENT`.
+
+        Each parent of the field is then repaired: the generator edits its other fields to make it valid again.
+        """
         if field[0] != "field":
             return values | {field: value}
         _, parent, name = field

@@ -1,4 +1,10 @@
-"""Proves a CRD change breaking, by finding an object that the old CRD accepts and the new one rejects or prunes."""
+"""Proves a CRD change breaking, by finding an object that the old CRD accepts and the new CRD rejects or prunes.
+
+A `Probe` names the changed field and says what to look for: a value for which ``probe.violates`` is true or, without
+that function, a value that is pruned. The search first tests many candidate values against the field's schema alone,
+which is fast. It then puts the few promising values in whole objects, and writes those with both CRDs in a dry run. The
+limits below only bound the time: a change without a proof is reported as undecided.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +44,7 @@ def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
                 continue
             after = new.write(example, old_object, subresource if new.version.has_status else "")
             if value is None and probe.violates and not after.accepted:
-                # The old CRD dropped the null. If the same errors occur without the null, they are not its fault.
+                # The old CRD dropped the null. If the same errors occur without the null, the null is harmless.
                 control = new.write(before.object | {"metadata": example["metadata"]}, old_object, subresource)
                 if set(after.errors) <= set(control.errors):
                     continue
@@ -50,7 +56,9 @@ def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
 def _candidates(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Json]]:
     """Yield values for a field that its old schema, ``node``, accepts but its new schema may reject or prune.
 
-    Each is yielded as ``(value, None)`` to try it in a create, or ``(value, previous)`` to try it in an update.
+    Each is yielded as ``(value, None)`` to try it in a create, or ``(value, previous)`` to try it in an update. The
+    order is: values built to violate the probe's CEL rules, suggested and generated values, repaired values, and for a
+    rule with ``oldSelf``, pairs of valid values.
     """
     if probe.violates:
         for rule in probe.rules:
@@ -78,10 +86,11 @@ def _candidates(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, 
 
 
 def _repaired(values: list[Json], violates: Callable[[Json, Json], bool], node: Node, old: Sampler) -> Iterator[Json]:
-    """Turn field values that both the old and the new schema reject into values that only the new one rejects.
+    """Turn field values that both schemas reject into values that only the new schema rejects.
 
-    Such a value proves that the schema change is breaking. ``node`` is the old schema, and ``violates`` tests
-    whether the new one rejects a value. Values that cannot be repaired are skipped.
+    For example, setting ``a`` violates the new rule ``!has(self.a)``, but also an old rule that ``a`` needs ``b``. The
+    repair adds ``b``. ``node`` is the old schema, and ``violates`` tests whether the change rejects a value. Values
+    that cannot be repaired are skipped.
     """
 
     def condition(value: Json) -> bool:
@@ -115,9 +124,11 @@ def _writes(old: Sampler, example: JsonObject, previous: JsonObject | None) -> I
 def _outcome(probe: Probe, new: Sampler, stored: JsonObject, after: ValidationResult) -> str:
     """Describe how the new CRD breaks an example object: ``rejected: ...``, ``pruned: ...``, or "" if it does not.
 
-    The example was written once with each CRD. The old CRD produced ``stored``, and the new one produced ``after``.
+    The example was written once with each CRD. The old CRD produced ``stored``, and the new CRD produced ``after``. A
+    probe with ``violates`` needs a rejection. Any other probe needs a loss: the new schema lacks the field, a null is
+    dropped or replaced by a default, or the value is missing from the result.
     """
-    # The example may also run into other changes; their errors would only distract.
+    # Other changes may reject the example too. Prefer the errors at the probed field.
     errors = [error for error in after.errors if paths.matches(probe.path, error.path)] or after.errors
     rejection = "" if after.accepted else f"rejected: {'; '.join(map(str, errors))}"
     if probe.violates:

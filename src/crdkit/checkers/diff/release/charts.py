@@ -32,9 +32,10 @@ _DIRECTORIES: Final = ("crds", "templates")
 
 @record
 class ChartUpgrade:
-    """The manifests of the CRD ``name`` in the ``old`` and the ``new`` version of one chart. Either may have none.
+    """The manifests of the CRD ``name`` in the ``old`` and the ``new`` version of one chart. Either list may be empty.
 
-    If the old chart is unknown, ``old`` has the CRD from a plain file or a cluster.
+    If the old chart is unknown, ``old`` has the CRD from a plain file or a cluster. A manifest with ``is_kept`` is used
+    only by a new installation, like a file in ``crds``.
     """
 
     name: str
@@ -50,13 +51,18 @@ class ChartUpgrade:
 
     @property
     def _existing(self) -> list[Document]:
+        """The old manifests that have created the CRD in an existing installation."""
         return list(filter(is_created_by_install, self.old))
 
     def _hooks(self, *events: str) -> list[Document]:
-        """Return the new manifests that the upgrade renders as hooks for one of some events."""
+        """Return the new manifests that the upgrade renders as hooks for any of ``events``, such as ``pre-upgrade``."""
         return [document for document in self.new if not document.is_kept and _hook_events(document) & set(events)]
 
     def _deletes(self) -> bool:
+        """Return whether the CRD leaves the release without having the keep policy in the cluster.
+
+        A ``pre-upgrade`` hook is applied before the deletion, so its annotations count instead of the old template's.
+        """
         released = [document for document in self.old if _is_in_release(document) or _owning_release(document)]
         if not released or any(map(_is_in_release, self.new)):
             return False
@@ -64,7 +70,10 @@ class ChartUpgrade:
         return any(_annotations(document).get(_RESOURCE_POLICY) != "keep" for document in in_cluster)
 
     def deletion(self) -> Change | None:
-        """Return the change for the deletion of the CRD, or None if the upgrade does not delete it."""
+        """Return the change for the deletion of the CRD, or None if the upgrade does not delete it.
+
+        The deletion of a CRD from a cluster only needs review, because its release may use a different chart.
+        """
         if not self._deletes():
             return None
         remedy = f"first release the template with the annotation {_RESOURCE_POLICY}: keep"
@@ -122,7 +131,7 @@ class ChartUpgrade:
 
 
 def is_created_by_install(document: Document) -> bool:
-    """Return whether installing a CRD's chart or file creates the CRD, which is not so for a hook such as a test."""
+    """Return whether installing a manifest's chart or file creates the CRD. Only a hook, such as a test, may not."""
     events = _hook_events(document)
     return not events or bool(events & {"pre-install", "post-install"})
 
@@ -160,11 +169,12 @@ def _hook_events(document: Document) -> set[str]:
 
 
 def _is_in_release(document: Document) -> bool:
+    """Return whether a manifest is in the Helm release: a template that is neither a hook nor for installs only."""
     return not document.is_kept and HOOK not in _annotations(document) and chart_directory(document) == "templates"
 
 
 def _owning_release(document: Document) -> str:
-    """Return the name of the release that owns a CRD from a cluster, or an empty string."""
+    """Return the Helm release that the annotations of a CRD outside any chart name, as in a cluster, or else ""."""
     return "" if chart_directory(document) else string_at(_annotations(document), RELEASE_NAME)
 
 

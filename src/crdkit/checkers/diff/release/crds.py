@@ -1,4 +1,11 @@
-"""Compares a CRD before and after an edit, or two API versions (such as v1beta1 and v1) within one CRD."""
+"""Compares a CRD before and after an edit, or two API versions (such as v1beta1 and v1) within one CRD.
+
+This module reports the changes to the CRD as a whole: its names, its storage settings, and the versions that it gains
+or loses. It also finds what clients cannot use in an added version or an added list. `versions` compares each version
+that stays, and `mismatches` checks that the versions still fit each other.
+
+A `Sampler` stands for one version of one CRD, and has that version's schema as ``root``.
+"""
 
 from __future__ import annotations
 
@@ -36,10 +43,10 @@ _SCALE_FIELDS: Final = {
 def diff_crds(
     old: InternalCRD, new: InternalCRD, *, stored_versions: Collection[str] = (), checks_objects: bool = False
 ) -> list[Change]:
-    """Return the changes from one revision of a CRD to another.
+    """Return the changes from the old to the new definition of one CRD.
 
-    ``stored_versions`` is the old CRD's ``status.storedVersions`` in a cluster, if known. ``checks_objects`` says
-    that the caller also checks that cluster's objects.
+    ``stored_versions`` is the old CRD's ``status.storedVersions`` in a cluster. If it is empty, objects may be stored
+    in any version. ``checks_objects`` says that the caller also checks that cluster's objects.
     """
     changes = [*_name_changes(old, new), *_storage_changes(old, new)]
     for version in old.stored.versions:
@@ -90,6 +97,7 @@ def _added_versions(old: InternalCRD, new: InternalCRD, problems: list[Change]) 
 
 
 def _name_changes(old: InternalCRD, new: InternalCRD) -> Iterator[Change]:
+    """Yield the changes to a CRD's scope and names. Short names and categories are compatible only if they grow."""
     before, after = old.stored.names, new.stored.names
     for path, verdict, old_value, new_value in (
         (SPEC / "scope", Verdict.BREAKING, old.stored.scope, new.stored.scope),
@@ -109,6 +117,7 @@ def _name_changes(old: InternalCRD, new: InternalCRD) -> Iterator[Change]:
 
 
 def _storage_changes(old: InternalCRD, new: InternalCRD) -> Iterator[Change]:
+    """Yield the changes to the storage version and to the conversion settings, which all need review."""
     before, after = old.stored.storage_version.name, new.stored.storage_version.name
     if before != after:
         message = f"the storage version changed from {before} to {after}; existing objects need a migration"
@@ -135,9 +144,11 @@ def _conversion(crd: InternalCRD) -> JsonObject:
 def _withdrawn(
     old: InternalCRD, new: InternalCRD, version: CRDVersion, stored_versions: Collection[str], checks_objects: bool
 ) -> Change:
-    """Report that an API version was removed from a CRD or is no longer served.
+    """Return the change for an API version that was removed from a CRD or is no longer served.
 
-    This is breaking if clients could use the version, or if objects are still stored in it.
+    It is breaking if clients could use the version, or if objects are known to be stored in it. Removing an unserved
+    version, as Gateway API 1.2 did with v1alpha2 of ReferenceGrant, otherwise needs review. It is compatible only if a
+    cluster's ``stored_versions`` lack the version, and the caller checks the managedFields of that cluster's objects.
     """
     path = version_path(version.name)
     if version.served:
@@ -154,6 +165,7 @@ def _withdrawn(
 
 
 def _prove_not_served(old: InternalCRD, new: InternalCRD, version: str) -> Proof | None:
+    """Return a valid object of the old ``version``, with the error that the new CRD gives for it."""
     try:
         example = Sampler(old, version).sample()
     except SampleError:
@@ -162,7 +174,11 @@ def _prove_not_served(old: InternalCRD, new: InternalCRD, version: str) -> Proof
 
 
 def _missing_settings(old: InternalCRD, added: Sampler) -> Iterator[Change]:
-    """Yield a change for each subresource or selectable field that ``old`` offers and an added version lacks."""
+    """Yield a change for each subresource or selectable field that ``old`` offers and an added version lacks.
+
+    For example, if v1 has the scale subresource and the added v2 does not, ``kubectl scale`` fails for v2. A missing
+    scale subresource is reported once, and not again for each of its paths.
+    """
     name = added.version.name
     shares_fields = not (old.uses_webhook or added.crd.uses_webhook)
     own = _settings(added, shares_fields=shares_fields)
@@ -179,9 +195,11 @@ def _missing_settings(old: InternalCRD, added: Sampler) -> Iterator[Change]:
 
 
 def _settings(sampler: Sampler, *, shares_fields: bool) -> list[tuple[FieldPath, str]]:
-    """Return the path and a description of each subresource, working scale path and selectable field of a version.
+    """Return the path and a description of each subresource, scale path and selectable field of a version.
 
-    ``shares_fields`` says that a field has the same path in all versions, so that the scale paths must be equal.
+    A scale path counts only if the schema keeps its field. Callers compare the descriptions. ``shares_fields`` says
+    that there is no conversion webhook, so the scale paths of all versions must be equal, and the description includes
+    them.
     """
     version = sampler.version
     settings = [(ROOT / "selectableFields", f"the selectable field {path}") for path in version.selectable_fields]
@@ -196,7 +214,11 @@ def _settings(sampler: Sampler, *, shares_fields: bool) -> list[tuple[FieldPath,
 
 
 def _added_sets(old: InternalCRD, new: Sampler) -> Iterator[Change]:
-    """Yield a change for each set of objects in a served version that was not a list in that version of ``old``."""
+    """Yield a change for each new list of objects or lists that has the list type ``set``.
+
+    Server-side apply supports only sets of scalars, and fails for an object with an item in such a list. A field that
+    was already a list in this version of ``old`` is left to the comparison of the schemas.
+    """
     name = new.version.name
     previous = Sampler(old, name) if name in old.versions else None
     for path in _sets_of_objects(new.root, ROOT):
@@ -217,6 +239,7 @@ def _added_sets(old: InternalCRD, new: Sampler) -> Iterator[Change]:
 
 
 def _sets_of_objects(node: Node, path: FieldPath) -> Iterator[FieldPath]:
+    """Yield the paths of the sets of objects or lists at or below ``node``, which is the schema at ``path``."""
     if is_set_of_objects(node.schema):
         yield path
     for step, child in node.children.items():
@@ -224,7 +247,11 @@ def _sets_of_objects(node: Node, path: FieldPath) -> Iterator[FieldPath]:
 
 
 def _prove_set(path: FieldPath, old: InternalCRD, previous: Sampler | None, new: Sampler) -> Proof | None:
-    """Prove that server-side apply fails for an existing object, whose list has a default or has items already."""
+    """Prove that server-side apply fails for an existing object, because the new set at ``path`` has an item.
+
+    The item is either in the object already, or comes from a default. ``previous`` is the same version in the old CRD,
+    or None for an added version, whose objects are then taken from the old storage version.
+    """
     if previous is None and new.crd.uses_webhook:
         return None
     source = previous or storage_sampler(old)

@@ -1,4 +1,8 @@
-"""Loads and upgrades the CRDs that a cluster can hold although it would no longer create them."""
+"""Loads and compares the old CRDs that a cluster can hold although it would no longer create them.
+
+Such a CRD was usually created through ``apiextensions.k8s.io/v1beta1``. It may lack a structural schema, and has
+``spec.preserveUnknownFields: true`` by default, which turns pruning off for all its objects.
+"""
 
 from __future__ import annotations
 
@@ -49,6 +53,7 @@ def load_installed(manifest: JsonObject, kube: KubeVersion) -> InternalCRD:
 
 
 def _as_stored(manifest: JsonObject, kube: KubeVersion) -> JsonObject:
+    """Return a CRD manifest with the defaults and the status that a create gives it, without validating it."""
     stored = decode_crd(deep_copy(manifest), kube)
     prepare_create(stored)
     return stored
@@ -62,9 +67,12 @@ def _update_unchanged(manifest: JsonObject, kube: KubeVersion) -> ValidationResu
 def pruning_changes(
     old: InternalCRD, new: InternalCRD, old_manifest: JsonObject, new_manifest: JsonObject
 ) -> Iterator[Change]:
-    """Yield a change if only the old CRD has ``spec.preserveUnknownFields: true``.
+    """Yield the changes that result if only the old CRD has ``spec.preserveUnknownFields: true``.
 
-    Applying the new manifest keeps that value, unless it sets the field or the previously applied manifest did.
+    The field becomes false if the new manifest says so, or if the previously applied manifest set the field, because
+    ``kubectl apply`` then removes it. Objects then lose their unknown fields.
+
+    Otherwise the field stays true. The cluster then rejects a new CRD that needs pruning, such as a CRD with defaults.
     """
     if not old.stored.spec.get(_PRESERVE) or new.stored.spec.get(_PRESERVE):
         return
@@ -94,7 +102,11 @@ def pruning_changes(
 
 
 def _was_applied(crd: JsonObject) -> bool:
-    """Return whether a CRD has ``spec.preserveUnknownFields`` from its manifest, and not from the server's default."""
+    """Return whether a CRD has ``spec.preserveUnknownFields`` from its manifest, and not from the server's default.
+
+    The manifest is in the annotation of ``kubectl apply``. A CRD with neither that annotation nor a uid was probably
+    not exported from a cluster, so it is taken to be the manifest itself.
+    """
     applied = kubectl_apply.recorded(crd)
     if applied is None and not string_at(crd, "metadata", "uid"):
         applied = crd

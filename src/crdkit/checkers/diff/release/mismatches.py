@@ -1,6 +1,12 @@
-"""Lists the differences between each version of a CRD and its storage version.
+"""Reports the mismatches between the versions of a CRD that the new definition has and the old definition did not.
 
-Without a conversion webhook, all versions read and write the same stored fields, so their schemas have to agree.
+Without a conversion webhook, all versions read and write the same stored fields, so their schemas have to agree. A
+*mismatch* is a field in which a version disagrees with the storage version. For example, if v1 lacks ``spec.a`` of the
+storage version v2, a client that reads an object through v1 and writes it back deletes ``spec.a``. The type, the list
+or map type, the default and ``nullable`` must agree too. Constraints, such as a maximum, may differ.
+
+Even an unserved version matters while the managedFields of an object name it, because server-side apply converts the
+object to each of those versions. A `Sampler` stands for one version of one CRD, and has its schema as ``root``.
 """
 
 from __future__ import annotations
@@ -32,12 +38,14 @@ _EFFECTS: Final = {
     Aspect.DEFAULT: "the value depends on the version that writes the object",
     Aspect.NULLABLE: "a null can be lost",
 }
+"""The consequence of a mismatch in each of those aspects."""
 
 
 class _Mismatch(NamedTuple):
     """A difference at ``path`` between a version, ``other``, and the ``storage`` version.
 
-    ``aspect`` is `Aspect.REMOVAL` if only the storage version has the field, and `Aspect.ADDITION` if it lacks it.
+    ``aspect`` is `Aspect.REMOVAL` if only the storage version has the field, and `Aspect.ADDITION` if only ``other``
+    has.
     """
 
     other: Sampler
@@ -47,7 +55,11 @@ class _Mismatch(NamedTuple):
 
 
 def new_mismatches(old: InternalCRD, new: InternalCRD, edits: Sequence[Change]) -> Iterator[Change]:
-    """Yield a change for each mismatch that a release brings about. ``edits`` are its changes to single versions."""
+    """Yield a change for each mismatch that the new CRD introduces.
+
+    ``edits`` are the changes that were already found in single versions. A mismatch that one of them reports for the
+    same field and aspect, such as a field removed from v1 only, is not reported again.
+    """
     reported = {(edit.version, edit.path, edit.aspect) for edit in edits if edit.verdict is not Verdict.COMPATIBLE}
     storage = new.stored.storage_version.name
     old_storage = storage_sampler(old)
@@ -64,31 +76,40 @@ def new_mismatches(old: InternalCRD, new: InternalCRD, edits: Sequence[Change]) 
 
 
 def _is_new(mismatch: _Mismatch, old_storage: Sampler) -> bool:
-    """Return whether a mismatch affects the clients of the new release, and did not affect those of the old one."""
+    """Return whether a mismatch affects the clients of the new CRD, and did not affect the clients of the old CRD.
+
+    A version is *in use* if it is served or stored. If the old CRD had a conversion webhook, no mismatch affected them.
+    """
     old = old_storage.crd
     name = mismatch.other.version.name
     if is_in_use(old, name):
         return old.uses_webhook or not _existed(mismatch, old_storage)
     if is_in_use(mismatch.other.crd, name):
         return True
-    # An unserved version still keeps server-side apply from setting a new field, while managedFields name it.
+    # While an object's managedFields name an unserved version, server-side apply cannot set a field that it lacks.
     is_new_field = mismatch.aspect is Aspect.REMOVAL and old_storage.root.find(mismatch.path) is None
     return is_new_field and old.stored.version(name) is not None
 
 
 def _existed(mismatch: _Mismatch, old_storage: Sampler) -> bool:
-    """Return whether the old release, which has no conversion webhook, had the same mismatch."""
+    """Return whether the old CRD, which has no conversion webhook, had the same mismatch."""
     old = old_storage.crd
     name = mismatch.other.version.name
     own = Sampler(old, name).root.find(mismatch.path)
     counterparts = [old_storage]
-    # Unlike a missing field, a differing one has the same effect whichever version is stored.
+    # A field that differs, unlike a missing field, has the same effect whichever version is stored. So the mismatch
+    # is not new if the two versions already differed before the storage version moved.
     if mismatch.aspect in _DESCRIPTIONS and mismatch.storage.version.name in old.versions:
         counterparts.append(Sampler(old, mismatch.storage.version.name))
     return any(mismatch.aspect in _differing_aspects(own, side.root.find(mismatch.path)) for side in counterparts)
 
 
 def _describe(mismatch: _Mismatch, old_storage: Sampler) -> Change:
+    """Return the change that explains a mismatch and its effect.
+
+    A field that one of the two versions lacks is breaking if the old storage version has the field, so that objects may
+    hold data in it, and an example shows an update deleting that data. Any other mismatch needs review.
+    """
     other, storage, path, aspect = mismatch
     name = other.version.name
     storage_name = f"the storage version {storage.version.name}"
@@ -112,6 +133,10 @@ def _describe(mismatch: _Mismatch, old_storage: Sampler) -> Change:
 
 
 def _change(mismatch: _Mismatch, message: str, proof: Proof | None = None) -> Change:
+    """Return the change for a mismatch, which is breaking if there is a ``proof``, and otherwise needs review.
+
+    A missing field is reported as a removal whichever version lacks it. Missing map values are reported at the map.
+    """
     path = mismatch.path
     is_lacking = mismatch.aspect in (Aspect.REMOVAL, Aspect.ADDITION)
     return Change(
@@ -127,14 +152,21 @@ def _change(mismatch: _Mismatch, message: str, proof: Proof | None = None) -> Ch
 
 
 def _conflicting_defaults(mismatch: _Mismatch) -> list[FieldPath]:
-    """Return the paths of the storage version's defaults that give objects a value which the other cannot hold."""
+    """Return the paths of the storage version's defaults that set a field which the other version cannot hold.
+
+    The other version cannot hold a field that it lacks, or for which it has another type.
+    """
     if mismatch.aspect not in (Aspect.REMOVAL, Aspect.TYPE):
         return []
     return release_proofs.defaults_that_set(mismatch.path, mismatch.storage.root)
 
 
 def _has_new_default(mismatch: _Mismatch, old: InternalCRD, old_defaults: Sequence[_Mismatch]) -> bool:
-    """Return whether a default starts to conflict with a version that managedFields can name, served or not."""
+    """Return whether a mismatch has a conflicting default that the old CRD did not have at that field or a parent.
+
+    ``old_defaults`` are the old CRD's mismatches with such defaults. A version that is new and unserved does not count,
+    because no managedFields can name it.
+    """
     version = mismatch.other.version
     if not (version.served or old.stored.version(version.name)) or not _conflicting_defaults(mismatch):
         return False
@@ -143,10 +175,10 @@ def _has_new_default(mismatch: _Mismatch, old: InternalCRD, old_defaults: Sequen
 
 
 def _default_change(mismatch: _Mismatch) -> Change:
-    """Report a conflicting default.
+    """Return the change for a default of the storage version that another version cannot hold.
 
     Server-side apply converts an object to each version in its managedFields, without pruning it, and fails on a field
-    that the version does not declare. Every stored object has such a default, whatever its manifest says.
+    that the version does not declare. A default puts that field in stored objects even if no client ever set it.
     """
     crd = mismatch.storage.crd
     name = mismatch.other.version.name
@@ -176,6 +208,11 @@ def _find_mismatches(crd: InternalCRD) -> Iterator[_Mismatch]:
 
 
 def _differences(own: Node | None, stored: Node | None, path: FieldPath) -> Iterator[tuple[FieldPath, Aspect]]:
+    """Yield the path and the aspect of each mismatch at or below ``path``.
+
+    ``own`` is a version's schema of the field, and ``stored`` is the storage version's. The fields inside are not
+    compared if the types differ, or if the version keeps any value there.
+    """
     aspects = _differing_aspects(own, stored)
     yield from ((path, aspect) for aspect in aspects)
     if own and stored and own.schema is not ANY and Aspect.TYPE not in aspects:

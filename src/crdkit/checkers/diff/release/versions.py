@@ -1,4 +1,9 @@
-"""Compares an old and a new definition of a CRD version: its schema, subresources and other settings."""
+"""Compares an old and a new definition of a CRD version: its schema, subresources and other settings.
+
+`schema` lists the *differences* between the two schemas, each either compatible or for review. This module asks
+`proofs` for an object that each difference breaks, and turns the difference into a `Change` with its final verdict. A
+`Sampler` stands for one version of one CRD: it has the schema as ``root``, and generates and writes objects.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +25,7 @@ from crdkit.checkers.samples.sampler import Sampler
 SCALE: Final = ROOT / "subresources" / "scale"
 STATUS_SUBRESOURCE: Final = ROOT / "subresources" / "status"
 _INVALID_REPLICAS: Final = (-1, 2**31, "example")
+"""Values that the scale subresource rejects as a replica count: negative, beyond int32, and not a number."""
 
 
 def is_in_use(crd: InternalCRD, name: str) -> bool:
@@ -36,7 +42,7 @@ def storage_sampler(crd: InternalCRD) -> Sampler:
 class VersionComparison:
     """Finds and classifies the changes between an ``old`` and a ``new`` definition of a CRD version.
 
-    ``may_be_stored`` says whether objects that are stored under ``old`` may be read under ``new``.
+    ``may_be_stored`` says whether a cluster may hold objects that were stored in this version under the old definition.
     """
 
     old: Sampler
@@ -45,6 +51,7 @@ class VersionComparison:
 
     @property
     def _is_served(self) -> bool:
+        """Whether clients can use the version both before and after the change."""
         return self.old.version.served and self.new.version.served
 
     def changes(self) -> Iterator[Change]:
@@ -86,6 +93,11 @@ class VersionComparison:
                     yield change
 
     def _classify(self, difference: Difference) -> Change:
+        """Return the change for a schema difference, with its final verdict.
+
+        The change is breaking if an example proves that, or if stored objects lose a field. Otherwise it keeps the
+        difference's verdict. A review counts as undecided, unless it is due to an effect on storage, such as a default.
+        """
         proof = self._prove(difference)
         verdict = Verdict.BREAKING if proof or self._loses_stored_field(difference) else difference.verdict
         if difference.aspect is Aspect.ADDITION and self.old.version.compiled.preserve_unknown_fields:
@@ -104,6 +116,10 @@ class VersionComparison:
         )
 
     def _prove(self, difference: Difference) -> Proof | None:
+        """Search for an object that a difference breaks, and return None if there is no probe or no example.
+
+        No client can write to an unserved version, so there the only possible harm is that stored objects are pruned.
+        """
         probe = difference.probe
         if probe is None:
             return None
@@ -117,6 +133,7 @@ class VersionComparison:
         return prove(probe, self.old, self.new)
 
     def _becomes_set_of_objects(self, difference: Difference) -> bool:
+        """Return whether a difference turns a list of objects or lists into a set, which fails server-side apply."""
         node = self.new.root.find(difference.path)
         return difference.aspect is Aspect.TOPOLOGY and node is not None and is_set_of_objects(node.schema)
 
@@ -138,12 +155,14 @@ class VersionComparison:
         return False
 
     def _setting_change(self, setting: FieldPath, verdict: Verdict, message: str, proof: Proof | None = None) -> Change:
+        """Return a change to a ``setting`` of the version. It cannot be breaking if the version was not served."""
         path = version_path(self.new.version.name).join(setting)
         if verdict is Verdict.BREAKING and not self.old.version.served:
             verdict = Verdict.REVIEW
         return Change(self.new.crd.name, None, path, verdict, message, proof)
 
     def _setting_changes(self) -> Iterator[Change]:
+        """Yield the changes to the version's deprecation, printer columns and selectable fields."""
         old, new = self.old.version, self.new.version
         if old.deprecated != new.deprecated:
             message = "now deprecated: clients get a warning" if new.deprecated else "no longer deprecated"
@@ -162,6 +181,10 @@ class VersionComparison:
                 )
 
     def _status_changes(self) -> Iterator[Change]:
+        """Yield the removal or the addition of the status subresource.
+
+        Adding it is breaking if objects could have a status, since a create or an update then ignores the status.
+        """
         if self.old.version.has_status == self.new.version.has_status:
             return
         added = "the status subresource was added, so other writes ignore the status"
@@ -175,6 +198,7 @@ class VersionComparison:
             yield self._setting_change(STATUS_SUBRESOURCE, Verdict.COMPATIBLE, added)
 
     def _scale_changes(self) -> Iterator[Change]:
+        """Yield the changes to the scale subresource. Adding a path is compatible, but changing a path needs review."""
         old, new = self.old.version.scale, self.new.version.scale
         if old == new:
             return

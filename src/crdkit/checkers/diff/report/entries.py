@@ -1,4 +1,8 @@
-"""Combines the same change at several places into one entry of a report."""
+"""Combines the same change at several places into one entry of a report.
+
+A *place* is a field that changed. For example, if a CRD uses one Go type in ten fields, a new maxLength in that type
+gives ten changes with the same message. The report shows them as one entry with ten places and one example.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +16,7 @@ from crdkit.checkers.diff.changes import Change
 
 
 class Place(NamedTuple):
-    """A field of a CRD, or of its custom resources in some ``versions``."""
+    """A field that changed: in the custom resources of ``versions``, or in the CRD itself if ``versions`` is empty."""
 
     crd: str
     versions: tuple[str, ...]
@@ -35,7 +39,7 @@ class Entry:
 
     @property
     def first(self) -> Change:
-        """The change that represents the others, and provides the proof."""
+        """The change that represents the entry: the first that has a proof, or else simply the first."""
         return next((change for change in self.changes if change.proof), self.changes[0])
 
     @property
@@ -50,7 +54,7 @@ class Entry:
 
     @property
     def note(self) -> str:
-        """The text that follows the message if the change only follows a Kubernetes type, or else an empty string."""
+        """The remark after the message that names the embedded Kubernetes type from which the change comes, or ""."""
         followed = self.first.kubernetes_type
         return f" (follows the Kubernetes type {followed})" if followed else ""
 

@@ -1,4 +1,4 @@
-"""Turns the results of ``crdkit diff`` into findings, for baselines and the formats that all checks share."""
+"""Turns the results of ``crdkit diff`` into findings, for baselines and the formats that all checkers share."""
 
 from __future__ import annotations
 
@@ -26,7 +26,8 @@ _ADVICE: Final = {
 def is_ignored(change: Change, fields: Sequence[FieldPath], versions: Sequence[str]) -> bool:
     """Return whether a change is to one of ``versions``, or to a field at or below one of ``fields``.
 
-    Both are patterns. ``fields`` do not hide a failure of the whole object.
+    Both are lists of patterns, from ``--ignore-version`` and ``--ignore-field``. ``fields`` do not hide a change that
+    makes server-side apply fail for the whole object, since that also affects clients which never use the field.
     """
     if (version := change.affected_version) and any(fnmatchcase(version, pattern) for pattern in versions):
         return True
@@ -51,7 +52,10 @@ def change_finding(change: Change, document: Document, *, fail_on_unchecked: boo
 
 
 def entry_finding(entry: Entry, documents: Mapping[str, Document], *, fail_on_unchecked: bool) -> Finding:
-    """Return one finding for all places of a change, located at the first. ``documents`` has the CRDs by name."""
+    """Return one finding for all fields with the same change, located at `Entry.first`.
+
+    ``documents`` has the manifests of the CRDs by name.
+    """
     first = entry.first
     places = entry.places
     finding = change_finding(first, documents[first.crd], fail_on_unchecked=fail_on_unchecked)

@@ -1,4 +1,8 @@
-"""The result of ``crdkit diff`` as text, Markdown or JSON."""
+"""Prints the result of ``crdkit diff`` as text, Markdown or JSON, or passes it to the formats of all checkers.
+
+A *place* is a field that changed. An *entry* is one item of the report, and combines the places whose changes have the
+same verdict and message.
+"""
 
 from __future__ import annotations
 
@@ -79,7 +83,10 @@ class DiffReport:
         return escaping.json(result, whole=WHOLE_IN_JSON, indented=True)
 
     def as_report(self) -> Report:
-        """Return a report with a finding for each place of a change, as a baseline has them."""
+        """Return the findings that a baseline records: for each place of an incompatible change, in the same order.
+
+        The findings for the affected objects and for the unchecked input follow.
+        """
         return self._report(
             [
                 findings.change_finding(change, self.documents[change.crd], fail_on_unchecked=self.fail_on.unchecked)
@@ -89,9 +96,11 @@ class DiffReport:
 
     @property
     def _incompatible(self) -> list[Change]:
+        """The changes that are breaking or need review."""
         return [change for change in self.changes if change.verdict is not Verdict.COMPATIBLE]
 
     def _entry_findings(self, output: Output) -> list[Finding]:
+        """Return a finding for each entry that is not compatible, for the formats github, sarif and junit."""
         entries = group(self._incompatible)
         if output is Output.JUNIT:  # Each CRD is a test case, so an entry that spans CRDs is split by CRD.
             by_crd = ([change for change in self._incompatible if change.crd == name] for name in self.documents)
@@ -101,6 +110,7 @@ class DiffReport:
         ]
 
     def _report(self, located: list[Finding]) -> Report:
+        """Return the shared kind of report, with ``located`` as the findings about the changes."""
         checked = [findings.crd_subject(name, document) for name, document in self.documents.items()]
         return Report([*located, *map(findings.object_finding, self._affected), *self.unchecked], checked)
 
@@ -176,7 +186,10 @@ def _headline(entry: Entry) -> str:
 
 
 def _common_path(places: Sequence[Place]) -> str:
-    """Return the path of all places, or else a pattern for the end that they share, such as ``*.tls.name``, or ""."""
+    """Return the path that all places have, or else a pattern for the end that their paths share, or "".
+
+    For example, ``spec.client.tls.name`` and ``spec.server.tls.name`` give ``*.tls.name``.
+    """
     if all(place.path == places[0].path for place in places):
         return field_text(places[0].path)
     columns = zip(*(reversed(place.path) for place in places), strict=False)
@@ -186,7 +199,10 @@ def _common_path(places: Sequence[Place]) -> str:
 
 
 def _listed_places(entry: Entry) -> list[str]:
-    """Return the places of an entry that has several, without what its heading says."""
+    """Return the lines that list an entry's places, or none for a single place.
+
+    The CRD and the versions are left out if the heading above the entry already gives them for every place.
+    """
     places = entry.places
     heading = _heading(entry)
     if len(places) == 1:
@@ -197,11 +213,16 @@ def _listed_places(entry: Entry) -> list[str]:
 
 
 def _details(summary: str, content: str) -> str:
+    """Return a collapsed section for a Markdown list item."""
     return textwrap.indent(f"<details><summary>{summary}</summary>\n\n{content}\n\n</details>", "  ")
 
 
 def _example(proof: Proof) -> str:
-    """Format the example object for a breaking change as YAML, with a comment that says how it now fails."""
+    """Format the example object for a breaking change as YAML, with a comment that says how it now fails.
+
+    The object before an update is shown too, unless it is only the example without a status, which had to be created
+    before the status could be written.
+    """
     lines = [f"# Accepted before, now {textwrap.shorten(proof.outcome, 400)}"]
     if proof.subresource:
         lines.append(f"# Written through the {proof.subresource} subresource.")
@@ -223,5 +244,6 @@ def _describe_unchecked(finding: Finding) -> str:
 
 
 def _describe_object(obj: AffectedObject) -> list[str]:
+    """Return a headline for an affected object, followed by a line for each cause."""
     effect, *details = obj.describe()
     return [f"{obj.file}:{obj.line}: {obj.kind} {obj.name} {effect}", *details]

@@ -1,4 +1,11 @@
-"""Compares the schema keywords that restrict a value: bounds, pattern, format, enum, allOf, anyOf, oneOf and not."""
+"""Compares the schema keywords that restrict a value: bounds, pattern, format, enum, allOf, anyOf, oneOf and not.
+
+Each changed keyword gives a `Difference`. It is *safe*, and so compatible, if every value that the old schema accepted
+also meets the new keyword. A value has to meet each keyword separately, so checking them one at a time is sound. A
+difference that is not known to be safe gets a `Probe`, which guides the search for a value that it rejects.
+
+The *junctors* are allOf, anyOf, oneOf and not, and their subschemas are *branches*.
+"""
 
 from __future__ import annotations
 
@@ -30,12 +37,14 @@ _SIZES: Final = {
 }
 _JUNCTORS: Final = {"all_of": "allOf", "any_of": "anyOf", "one_of": "oneOf", "not_": "not"}
 _UNRESTRICTED_FORMATS: Final = ("int64", "double", "password")
+"""The formats that reject no value of their type."""
 _FORMAT_LENGTHS: Final = {
     "bsonobjectid": (24, 24),
     "date": (10, 10),
     "ssn": (11, 11),
     **dict.fromkeys(("uuid", "uuid3", "uuid4", "uuid5"), (32, 36)),
 }
+"""The least and the greatest length of a valid string in each format. A UUID may omit its four hyphens."""
 _MAX_SHOWN_LENGTH: Final = 120
 
 
@@ -58,7 +67,11 @@ def show(value: Json) -> str:
 
 
 def _digest(text: str) -> str:
-    """Return a stand-in for what a message leaves out. Messages identify changes, in baselines and in groups."""
+    """Return a short hash of a text that a message leaves out.
+
+    Baselines and report entries identify a change by its message. Without the hash, two long patterns that differ only
+    at the end would count as the same change.
+    """
     return f"(digest {hashlib.sha256(text.encode(errors='replace')).hexdigest()[:8]})"
 
 
@@ -78,10 +91,15 @@ class Constraints:
     def _difference(
         self, message: str, *attributes: str, safe: bool, values: Sequence[Json] = (), size: int | None = None
     ) -> Difference:
-        """Build the `Difference` for a change to the schema keywords named in ``attributes``, such as ``max_length``.
+        """Build the `Difference` for a change to the keywords named in ``attributes``, such as ``max_length``.
 
-        Set ``safe`` if every value that was valid stays valid. ``values`` and ``size`` suggest values, and a length,
-        that could prove the change breaking. For example, a ``size`` of 4 suits a maxLength lowered from 5 to 3.
+        Set ``safe`` if every value that was valid stays valid. For a boolean or an enum, ``safe`` is ignored and every
+        old value is tested instead. Gateway API 1.5 replaced an enum of BackendTLSPolicy with a pattern and length
+        limits, which is safe because the enum's one value meets them.
+
+        ``values`` and ``size`` suggest values, and a length, that could prove the change breaking. For example, a
+        ``size`` of 4 suits a maxLength lowered from 5 to 3. The probe looks for a value that this change alone rejects,
+        so that the example does not show another change to the same field.
         """
         keywords = {name: getattr(self.new.schema, name) for name in attributes}
         changed = self.old.replace(validations=(), **keywords)
@@ -100,6 +118,11 @@ class Constraints:
         return Difference(self.path, compatible_if(safe), message, probe if is_number or not safe else None)
 
     def _sizes(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        """Yield the changes to the limits on a length, a number of items or a number of properties.
+
+        A limit is safe if it is removed or loosened, if the old schema implied it, or if it does not apply to the
+        field's type, like maxItems on a string.
+        """
         for attribute, (keyword, type_) in _SIZES.items():
             before, after = getattr(old, attribute), getattr(new, attribute)
             if before == after:
@@ -116,10 +139,14 @@ class Constraints:
             yield self._difference(describe(keyword, before, after), attribute, safe=safe, size=size)
 
     def _size_is_implied(self, attribute: str, limit: int) -> bool:
-        """Return whether a new size limit is harmless because the old schema already enforced it in another way.
+        """Return whether the old schema already enforced the new size limit ``attribute`` in another way.
 
-        ``attribute`` names the limit. For example, a ``max_length`` of 5 adds nothing to the pattern
-        ``^[a-z]{1,5}$``.
+        - The format fixes the length: a ``date`` has 10 characters.
+        - ``minLength: 1`` only rejects the empty string, which the old schema may reject with the rule ``self != ''``.
+        - The pattern limits the length: ``^[a-z]{1,5}$`` implies ``maxLength: 5``.
+        - An object with two required fields has ``minProperties: 2``.
+        - An object that declares two fields and prunes all others has ``maxProperties: 2``.
+        - A set has no duplicates, so a set of an enum with two values has ``maxItems: 2``, unless it can hold a null.
         """
         old = self.old
         if (
@@ -143,6 +170,12 @@ class Constraints:
         return False
 
     def _numbers(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        """Yield the changes to minimum, maximum and multipleOf. All are safe for a field that cannot be a number.
+
+        A bound is safe if it is at least as loose as before. multipleOf is safe if it is removed, or if the field is an
+        integer and the new factor is a positive whole divisor of the old one: each multiple of 6 is a multiple of 3.
+        For floating-point numbers, rounding makes that argument unreliable.
+        """
         ignored = old.type not in ("integer", "number", "")
         for name, sign in (("minimum", -1), ("maximum", 1)):
             attributes = name, f"exclusive_{name}"
@@ -162,6 +195,10 @@ class Constraints:
             yield self._difference(describe("multipleOf", old.multiple_of, factor), "multiple_of", safe=safe)
 
     def _pattern(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        """Yield a change to the pattern. It is safe if the new pattern matches every string that the old pattern did.
+
+        A counterexample below the old minLength was never valid, so the comparison is repeated for longer strings.
+        """
         if old.pattern != new.pattern:
             proven, counterexample = check_inclusion(old.pattern, new.pattern)
             if counterexample is not None and len(counterexample) < (length := old.min_length or 0):
@@ -172,6 +209,11 @@ class Constraints:
             yield self._difference(message, "pattern", safe=safe, values=values)
 
     def _format(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        """Yield a change to the format.
+
+        The new format is safe if it rejects nothing, or if the server does not recognize it and so ignores it.
+        ``int32`` is also safe if the old minimum and maximum both fit in 32 bits.
+        """
         if old.format != new.format:
             bounded = all(bound is not None and -(2**31) <= bound < 2**31 for bound in (old.minimum, old.maximum))
             safe = (
@@ -182,6 +224,7 @@ class Constraints:
             yield self._difference(describe("format", old.format or None, new.format or None), "format", safe=safe)
 
     def _enum(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        """Yield the values that an enum loses and gains, or the addition or removal of the whole enum."""
         removed = _missing_values(old.enum, new.enum)
         added = _missing_values(new.enum, old.enum)
         if removed and new.enum:
@@ -192,6 +235,7 @@ class Constraints:
             yield self._difference(describe("enum", removed or None, added or None), "enum", safe=not new.enum)
 
     def _junctors(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        """Yield the changes to allOf, anyOf, oneOf and not. Removing one of these keywords is always safe."""
         for attribute, keyword in _JUNCTORS.items():
             before, after = getattr(old, attribute), getattr(new, attribute)
             if before != after:
@@ -202,6 +246,15 @@ class Constraints:
                 yield self._difference(message, attribute, safe=safe)
 
     def _junctor_is_looser(self, keyword: str) -> bool:
+        """Return whether every value that the old schema accepted meets the new junctor ``keyword``.
+
+        - allOf: each branch was already in the old allOf, or always matches.
+        - anyOf: a branch always matches, or all old alternatives are still there, so the one that a value matched is
+          too. The old alternatives are the branches of anyOf or oneOf, or the two types of an int-or-string.
+        - oneOf: an added branch can break a value by matching as well. So the branches that can match must be the same
+          as before, or be a single branch that always matches.
+        - not: its branch can never match, as when it requires a field that the old schema pruned.
+        """
         old, new = self.old.schema, self.new.schema
         match keyword:
             case "allOf":
@@ -218,15 +271,16 @@ class Constraints:
         return new.not_ is not None and not self._possible_branches((new.not_,))
 
     def _always_matches(self, branch: Structural) -> bool:
+        """Return whether a branch demands only a type and required fields that the old schema demanded too."""
         old = self.old.schema
         only_requires = replace(branch, required=(), type="") == Structural()
         return only_requires and branch.type in ("", old.type) and set(branch.required) <= set(old.required)
 
     def _possible_branches(self, branches: tuple[Structural, ...]) -> tuple[Structural, ...]:
-        """Filter out the alternatives of a ``oneOf`` or ``not`` that no existing object can match.
+        """Return the branches of a junctor without those that no existing object can match.
 
-        For example, ``required: [x]`` cannot match if the old schema pruned ``x``. Alternatives nested in ``not:
-        {anyOf: [...]}`` are filtered in the same way.
+        For example, ``required: [x]`` cannot match if the old schema pruned ``x``. So adding a field ``x`` together
+        with its own branch of a oneOf is safe. Branches nested in ``not: {anyOf: [...]}`` are filtered in the same way.
         """
         if self.old.schema.type != "object":
             return branches
@@ -254,7 +308,7 @@ def _looseness(schema: Structural, sign: int, bound: float | None, exclusive: bo
 
 
 def _missing_values(values: Sequence[Json], others: Sequence[Json]) -> list[Json]:
-    """Return the values of one enum that another lacks."""
-    spellings = set(map(repr, others))  # This spares most values of a long enum the comparison with all others.
+    """Return the ``values`` of one enum that are not among the values ``others`` of another enum."""
+    spellings = set(map(repr, others))  # A fast first test, since `deep_equal` on all pairs is slow.
     candidates = (value for value in values if repr(value) not in spellings)
     return [value for value in candidates if not any(deep_equal(value, other) for other in others)]

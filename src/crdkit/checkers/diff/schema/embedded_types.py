@@ -1,4 +1,9 @@
-"""Recognizes the changes that a CRD inherits from an embedded Kubernetes type when its libraries are updated."""
+"""Recognizes the changes that a CRD inherits from an embedded Kubernetes type when its libraries are updated.
+
+For example, a CRD that embeds ``core.v1.Container`` gains the field ``restartPolicy`` when its author updates
+k8s.io/api. The report then notes that the change *follows* that type. The verdict stays the same, since users are
+affected all the same. `samples.built_in_types` recognizes a built-in type, called a *struct*, by its fields.
+"""
 
 from __future__ import annotations
 
@@ -8,9 +13,10 @@ from crdkit.checkers.samples.nodes import Node
 
 
 def followed_type(difference: Difference, old: Node, new: Node) -> str:
-    """Return the built-in type that a difference brings a schema in line with, or "" if there is none.
+    """Return the name of the built-in type whose definition a difference adopts, or "" if there is none.
 
-    ``old`` and ``new`` are the root schemas. The table has no validation keywords, so a change to those never counts.
+    ``old`` and ``new`` are the root schemas. Only an added or removed field, a requirement, a default and a list or map
+    type can count. crdkit's table of built-in types has no validation keywords with which to compare a constraint.
     """
     path = difference.path
     fields = [(index, step) for index, step in enumerate(path) if isinstance(step, str)]
@@ -30,9 +36,11 @@ def followed_type(difference: Difference, old: Node, new: Node) -> str:
 
 
 def _agrees(difference: Difference, struct: Struct, parent: Node, name: str, node: Node | None) -> bool:
-    """Return whether a built-in struct has the result of a difference in its field ``name``.
+    """Return whether the field ``name`` is the same in ``struct`` as in the new schema, in the aspect that changed.
 
-    ``node`` is the new schema at the difference's path, and ``parent`` that of the object with the field.
+    For example, a field that became required must be required in the struct, and a removed field must be absent from
+    it. ``node`` is the new schema at the difference's path, and ``parent`` is the new schema of the object with the
+    field.
     """
     field = struct.fields.get(name)
     if field is None or node is None:

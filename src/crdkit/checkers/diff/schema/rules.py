@@ -1,4 +1,12 @@
-"""Compares the CEL validation rules of one field between an old and a new schema."""
+"""Compares the CEL validation rules of one field between an old and a new schema.
+
+Removing a rule is always compatible. Adding a rule is compatible if the old schema and the old rules *guarantee* it,
+which means that it passes for every value that they accept. Otherwise the rule gets a `Probe`, which guides the search
+for a value that it rejects. An edited rule is treated as a removed rule and an added rule, but reported as one change.
+
+A *transition rule* uses ``oldSelf``, and runs only on updates unless it sets ``optionalOldSelf``. A rule's ``spec`` is
+its entry in ``x-kubernetes-validations``, and its ``term`` is the parsed expression.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +46,7 @@ class _Rule(NamedTuple):
 
 
 class _Edit(NamedTuple):
-    """Some CEL rules of a field that were ``removed``, and those that were ``added`` in their place."""
+    """The CEL rules of a field that were ``removed``, and the rules that were ``added`` in their place."""
 
     removed: list[_Rule]
     added: list[_Rule]
@@ -49,9 +57,9 @@ def compare_rules(
 ) -> Iterator[Difference]:
     """Yield the CEL rules of a field that the new schema adds, replaces, removes, or gives different error details.
 
-    A new rule is compatible if the old schema already guarantees that it passes. That guarantee cannot rest on a
-    field in ``altered``. Those are the nested fields whose values the new schema may change, for example through a
-    new default. ``was_immutable`` returns whether a parent's old rule kept the field from changing.
+    ``altered`` has the names of the fields at or below ``path`` in which a rule may see another value or type than with
+    the old schema, for example because of a new default. ``was_immutable`` returns whether a parent's old rule kept the
+    field from changing.
     """
     if old.schema.validations == new.schema.validations:
         return
@@ -59,6 +67,7 @@ def compare_rules(
     for rule, spec in after.items():
         if rule in before and spec | {"rule": ""} != before[rule] | {"rule": ""}:
             yield Difference(path, Verdict.COMPATIBLE, f"error details changed for rule {_source(spec)}")
+    # A rule with a map literal never parses to an equal term, so the specs are compared as well.
     added = [rule for rule, spec in after.items() if rule not in before and spec not in old.schema.validations]
     removed = [rule for rule, spec in before.items() if rule not in after and spec not in new.schema.validations]
     for edit in _edits(removed, added):
@@ -77,6 +86,7 @@ def compare_rules(
 
 
 def _rules(node: Node) -> dict[_Rule, JsonObject]:
+    """Return the specs of a field's CEL rules, keyed by the form in which rules are compared."""
     return {
         _Rule(parse_term(spec["rule"]), bool(spec.get("optionalOldSelf"))): spec for spec in node.schema.validations
     }
@@ -85,8 +95,9 @@ def _rules(node: Node) -> dict[_Rule, JsonObject]:
 def _edits(removed: list[_Rule], added: list[_Rule]) -> list[_Edit]:
     """Group the removed and the added rules of a field by what replaces what. This does not affect their verdicts.
 
-    An added rule replaces the removed one that it resembles most. Any other removed rule joins the added one that it
-    resembles most.
+    An added rule replaces the removed rule that it resembles most. A removed rule that is left over joins the added
+    rule that it resembles most. For example, splitting ``self.a > 0 && self.b > 0`` into two rules is one edit, and so
+    is joining them again.
     """
     edits: dict[_Rule, _Edit] = {}
     edit_of = {}
@@ -106,7 +117,11 @@ def _edits(removed: list[_Rule], added: list[_Rule]) -> list[_Edit]:
 
 
 def _most_similar(rule: _Rule, others: list[_Rule]) -> _Rule | None:
-    """Return the rule with the largest share of subexpressions in common, of those that read a common value."""
+    """Return the rule among ``others`` that has the largest share of subexpressions in common with ``rule``.
+
+    Only rules that read a common field are considered, so ``self.b > 0`` does not count as an edit of ``self.a > 0``.
+    Returns None if there is no such rule.
+    """
     parts = set(subterms(rule.term))
 
     def similarity(other: _Rule) -> float:
@@ -141,7 +156,18 @@ def _source(spec: JsonObject) -> str:
 def _is_guaranteed(
     rule: _Rule, spec: JsonObject, old: Node, new: Node, altered: set[str], *, was_immutable: Callable[[], bool]
 ) -> bool:
-    """Return whether a new rule provably passes for all that the old schema accepts. See `compare_rules`."""
+    """Return whether a new rule provably passes for every value that the old schema and its rules accept.
+
+    The proof of `is_implied` reasons about the old schema, so it is only valid if the rule sees the same values under
+    the new schema. These rules are therefore never guaranteed:
+
+    - A rule with ``optionalOldSelf``, whose ``oldSelf`` is an optional value that the proof does not model.
+    - A rule that reads an ``altered`` field. ``!has(self.a)`` held while ``a`` was pruned, but fails if the new schema
+      adds ``a`` with a default.
+    - A rule that compares values while a list type changes. ``[1, 2]`` equals ``[2, 1]`` only in a set or a map list.
+
+    ``self == oldSelf`` needs no proof if a parent's rule already made the field immutable, and nothing is altered.
+    """
     if rule.optional_old_self:
         return False
     if rule.term in IMMUTABLE and not altered and was_immutable():
@@ -150,7 +176,7 @@ def _is_guaranteed(
         return False
     if _equality_differs(old, new) and any(term[0] in (*EQUALITY, "@in") for term in subterms(rule.term)):
         return False
-    # A transition rule does not run on create, so it cannot justify a rule that does.
+    # A transition rule does not run on create, so it cannot be a premise for a rule that runs on create.
     premises = [
         known.term
         for known in _rules(old)
@@ -160,7 +186,7 @@ def _is_guaranteed(
 
 
 def _equality_differs(old: Node, new: Node) -> bool:
-    """Return whether a list, or one among its elements, has another list type, which decides if order matters."""
+    """Return whether the list type changes for a field, its items or its map values. It decides if order matters."""
     if (old.schema.list_type or "atomic") != (new.schema.list_type or "atomic"):
         return True
     elements = ((old.children.get(step), new.children.get(step)) for step in Wildcard)
@@ -168,7 +194,10 @@ def _equality_differs(old: Node, new: Node) -> bool:
 
 
 def _compared_fields(rule: _Rule, node: Node) -> set[str]:
-    """Return the names of all fields inside the objects and lists that a rule compares as a whole."""
+    """Return the names of all fields inside the objects and lists that a rule compares as a whole.
+
+    For example, ``self.tls == oldSelf.tls`` depends on every field of ``tls`` without naming any.
+    """
     operands = (operand for term in subterms(rule.term) if term[0] in EQUALITY for operand in term[1:])
     pending = [node.find(names) for start, names in map(selection, operands) if start in (SELF, OLD_SELF)]
     names: set[str] = set()
@@ -180,6 +209,7 @@ def _compared_fields(rule: _Rule, node: Node) -> set[str]:
 
 
 def _hints(old: Node, specs: Sequence[JsonObject]) -> Hints:
+    """Return the field names and constants that the rules ``specs`` and the old schema's other keywords mention."""
     hints = Hints.of(old.replace(validations=tuple(specs)).schema)
     if not hints.fields:  # the rule compares whole values, as self == oldSelf does
         hints.fields.update((old.items or old).properties)
@@ -187,6 +217,10 @@ def _hints(old: Node, specs: Sequence[JsonObject]) -> Hints:
 
 
 def _probe(old: Node, new: Node, path: FieldPath, rules: dict[_Rule, JsonObject]) -> Probe:
+    """Return a `Probe` for a value that the added ``rules`` reject: it has more errors with them than without.
+
+    The constants of the replaced rules are hints too, since such a value often lies between an old and a new limit.
+    """
     with_rules = new.replace(validations=tuple(rules.values()))
     without_rules = new.replace(validations=())
     replaced = [known for known in old.schema.validations if known not in new.schema.validations]

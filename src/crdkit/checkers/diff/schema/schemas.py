@@ -1,4 +1,14 @@
-"""Walks two schemas side by side and lists their differences."""
+"""Walks an old and a new schema side by side, and lists their differences.
+
+A difference is *safe*, and so compatible, if every object that was valid stays valid. Otherwise it needs review, and
+usually gets a `Probe`, which guides the search for an object that the difference breaks.
+
+A change can also break an object indirectly. For example, a new default for ``spec.min`` violates the unchanged rule
+``self.min <= self.max`` of ``spec`` if ``max`` is small. So the walk records the *altered* fields: those in which
+validation may see another value or type than before, for the same request. A new default, type, list type or
+``nullable`` alters a field, and so does its removal. Fields are tracked by their last name alone, which can confuse two
+fields of the same name, but only so that fewer changes count as safe.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +30,9 @@ from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import ANY, Node
 
 _UNKNOWN_FIELD: Final = "unknownField"
+"""A made-up field name, with which a probe tests whether undeclared fields are pruned."""
 _WIDER_TYPES: Final = {"integer": ("number", "int-or-string"), "string": ("int-or-string",)}
+"""For a type, the other types that accept all its values."""
 _CEL_FORMATS: Final = frozenset({"byte", "date", "date-time", "duration"})
 """The formats that give a string another type in CEL."""
 
@@ -44,8 +56,8 @@ def type_name(schema: Structural) -> str:
 class _Comparison:
     """Compares the old and the new schema of the field at ``path``, and of everything nested in it.
 
-    ``ancestors`` are the new schemas of the field's parents, outermost first. They are needed because a change to
-    the field can make a parent's CEL rule fail.
+    ``ancestors`` and ``old_ancestors`` are the new and the old schemas of the field's parents, outermost first. They
+    are needed because a change to the field can make a parent's CEL rule fail.
     """
 
     old: Node
@@ -57,6 +69,12 @@ class _Comparison:
     """The names of the altered fields at or below ``path`` that the comparison has found so far."""
 
     def differences(self) -> Iterator[Difference]:
+        """Yield the differences of this field, and then those of the fields in it.
+
+        A wider type, such as number for integer, is safe for a scalar that no validation reads. A CEL rule could fail
+        on the new type, and an object or a list could be pruned differently. After any other change of type, the
+        remaining keywords are not compared, since they describe a different kind of value.
+        """
         old, new = self.old.schema, self.new.schema
         if old is new:
             return
@@ -82,7 +100,11 @@ class _Comparison:
         yield from below
 
     def _was_immutable(self) -> bool:
-        """Return whether an old rule of a parent, such as ``self == oldSelf``, kept this field from changing."""
+        """Return whether an old rule of a parent kept this field from changing.
+
+        For ``spec.a.b``, that is ``self == oldSelf`` or ``self.a == oldSelf.a`` on ``spec``, for example. Adding
+        ``self == oldSelf`` to the field itself then forbids nothing new.
+        """
         for depth, ancestor in enumerate(self.old_ancestors):
             rules = {
                 parse_term(rule["rule"]) for rule in ancestor.schema.validations if not rule.get("optionalOldSelf")
@@ -97,6 +119,7 @@ class _Comparison:
         return False
 
     def _mark_altered(self) -> None:
+        """Record that validation may see another value or type in this field than with the old schema."""
         self.altered.update(self._last_name())
 
     def _last_name(self) -> set[str]:
@@ -104,10 +127,12 @@ class _Comparison:
         return set([step for step in self.path if isinstance(step, str)][-1:])
 
     def _reader_depth(self, names: set[str]) -> int | None:
-        """Find the outermost schema along ``self.path`` whose validation may read one of the fields in ``names``.
+        """Return the depth of the outermost new schema along ``self.path`` whose validation may read one of ``names``.
 
-        Returns its depth, or None if there is none. For example, if a CEL rule or ``oneOf`` mentions ``replicas``,
-        the result for that name is 0 if the rule is on the root and 1 if it is on ``spec``.
+        For example, if a CEL rule or ``oneOf`` mentions ``replicas``, the result for that name is 0 if the rule is on
+        the root and 1 if it is on ``spec``. A rule can read the field itself, or its items and map values, without
+        naming them. So any CEL rule or maxProperties on the field, or on a list or map directly around it, counts too.
+        Returns None if no validation reads the fields.
         """
         for depth, node in enumerate((*self.ancestors, self.new)):
             only_elements = all(isinstance(step, Wildcard) for step in self.path[depth:])
@@ -117,6 +142,7 @@ class _Comparison:
         return None
 
     def _is_read_by_validation(self) -> bool:
+        """Return whether a CEL rule or a keyword such as ``oneOf``, of this field or a parent, may read this field."""
         return self._reader_depth(self._last_name()) is not None
 
     def _probe(self, changed: Node | None = None, hints: Hints | None = None) -> Probe:
@@ -129,11 +155,14 @@ class _Comparison:
         return Probe(self.path, lambda value, _: not any(node.accepts(value) for node in nodes), hints or Hints())
 
     def _indirect_probe(self, names: set[str], path: FieldPath, keyword: str) -> Probe | None:
-        """Return a `Probe` for finding an example object that changes to the fields in ``names`` break indirectly.
+        """Return a `Probe` for an object that a change to the fields ``names`` breaks through a parent's validation.
 
-        For example, a field's new default can violate a CEL rule or ``oneOf`` of its parent. Returns None if no such
-        validation depends on the fields. The example must fail because ``keyword`` changed at ``path``: undoing only
-        that change removes an error, or making only that change causes one.
+        For example, a field's new default can violate a CEL rule or ``oneOf`` of its parent. Returns None if no
+        validation reads the fields.
+
+        A value of the parent qualifies if it fails only the parent's own rules, junctors or property counts
+        (``relaxed`` has none of them). It must also fail because ``keyword`` changed at ``path``: undoing only that
+        change removes an error (``undone``), or making only that change to the old schema causes an error (``alone``).
         """
         depth = self._reader_depth(names)
         if depth is None:
@@ -155,7 +184,9 @@ class _Comparison:
     def _representation(self, old: Structural, new: Structural) -> Iterator[Difference]:
         """Yield changes to the keywords that affect how a value is stored or how CEL rules see it.
 
-        These are ``default``, ``nullable``, ``format`` and ``x-kubernetes-embedded-resource``.
+        These are ``default``, ``nullable``, ``format`` and ``x-kubernetes-embedded-resource``. Only becoming nullable
+        can be safe: the new schema must accept a null, no default may have replaced the null before, and no validation
+        may read the field, since a rule such as ``!has(self.a) || self.a > 0`` was written without nulls in mind.
         """
         is_field = self.path and isinstance(self.path[-1], str)  # the parent compares the defaults of its fields
         if not is_field and not deep_equal(old.default, new.default):
@@ -191,7 +222,11 @@ class _Comparison:
             yield Difference(self.path, Verdict.REVIEW, message)
 
     def _topology(self, old: Structural, new: Structural) -> Iterator[Difference]:
-        """Yield a change to a field's list type, list map keys or map type, which control server-side apply."""
+        """Yield a change to a field's list type, list map keys or map type, which control server-side apply.
+
+        It always needs review, since field managers then own different parts of the value, as when Gateway API 0.7 made
+        a selector atomic. A list that becomes a set or a map also rejects duplicates, which the probe looks for.
+        """
         if (before := merge_type(old)) != (after := merge_type(new)) and old.type == new.type:
             self._mark_altered()  # In CEL, sets and maps are equal in any order.
             keyword = "list type" if old.type == "array" else "map type"
@@ -210,6 +245,10 @@ class _Comparison:
             )
 
     def _required(self) -> Iterator[Difference]:
+        """Yield the fields of this object that a client must now send, or no longer has to send.
+
+        `Node.required` leaves out required fields with a default, since the server fills those in.
+        """
         old, new = self.old, self.new
         for name in new.required:
             if name not in old.required:
@@ -223,6 +262,10 @@ class _Comparison:
             yield Difference(STATUS, Verdict.REVIEW, "now required", Probe(ROOT, _lacks("status")))
 
     def _fields(self) -> Iterator[Difference]:
+        """Yield the removed and the added fields of this object, and the differences within the fields that stay.
+
+        An added field that is required or has a default is reported by `_required` or `_default` instead.
+        """
         for name in self.old.properties | self.new.properties:
             old, new, path = self.old.child(name), self.new.child(name), self.path / name
             if new is None:
@@ -236,6 +279,11 @@ class _Comparison:
             yield from self._default(name)
 
     def _default(self, name: str) -> Iterator[Difference]:
+        """Yield a change to the default of the field ``name``. It needs review, unless the field was required.
+
+        For example, Flux's source-controller 1.1 made a required field of GitRepository optional with a default. That
+        is compatible, since every existing object has its own value.
+        """
         old, new = (node.schema.properties.get(name, ANY).default for node in (self.old, self.new))
         if deep_equal(old, new):
             return
@@ -250,6 +298,7 @@ class _Comparison:
             yield Difference(path, Verdict.REVIEW, message, probe, affects_storage=True, aspect=Aspect.DEFAULT)
 
     def _elements(self) -> Iterator[Difference]:
+        """Yield the differences in a list's items, and in a map's values or an object's undeclared fields."""
         old, new = self.old, self.new
         if old.items and new.items:
             yield from self._descend(ANY_ITEM, old.items, new.items)
@@ -268,13 +317,14 @@ class _Comparison:
             yield Difference(self.path, Verdict.REVIEW, "unknown fields are now rejected instead of pruned")
 
     def _descend(self, step: Step, old: Node, new: Node) -> Iterator[Difference]:
+        """Yield the differences of the child at ``step``, and add its altered fields to those of this field."""
         child = _Comparison(old, new, self.path / step, (*self.ancestors, self.new), (*self.old_ancestors, self.old))
         yield from child.differences()
         self.altered |= child.altered
 
 
 def _with_common_rules(old: Node, new: Node) -> Node:
-    """Return the old schema of a field without the CEL rules that the new one drops."""
+    """Return the old schema of a field with only those CEL rules that the new schema has too."""
     kept = {parse_term(rule["rule"]) for rule in new.schema.validations}
     return old.replace(validations=tuple(rule for rule in old.schema.validations if parse_term(rule["rule"]) in kept))
 
@@ -295,6 +345,7 @@ def _copy_keyword(target: Structural, source: Structural, path: FieldPath, keywo
 
 
 def _lacks(name: str) -> Callable[[Json, Json], bool]:
+    """Return a `Probe.violates` function that is true for an object without the field ``name``."""
     return lambda value, _: isinstance(value, dict) and name not in value
 
 
