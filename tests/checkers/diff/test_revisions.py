@@ -73,6 +73,13 @@ def test_the_crd_of_a_failed_old_build_is_not_added(files: dict[str, object], da
     assert (result.exit_code, crdkit("diff", "old", ".", "--fail-on", "unchecked").exit_code) == (0, 1)
 
 
+@pytest.mark.parametrize("options", [(), ("--fail-on", "unchecked")])
+def test_the_line_about_a_failed_build_has_its_path_once(options: tuple[str, ...]) -> None:
+    write(GADGETS | {"e2e/kustomization.yaml": {"resources": ["gone.yaml"]}})
+    line = crdkit("diff", "gadgets.yaml", ".", *options).stdout.splitlines()[0]
+    assert line.split(": ")[:3] == ["e2e/kustomization.yaml", "not checked", "not compared"]
+
+
 def test_a_missing_renderer_is_not_tolerated(monkeypatch: pytest.MonkeyPatch) -> None:
     write(GADGETS | chart(template=stream(manifest())))
     commit()

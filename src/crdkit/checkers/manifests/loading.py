@@ -59,7 +59,7 @@ class Manifests:
                 entries.append((file, 1, f"not checked: {cause.with_remedy()}"))
         for file, name, cause, line in self.unrendered:
             if cause.is_warning:
-                entries.append((file, line, f"not checked: {name}: {cause.with_remedy()}"))
+                entries.append((file, line, ": ".join(filter(None, ("not checked", name, cause.with_remedy())))))
         return [Finding(Subject(file, -1), line, Severity.WARNING, "", text) for file, line, text in entries]
 
     @property

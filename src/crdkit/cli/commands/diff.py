@@ -134,11 +134,13 @@ def _compare(old: Revision, new: Revision, *, checks_objects: bool) -> list[Chan
 
 def _unchecked(manifests: Manifests, fail_on: FailOn) -> list[Finding]:
     """Return the findings about unchecked input that belong in the report, and print warnings about the rest."""
+    # The name of a build is usually its directory, which the path of its file already shows.
+    entries = [entry._replace(name="") if entry.name in entry.file else entry for entry in manifests.unrendered]
     if fail_on.unchecked:
         coverage = Report()
-        manifests.add_to(coverage)
+        replace(manifests, unrendered=entries).add_to(coverage)
         return coverage.findings
-    failed = [entry for entry in manifests.unrendered if entry.cause.reason in FAILURES]
+    failed = [entry for entry in entries if entry.cause.reason in FAILURES]
     others = [entry for entry in manifests.unrendered if entry.cause.reason not in FAILURES]
     reporting.warn_about(replace(manifests, unrendered=others), includes_patches=False)
     return [replace(finding, can_fail=False) for finding in Manifests(unrendered=failed).warnings]
