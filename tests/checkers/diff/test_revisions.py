@@ -50,7 +50,7 @@ def test_the_crd_of_a_failed_new_build_is_not_removed(files: dict[str, object], 
     assert result.stdout.splitlines()[1::2] == [
         "  review      CRD removed, or in a part that is not rendered",
         (
-            "2 CRDs compared: 0 breaking, 1 review, 0 compatible; 0 of 1 objects affected,"
+            "1 CRD compared: 0 breaking, 1 review, 0 compatible; 0 of 1 objects affected,"
             " 1 of other kinds or versions skipped; 1 not checked"
         ),
     ]
@@ -68,7 +68,7 @@ def test_the_crd_of_a_failed_old_build_is_not_added(files: dict[str, object], da
     result = crdkit("diff", "old", ".")
     assert result.stdout.splitlines()[1::2] == [
         "  review      CRD added, or not compared, since a part of the old side is not rendered",
-        "2 CRDs compared: 0 breaking, 1 review, 0 compatible; 1 not checked",
+        "1 CRD compared: 0 breaking, 1 review, 0 compatible; 1 not checked",
     ]
     assert (result.exit_code, crdkit("diff", "old", ".", "--fail-on", "unchecked").exit_code) == (0, 1)
 

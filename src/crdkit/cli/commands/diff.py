@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import permutations
 from typing import Any
 
 import click
@@ -107,7 +108,8 @@ def diff(
     relevant = [change for change in changes if not findings.is_ignored(change, ignored_fields, ignored_versions)]
     known = revisions[0].documents | revisions[1].documents
     documents = {name: known[name] for name in compared_names(*revisions)}
-    report = DiffReport(documents, relevant, affected, len(changes) - len(relevant), fail_on, unchecked)
+    hidden = [name for name in documents if any(side.may_hide(name, other) for side, other in permutations(revisions))]
+    report = DiffReport(documents, relevant, affected, len(changes) - len(relevant), fail_on, unchecked, len(hidden))
     report = _apply_baseline(values["baseline"], report)
     if rendered := report.render(Output(output)):
         reporting.write(rendered)

@@ -41,7 +41,7 @@ _SEVERAL_CRDS: Final = "Several CRDs"
 
 @record
 class DiffReport:
-    """The result of ``crdkit diff``: the manifests of the compared CRDs by name, and a change for each place.
+    """The result of ``crdkit diff``: the manifests of the CRDs by name, and a change for each place.
 
     If the user supplied existing custom resources, ``objects`` says how the changes affect them.
     """
@@ -54,6 +54,8 @@ class DiffReport:
     fail_on: FailOn = FailOn()
     unchecked: Sequence[Finding] = ()
     """Warnings about failed builds and submodules. With ``--fail-on unchecked``, an error for any skipped input."""
+    hidden: int = 0
+    """The number of CRDs in ``documents`` that were not compared, because one side may have them in a failed build."""
 
     @property
     def verdict(self) -> Verdict:
@@ -124,7 +126,7 @@ class DiffReport:
         counts = Counter(entry.first.label for entry in group(self.changes))
         labels = [label for label in _LABELS if label != "undecided" or counts[label]]
         totals = ", ".join(f"{counts[label]} {label}" for label in labels) if counts else "no changes"
-        summary = f"{counted(len(self.documents), 'CRD')} compared: {totals}"
+        summary = f"{counted(len(self.documents) - self.hidden, 'CRD')} compared: {totals}"
         if self.ignored:
             summary += f" ({self.ignored} ignored)"
         if objects := self.objects:
