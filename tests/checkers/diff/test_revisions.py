@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from crdkit.checkers.report.formats import Output
@@ -78,6 +80,15 @@ def test_the_line_about_a_failed_build_has_its_path_once(options: tuple[str, ...
     write(GADGETS | {"e2e/kustomization.yaml": {"resources": ["gone.yaml"]}})
     line = crdkit("diff", "gadgets.yaml", ".", *options).stdout.splitlines()[0]
     assert line.split(": ")[:3] == ["e2e/kustomization.yaml", "not checked", "not compared"]
+
+
+def test_a_baseline_is_advised_only_for_a_failure_that_it_can_accept() -> None:
+    write(GADGETS | {"k/kustomization.yaml": {"resources": ["crd.yaml"]}, "k/crd.yaml": manifest()})
+    commit()
+    write({"k/kustomization.yaml": {"resources": ["crd.yaml", "gone.yaml"]}})
+    results = [crdkit("diff", *sources) for sources in (("old", "."), ("old", "k"), ("gadgets.yaml", "."))]
+    advice = [(result.exit_code, re.findall(r"\((correct it.*)\)", result.output)) for result in results]
+    assert advice == [(2, ["correct it"]), (2, ["correct it"]), (0, ["correct it, or accept this with a baseline"])]
 
 
 def test_a_missing_renderer_is_not_tolerated(monkeypatch: pytest.MonkeyPatch) -> None:

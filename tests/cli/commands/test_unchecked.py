@@ -192,7 +192,7 @@ EXAMPLES = {
 }
 OF_OTHER_COMMANDS = {Reason.INCONCLUSIVE, Reason.NOT_EXERCISED, Reason.NOT_EXPLORED}
 """These are tested with ``versions test`` and ``explore``."""
-OF_REVISIONS = {Reason.NO_SUBMODULE, Reason.NOT_COMPARED}
+OF_REVISIONS = {Reason.NO_SUBMODULE, Reason.NOT_COMPARED, Reason.HIDES_CRDS}
 """These are tested with git revisions."""
 
 
@@ -247,5 +247,5 @@ def test_every_reason_has_an_example() -> None:
 
 def test_every_reason_is_documented() -> None:
     page = (Path(__file__).parents[3] / "docs/reference/gitops.md").read_text()
-    headings = [reason.text.format("...") for reason in Reason if reason is not Reason.NOT_APPLICABLE]
+    headings = [reason.text.format("...") for reason in Reason if reason.text != "{}"]
     assert [heading for heading in headings if f"| `{heading}` |" not in page] == []

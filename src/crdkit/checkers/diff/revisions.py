@@ -32,7 +32,7 @@ from crdkit.checkers.manifests.documents import Document, NoInput, parsed
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.manifests.renderers.helm.rendering import UPGRADE_FAILS
-from crdkit.checkers.report.unchecked import Reason
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 FAILURES: Final = (Reason.NOT_COMPARED, Reason.NO_SUBMODULE)
 """The reasons that mark a failed build and a missing submodule. The remaining CRDs are still compared."""
@@ -75,7 +75,7 @@ class Revision:
         # A chart without CRDs can be compared, since an upgrade to that chart deletes the old CRDs.
         has_charts = self.manifests.charts and not self.manifests.unrendered
         if not (self.documents or self.is_cluster or has_charts or (self.manifests.warnings and self._is_base)):
-            causes = [entry.cause.with_remedy() for entry in self.manifests.unrendered]
+            causes = [as_fatal(entry.cause).with_remedy() for entry in self.manifests.unrendered]
             with self._tolerating(source):
                 raise NoInput("; ".join([f"no CRDs found in {source}", *causes[:1]]))
 
@@ -220,6 +220,11 @@ def lost_to_failures(old: Revision, new: Revision) -> list[str]:
     """
     has_failed = any(entry.cause.reason in FAILURES for entry in new.manifests.unrendered)
     return [name for name in compared_names(old, new) if has_failed and new.may_hide(name, old)]
+
+
+def as_fatal(cause: Unchecked) -> Unchecked:
+    """Return a cause without the advice to use a baseline, for a failure that hides CRDs and so fails the command."""
+    return Unchecked(Reason.HIDES_CRDS, cause.heading, cause.message) if cause.reason in FAILURES else cause
 
 
 def _newly_unrendered(reference: Revision, revision: Revision) -> set[str]:

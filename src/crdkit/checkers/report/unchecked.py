@@ -30,6 +30,7 @@ class Reason(enum.Enum):
     DOWNLOAD_FAILED = "download failed", "check the address and your login"
     NO_SUBMODULE = "submodule not available", "get its commit, or accept this with a baseline"
     NOT_COMPARED = "not compared", "correct it, or accept this with a baseline"
+    HIDES_CRDS = "{}", "correct it"
     NEEDS_HELM = "Helm is not installed", "install Helm 3.17 or later"
     NEEDS_VALUES = "the chart needs values", "add a ci/*-values.yaml to it, or use --helm-values or --helm-option"
     NEEDS_VARIABLE = "variable without a value", "use --substitute NAME=VALUE"

@@ -15,6 +15,7 @@ from crdkit.checkers.diff.report.output import DiffReport
 from crdkit.checkers.diff.revisions import (
     FAILURES,
     Revision,
+    as_fatal,
     compared_names,
     diff_revisions,
     lost_to_failures,
@@ -24,6 +25,7 @@ from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.formats import Output, abbreviate
+from crdkit.checkers.report.unchecked import Reason
 from crdkit.cli import inputs, options, reporting
 
 
@@ -100,9 +102,11 @@ def diff(
     if objects:
         affected = check_objects(objects, *revisions)
         read += affected.files
+    lost = lost_to_failures(*revisions)
     unchecked: list[Finding] = []
     for manifests in read:
-        unchecked += [finding for finding in _unchecked(manifests, fail_on) if finding not in unchecked]
+        found = _unchecked(manifests, fail_on, hides_crds=bool(lost) and manifests is revisions[1].manifests)
+        unchecked += [finding for finding in found if finding not in unchecked]
     ignored_fields = values["ignore_field"]
     ignored_versions = values["ignore_version"]
     relevant = [change for change in changes if not findings.is_ignored(change, ignored_fields, ignored_versions)]
@@ -115,7 +119,6 @@ def diff(
         reporting.write(rendered)
     if output in ("github", "sarif"):
         reporting.warn(report.summary())
-    lost = lost_to_failures(*revisions)
     if lost and not report.as_report().fails_at(fail_on.severity):
         reporting.fail(
             f"not compared, because a build of {new} has failed or a submodule is missing: {abbreviate(lost)}"
@@ -134,15 +137,17 @@ def _compare(old: Revision, new: Revision, *, checks_objects: bool) -> list[Chan
     return changes
 
 
-def _unchecked(manifests: Manifests, fail_on: FailOn) -> list[Finding]:
+def _unchecked(manifests: Manifests, fail_on: FailOn, *, hides_crds: bool) -> list[Finding]:
     """Return the findings about unchecked input that belong in the report, and print warnings about the rest."""
     # The name of a build is usually its directory, which the path of its file already shows.
     entries = [entry._replace(name="") if entry.name in entry.file else entry for entry in manifests.unrendered]
+    if hides_crds:
+        entries = [entry._replace(cause=as_fatal(entry.cause)) for entry in entries]
     if fail_on.unchecked:
         coverage = Report()
         replace(manifests, unrendered=entries).add_to(coverage)
         return coverage.findings
-    failed = [entry for entry in entries if entry.cause.reason in FAILURES]
+    failed = [entry for entry in entries if entry.cause.reason in (*FAILURES, Reason.HIDES_CRDS)]
     others = [entry for entry in manifests.unrendered if entry.cause.reason not in FAILURES]
     reporting.warn_about(replace(manifests, unrendered=others), includes_patches=False)
     return [replace(finding, can_fail=False) for finding in Manifests(unrendered=failed).warnings]
