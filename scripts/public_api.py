@@ -17,6 +17,7 @@ from typing import Any, Final
 from unittest.mock import Mock
 
 import click
+import yaml
 
 import crdkit.testing
 from crdkit.checkers.crd_tests import file_format
@@ -67,9 +68,12 @@ def command_line(command: click.Command = main, name: str = "crdkit") -> Iterato
 
 
 def configuration() -> Iterator[str]:
-    """Yield the keys of the configuration file and of a file of test cases, and the settings of the pytest plugin."""
+    """Yield the keys of the configuration file and of a file of test cases, and those of the action and pytest."""
     yield from _schema_keys(config.json_schema(click.Context(main)), ".crdkit.yaml: ")
     yield from _schema_keys(file_format.json_schema(), "*.test.yaml: ")
+    action = yaml.safe_load((ROOT / "action.yml").read_text(encoding="utf-8"))
+    yield from (f"action.yml: {name}" for name in action["inputs"])
+    yield from (f"pytest: fixture {name}" for name in vars(plugin) if name.startswith("apiserver"))
     parser = Mock()
     plugin.pytest_addoption(parser)
     yield from (f"pytest: {call.args[0]}" for call in parser.getgroup().addoption.call_args_list)

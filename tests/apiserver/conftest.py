@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from crdkit.apiserver.auth.user import User
+from crdkit.testing import User
 from crdkit.testing.server import Server
 from tests.support.apiserver.client import Client, kite, kite_crd
 

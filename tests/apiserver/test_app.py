@@ -7,16 +7,15 @@ from collections.abc import Iterator
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_33
-from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.resources.registry import Registry
+from crdkit.testing import User
 from crdkit.testing.server import Server
 from tests.support.apiserver.client import KITES, Client, kite, kite_crd
 
 
 @pytest.fixture(scope="module")
 def older() -> Iterator[Server]:
-    with Server(tls=False, kube_version=V1_33, tokens={"alice": User("alice", ("dev",), "alice-uid")}) as server:
+    with Server(tls=False, kube_version="1.33", tokens={"alice": User("alice", ("dev",), "alice-uid")}) as server:
         server.apply(kite_crd())
         yield server
 
@@ -304,4 +303,4 @@ def test_extra_filters_see_only_authorized_requests() -> None:
             client.token = token
             client.request("POST /api/v1/namespaces", body=body)
             assert client.read_response()[0] == code
-        assert [request.raw_body for request in server.requests()] == [body]
+        assert [request._recorded.raw_body for request in server.requests()] == [body]

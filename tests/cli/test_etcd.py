@@ -73,7 +73,7 @@ def test_conflicting_options() -> None:
         (("--etcd-endpoints", "ftp://x"), "'ftp://x' is not a valid etcd endpoint: expected https://host:2379"),
         (("--etcd-certfile", __file__, "--etcd-endpoints", "x"), "and --etcd-keyfile must be used together"),
         (("--etcd-cafile", __file__, *etcd_flags), "'http://127.0.0.1:1' would ignore the TLS options"),
-        (("--etcd-cafile", __file__), "the TLS options and credentials for etcd require --etcd-endpoints"),
+        (("--etcd-cafile", __file__), "the TLS options for etcd require --etcd-endpoints"),
     ):
         result = CliRunner().invoke(main, ["serve", *arguments])
         assert result.exit_code == 2

@@ -9,6 +9,7 @@ from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.comparison import show
 from crdkit.checkers.versions.tester.problems import Rule
 from tests.support.checkers.conversions import BROKEN, QUESTIONABLE, by_spec, found
+from tests.support.checkers.crds import load_crd
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.differential import Cluster
 
@@ -123,7 +124,7 @@ def test_a_client_runs_into_every_finding(server, name):
         conversion = webhook if case.function else {"strategy": "None"}
         versions = case.manifest()["spec"]["versions"]
         cluster.install(*versions, conversion=conversion)
-        crd = crdkit.load(cluster.installed, server.kube)
+        crd = load_crd(cluster.installed, server.kube)
         report = crdkit.check_conversion(crd, case.function)
         assert (case.rule, case.field) in found(report, "error" if name in BROKEN else "warning")
         storage = "v1"

@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 from itertools import count
 
-import crdkit
 from crdkit.checkers.diff.release.crds import diff_crds
+from tests.support.checkers.crds import load_crd
 from tests.support.checkers.widgets import manifest
 from tests.support.waiting import wait_until
 
@@ -54,7 +54,7 @@ class Cluster:
         assert response.status in (200, 201), response.body
         self.wait_for(crd)
         self.installed = crd
-        changes = diff_crds(crdkit.load(previous), crdkit.load(crd)) if previous else []
+        changes = diff_crds(load_crd(previous), load_crd(crd)) if previous else []
         return [change for change in changes if change.verdict != "compatible"]
 
     def wait_for(self, crd):

@@ -19,7 +19,9 @@ def test_records_only_resource_requests_of_clients(server: Server, http: httpx2.
     http.patch(f"{KITES}/a?fieldManager=x", content=KITE, headers=APPLY)
     (request,) = server.requests()
     assert (request.verb, request.code, request.user, request.body) == ("patch", 201, "admin", kite(lines=2))
-    assert server.wait_for_request(kind="Kite") is request
+    assert server.wait_for_request(kind="Kite") == request
+    assert (request.group, request.version, request.resource) == ("example.com", "v1", "kites")
+    assert (request.namespace, request.name, request.subresource, request.changed) == ("default", "a", "", True)
     with pytest.raises(WaitTimeout, match="1 of 2 requests"):
         server.wait_for_request(count=2, timeout=0)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from functools import wraps
 from pathlib import Path
@@ -212,19 +212,7 @@ def _baseline_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return wrapper
 
 
-class _FailOnValue(click.Choice):  # type: ignore[type-arg]  # generic only since click 8.2
-    """The type of ``--fail-on``. It also accepts a command's own words for the severities."""
-
-    def __init__(self, synonyms: Mapping[str, Severity]) -> None:
-        super().__init__([*(severity.value for severity in Severity), _UNCHECKED])
-        self._synonyms = synonyms
-
-    @override
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
-        return super().convert(str(self._synonyms.get(value, value)), param, ctx)
-
-
-def report_options(*, fail_on: Severity, synonyms: Mapping[str, Severity] | None = None) -> Callable[..., Any]:
+def report_options(*, fail_on: Severity) -> Callable[..., Any]:
     """Return a decorator that adds ``--fail-on``, ``--output``, ``--baseline`` and ``--write-baseline``.
 
     ``fail_on`` is the default severity. The command receives a `FailOn`, the name of a format, and `BaselineFiles`.
@@ -237,7 +225,7 @@ def report_options(*, fail_on: Severity, synonyms: Mapping[str, Severity] | None
 
     fail_on_option = click.option(
         "--fail-on",
-        type=_FailOnValue(synonyms or {}),
+        type=click.Choice([*(severity.value for severity in Severity), _UNCHECKED]),
         multiple=True,
         callback=combine,
         help=f"Exit with 1 on a finding of this severity or worse. With {_UNCHECKED}, anything that was not checked is "

@@ -84,4 +84,4 @@ if not TYPE_CHECKING:  # A type checker would accept any misspelled name if it s
 
 
 def __dir__() -> list[str]:
-    return sorted({*globals(), *__all__})
+    return __all__

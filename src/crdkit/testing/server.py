@@ -52,6 +52,8 @@ class User:
     """The name to which RBAC binds roles."""
     groups: tuple[str, ...] = ()
     """The user's groups. The server adds ``system:authenticated``."""
+    uid: str = ""
+    """The UID that admission webhooks and audit events see."""
 
 
 class Server(RecordingClient):
@@ -145,7 +147,7 @@ class Server(RecordingClient):
             Settings,
             port=port,
             in_memory=True,
-            tokens={token: user.User(owner.name, tuple(owner.groups)) for token, owner in users.items()},
+            tokens={token: user.User(owner.name, tuple(owner.groups), owner.uid) for token, owner in users.items()},
             kube=configure(kube, gates, apis, warnings.warn),
             controllers=controllers,
             services=ServiceResolver(skip_unresolved=skip_unresolved_webhooks),

@@ -8,11 +8,11 @@ from typing import Any
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.endpoints.messages import Headers, HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.request_info import parse
 from crdkit.apiserver.observability.metrics import MAX_SERIES, SWEEP_EVERY, Metrics, RequestLabels
 from crdkit.apiserver.registry.request import Query
+from crdkit.testing import User
 from crdkit.testing.server import Server
 from tests.support.apiserver.client import KITES, Client, kite, kite_crd
 

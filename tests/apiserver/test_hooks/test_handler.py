@@ -83,4 +83,4 @@ def test_requests_without_credentials_are_not_recorded(apiserver: Server, header
         for path in (PODS, "/healthz", "/" + "x" * 1000):
             stranger.get(path)
         http.get(PODS)
-    assert [(request.user, request.info.path) for request in apiserver.requests()] == [("admin", PODS)]
+    assert [(request.user, request.resource) for request in apiserver.requests()] == [("admin", "pods")]

@@ -67,10 +67,9 @@ def test_rejects_a_v1beta1_crd() -> None:
         crdkit.load({**make_crd(), "apiVersion": "apiextensions.k8s.io/v1beta1"})
 
 
-@pytest.mark.parametrize("unknown", ["1.30.0", crdkit.KubeVersion(1, 30)])
-def test_an_unknown_release_causes_a_warning(unknown: str | crdkit.KubeVersion) -> None:
+def test_an_unknown_release_causes_a_warning() -> None:
     with pytest.warns(UserWarning, match=r"crdkit does not know Kubernetes 1\.30\.0, and emulates 1\.33\.\d+ instead"):
-        assert str(crdkit.load(make_crd(), kube_version=unknown).kube_version) == "1.33"
+        assert str(crdkit.load(make_crd(), kube_version="1.30.0").kube_version) == "1.33"
 
 
 def test_unknown_field_is_an_error(crontabs: crdkit.CRD) -> None:
@@ -358,3 +357,8 @@ def test_crd_is_recognized_by_both_its_group_and_its_kind(tmp_path: Path, identi
 def test_a_name_is_kept_beside_generate_name(crontabs: crdkit.CRD) -> None:
     result = crontabs.admit(crontab() | {"metadata": {"name": "a", "generateName": "b-"}})
     assert result.object["metadata"]["name"] == "a"
+
+
+def test_a_subresource_needs_an_old_object() -> None:
+    with pytest.raises(ValueError, match="the status subresource can only be updated, so pass old"):
+        crdkit.load(make_crd()).admit(crontab(), subresource="status")

@@ -56,7 +56,7 @@ def test_kinds_scopes_and_added_fields(version: str, scope: str, expected: list[
         }
         assert (root.items() >= RULE.items(), spec["versions"][1]["subresources"]) == (True, {"status": {}})
         value = obj(kind, "a", "example.com/v2", status={"conditions": [{"type": "Ready"}]})
-        assert [loaded.validate(value | it)[0].path for it in ({}, {"spec": {}})] == ["spec", "spec.size"]
+        assert [loaded.validate(value | it)[0].field for it in ({}, {"spec": {}})] == ["spec", "spec.size"]
         assert loaded.validate(value | {"spec": {"size": 1}}) == []
 
 

@@ -46,7 +46,7 @@ def test_json_and_markdown():
     [
         ("diff old.json old.json", 0, "no changes"),
         ("diff new.json old.json", 0, "1 review"),
-        ("diff new.json old.json --fail-on review", 1, "1 review"),
+        ("diff new.json old.json --fail-on warning", 1, "1 review"),
         ("diff two.json old.json", 1, "CRD removed"),
         ("diff old.json two.json", 0, "CRD added"),
         ("diff missing.json new.json", 2, "does not exist"),

@@ -138,7 +138,7 @@ def test_crd_that_is_added_to_a_chart_needs_review():
 )
 def test_other_directories_are_upgraded(files):
     write({"old.yaml": OLD, **files})
-    assert run("diff old.yaml new --fail-on review").exit_code == 0
+    assert run("diff old.yaml new --fail-on warning").exit_code == 0
 
 
 @needs_helm

@@ -83,8 +83,10 @@ FILE_OPTIONS = [param.opts[0] for param in PARAMETERS if isinstance(param.type, 
 def test_server_options_are_passed_on_with_absolute_paths(option: str, separator: str, tmp_path: Path) -> None:
     policy = "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}"
     (tmp_path / "a=b").write_text("[]" if option == "--simulation-rules" else policy)
-    script = (assets(*f"{option}{separator}a=b".split(), "--api-audiences", "a=b") / "kube-apiserver").read_text()
-    assert f"{option}={tmp_path}/a=b --api-audiences a=b " in script
+    script = (
+        assets(*f"{option}{separator}a=b".split(), "--service-resolver", "a.b=c:1") / "kube-apiserver"
+    ).read_text()
+    assert f"{option}={tmp_path}/a=b --service-resolver a.b=c:1 " in script
 
 
 @pytest.mark.parametrize(

@@ -170,7 +170,7 @@ def requiring(schema, *names):
     [
         ("versions test crd.json --time-limit 1s", "[not-tested]"),
         ("generate sample crd.json --full", "cannot generate a valid Widget"),
-        ("diff crd.json new.json --fail-on review", "1 undecided"),
+        ("diff crd.json new.json --fail-on warning", "1 undecided"),
         ("diff crd.json new.json --fail-on unchecked", "1 undecided"),
     ],
     ids=["versions test", "generate sample", "diff", "unchecked diff"],
@@ -186,7 +186,7 @@ def test_defaults_that_make_an_object_too_large_cause_no_traceback():
     schema = array(struct({"text": string(default="x" * 100_000)}), minItems=100)
     write("crd.json", requiring(schema))
     write("new.json", requiring(schema, "other"))
-    assert run("diff crd.json new.json --fail-on review").exit_code == 1
+    assert run("diff crd.json new.json --fail-on warning").exit_code == 1
     write("crd.json", crd_with(struct({"field": array(struct({}), minItems=100)}), struct({"field": schema})))
     assert "defaults would add more than" in run("versions test crd.json --time-limit 5s").output
 

@@ -84,7 +84,7 @@ def test_a_manifest_that_is_not_applied_prevents_the_command(manifest: str, mess
 
 def test_the_configuration_file_cannot_open_the_server_to_others() -> None:
     Path(".crdkit.yaml").write_text("run: {host: 0.0.0.0}")
-    assert "unknown option 'host'" in run("--", "true").stderr
+    assert "unknown key 'run'" in run("--", "true").stderr
 
 
 def test_gaps_of_the_simulation_are_printed() -> None:

@@ -139,7 +139,7 @@ def test_configuration_file_cannot_make_explore_run_code_or_write_files(key: str
 @pytest.mark.parametrize(
     ("content", "message"),
     [
-        ("valdate: {}", "unknown command 'valdate'"),
+        ("valdate: {}", "unknown key 'valdate'"),
         ("validate: {crd: x}", "unknown option 'crd'"),
         ("validate: {output: [json]}", "output must be a single value"),
         ("validate: {force-conflicts: maybe}", "not a valid boolean"),
@@ -158,3 +158,10 @@ def test_warns_about_an_existing_object_without_an_identity(field):
     write({"crd.yaml": make_crd(), "new.yaml": crontab(), "old.yaml": crontab() | {field.partition(".")[0]: None}})
     result = crdkit("validate", "crd.yaml", "new.yaml", "--against", "old.yaml")
     assert f"existing object ignored: {field} is missing or not a string" in result.output
+
+
+@pytest.mark.parametrize(("command", "key"), [("explore", "write-scenarios"), ("lint", "list-rules")])
+def test_the_configuration_cannot_write_files_or_replace_a_check(command: str, key: str) -> None:
+    write({"config.yaml": f"{command}: {{{key}: 'true'}}"})
+    result = crdkit(command, "crds", "--config", "config.yaml")
+    assert (result.exit_code, f"unknown option '{key}' for {command}" in result.stderr) == (2, True)

@@ -57,7 +57,10 @@ Step: TypeAlias = str | int | Key | Wildcard
 
 
 class FieldPath(tuple[Step, ...]):
-    """The steps that lead to a field of an object or schema. Build one with ``(ROOT / "spec" / "ports").index(0)``."""
+    """The steps that lead to a field of an object or schema: names and keys as `str`, indexes as `int`, and wildcards.
+
+    It is a tuple, so ``spec.ports[0]`` equals ``("spec", "ports", 0)``. Build one with ``FieldPath() / "spec"``.
+    """
 
     __slots__ = ()
 

@@ -146,9 +146,11 @@ class CRD:
         ``old`` may be a manifest or a stored object. ``subresource="status"`` updates its status.
         ``field_validation`` is Strict, Warn or Ignore. The namespace defaults to ``default``.
 
-        Raises `NeedsWebhook` if ``old`` would have to be converted by a webhook, and `ValueError` for an unknown
-        subresource.
+        Raises `NeedsWebhook` if ``old`` would have to be converted by a webhook, and `ValueError` for a subresource
+        that is unknown or given without ``old``.
         """
+        if subresource and old is None:
+            raise ValueError(f"the {subresource} subresource can only be updated, so pass old")
         obj, old, validation = deep_copy(obj), deep_copy(old), FieldValidation(field_validation)
         name = self._version_of(obj) if version is None else version
         resource = self._resource(name)

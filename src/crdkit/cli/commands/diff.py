@@ -61,7 +61,7 @@ from crdkit.cli import inputs, options, reporting
     help="Ignore changes to a version, such as v1alpha*. Repeatable.",
 )
 @options.kube_version
-@reporting.report_options(fail_on=Severity.ERROR, synonyms={"breaking": Severity.ERROR, "review": Severity.WARNING})
+@reporting.report_options(fail_on=Severity.ERROR)
 @inputs.read_options
 @reporting.input_errors()
 def diff(
@@ -88,8 +88,7 @@ def diff(
     One argument can be just a git revision. For example, "v1.0.0 config/crd" compares config/crd in v1.0.0 with your
     files. If OLD is a branch, crdkit uses the commit at which your work branched off from it.
 
-    A breaking change or an affected object in --objects is an error, and a change to review is a warning. --fail-on
-    also accepts breaking and review for these severities.
+    A breaking change or an affected object in --objects is an error, and a change to review is a warning.
 
     Exits with 1 if a finding reaches the --fail-on severity, 2 if the input could not be read or has an invalid CRD,
     and otherwise 0.

@@ -31,7 +31,7 @@ _EXAMPLES: Final = options.examples(
 
 
 @click.command(cls=options.Command, epilog=_EXAMPLES)
-@click.option("--ui", is_flag=True, help="Also serve the web console. It listens on loopback only, whatever --host is.")
+@click.option("--ui", is_flag=True, help="Also serve the web console. It always listens on loopback only.")
 @serving.ui_port
 @options.output("json")
 @click.option("--ready-file", type=options.FILE, help="Write the JSON output to this file when the server is ready.")

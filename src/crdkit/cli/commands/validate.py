@@ -81,7 +81,7 @@ def validate(*, fail_on: FailOn, output: str, verbose: bool, baseline: reporting
     Following Flux and Argo CD objects is experimental: it rests on heuristics, and any minor release can change its
     findings. In six repositories that were new to it, 5 of 6 errors were true.
 
-    Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
+    Exits with 1 if a finding reaches the --fail-on severity, 2 if nothing could be checked, and otherwise 0.
     """
     if not values["paths"]:
         raise NoInput("no files given")

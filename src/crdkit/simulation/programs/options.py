@@ -15,7 +15,7 @@ from typing import Final, NamedTuple, TypeAlias
 from crdkit.apimachinery.meta.records import record
 from crdkit.system import SYSTEM
 
-CommandLine: TypeAlias = "str | os.PathLike[str] | Sequence[str | os.PathLike[str]]"
+CommandLine: TypeAlias = str | os.PathLike[str] | Sequence[str | os.PathLike[str]]
 """A string that is split as a shell would, the path of a program, or a list of words."""
 
 _LIMITATION: Final = (

@@ -101,7 +101,7 @@ def trim_stored_versions(api):
 def test_migration_keeps_server_side_apply_working(api, is_trimmed):
     if is_trimmed:
         trim_stored_versions(api)
-        assert run("diff cluster: new.json --fail-on review")[0] == 1
+        assert run("diff cluster: new.json --fail-on warning")[0] == 1
     code, output = run("diff cluster: new.json --objects cluster:")
     assert code == 1
     assert "names the removed version v1" in output
@@ -109,7 +109,7 @@ def test_migration_keeps_server_side_apply_working(api, is_trimmed):
     assert run("versions migrate-storage --dry-run")[0] == 1
     assert "converted the managedFields of 1 object" in run("versions migrate-storage")[1]
     assert run("versions migrate-storage") == (0, "nothing to migrate\n")
-    assert run("diff cluster: new.json --objects cluster: --fail-on review")[0] == 0
+    assert run("diff cluster: new.json --objects cluster: --fail-on warning")[0] == 0
     install(api, crd("v2", v2=True))
     assert apply(api, "v2", a=2)["spec"] == {"a": 2, "c": 1, "d": 1}
     assert "2 conflicts" in error_of(apply, api, "v2", c=2, d=2)

@@ -2,7 +2,6 @@
 
 import pytest
 
-import crdkit
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.samples.distinct_values import SYNTAXES
@@ -11,6 +10,7 @@ from crdkit.checkers.versions.tester.cases import untested
 from crdkit.checkers.versions.tester.elements import root_element
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator
 from crdkit.checkers.versions.tester.round_trips import write_errors
+from tests.support.checkers.crds import load_crd
 from tests.support.checkers.widgets import array, boolean, integer, manifest, mapping, string, struct, version, widget
 
 SPEC = struct(
@@ -29,7 +29,7 @@ SPEC = struct(
 
 @pytest.fixture
 def generator():
-    return ObjectGenerator(Sampler(crdkit.load(manifest(version(SPEC))), "v1"), 0)
+    return ObjectGenerator(Sampler(load_crd(manifest(version(SPEC))), "v1"), 0)
 
 
 def test_no_two_values_in_a_full_object_are_equal(generator):
