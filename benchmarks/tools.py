@@ -15,7 +15,7 @@ import yaml
 from benchmarks import gateway, parcels
 from benchmarks.results import Row, Skipped, microseconds
 from crdkit.checkers.manifests.documents import Input, scan_bytes
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from crdkit.testing import Server
 

@@ -20,7 +20,7 @@ from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.sources import read_source
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.remote.kubeconfig import default_paths, load_context
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from scripts.fuzz.mutations import mutate_json
 

@@ -11,7 +11,7 @@ from crdkit.apimachinery.meta.version import V1_34
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import Deployer, Method
 from crdkit.checkers.manifests.sources import read_source
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from scripts.fuzz.mutations import mutate_json
 from scripts.public_crds import DIRECTORY

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_34, KubeVersion
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.support.checkers.manifests import placed
 from tests.support.checkers.repository import deployment, obj

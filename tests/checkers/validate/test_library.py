@@ -16,7 +16,7 @@ from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.validate.crd_sources import crd_cache
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
 from tests.support.checkers.manifests import placed

@@ -15,7 +15,7 @@ from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.validate import pipeline
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from tests.support.checkers.crontabs import crontab, make_crd
 from tests.support.checkers.repository import commit, config_map, deployment, obj, stream, write
 from tests.support.programs import needs_helm, needs_kustomize

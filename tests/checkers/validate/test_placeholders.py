@@ -9,7 +9,7 @@ import pytest
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.origin import Substitution
 from crdkit.checkers.report.findings import Report
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.support.checkers.crontabs import make_crd, schema, version
 from tests.support.checkers.manifests import placed, policy

@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_33
 from crdkit.checkers.report.findings import Report
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.support.checkers.manifests import placed, policy
 from tests.support.checkers.repository import namespace, obj

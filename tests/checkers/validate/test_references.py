@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.support.checkers.charts import flux_source, helm_release
 from tests.support.checkers.manifests import placed

@@ -11,7 +11,7 @@ from crdkit.checkers.dry_run.cluster import Deployer, Method
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.progress import Progress
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
 from tests.support.checkers.manifests import inputs, messages, placed

@@ -17,7 +17,7 @@ from crdkit.checkers.report.findings import Finding, Report, Severity, Subject, 
 from crdkit.checkers.validate import validator
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.plan import Plan
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 
 
 class Applier:

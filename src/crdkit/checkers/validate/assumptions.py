@@ -6,13 +6,14 @@ alternative too, or if `_is_certain` says so.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.paths import FieldPath, scalars
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, says_rules_were_skipped
+from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.origin import Assumption
 from crdkit.checkers.manifests.renderers import other_tools
@@ -20,34 +21,43 @@ from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.responses import results
 from crdkit.checkers.validate.plan import Step
+from crdkit.checkers.validate.sender import Sender
+from crdkit.checkers.validate.settings import Settings
 
 _ONLY_VALUES_MISSING: Final = (Reason.NEEDS_CLUSTER, Reason.NEEDS_VALUES, Reason.NOT_IN_INPUT)
 """With other reasons, even the templates may differ."""
 
 
 async def uncertain_errors(
-    document: Document,
-    errors: Sequence[ValidationError],
-    errors_of_alternative: Callable[[Assumption], Awaitable[list[ValidationError]]],
-    caused_by_change: Collection[ValidationError],
+    step: Step, result: ValidationResult, sender: Sender, settings: Settings
 ) -> dict[ValidationError, Unchecked]:
-    """Return those of an object's errors that may depend on an assumption, each with the first such assumption.
-
-    ``caused_by_change`` has the errors that only an update has, if both revisions rest on the same assumptions.
-    """
-    if not errors:  # Validating the alternatives would be wasted.
+    """Return the errors in ``result`` that may depend on an assumption, each with the cause of the first assumption."""
+    document = step.document
+    errors = _errors(result, settings)
+    if settings.store or not errors:  # A running server has really rejected the object.
         return {}
+    caused_by_change = []
+    if step.previous and _have_same_unknowns(document, step.previous):
+        as_create = await sender.validate(step._replace(previous=None))
+        caused_by_change = [error for error in result.errors if error not in as_create.result.errors]
     uncertain: dict[ValidationError, Unchecked] = {}
     for assumption in _assumptions(document):
         shared = set()
         if assumption.alternative is not None:
-            shared = {(other.path, other.reason) for other in await errors_of_alternative(assumption)}
+            alternative = await sender.validate(step._replace(document=replace(document, value=assumption.alternative)))
+            shared = {(error.path, error.reason) for error in _errors(alternative.result, settings)}
         for error in errors:
             if (error.path, error.reason) in shared or says_rules_were_skipped(error):
                 continue
             if not _is_certain(document, error, assumption, caused_by_change):
                 uncertain.setdefault(error, assumption.cause)
     return uncertain
+
+
+def _errors(result: ValidationResult, settings: Settings) -> list[ValidationError]:
+    """Return the errors of a response. Unknown fields are among them if field validation is strict."""
+    is_strict = settings.validation is FieldValidation.STRICT
+    return [*result.errors, *(results.unknown_field_errors(result) if is_strict else [])]
 
 
 def _assumptions(document: Document) -> list[Assumption]:
@@ -73,7 +83,7 @@ def _is_certain(
     return results.helm_value(document, error, is_exact=True) is not None
 
 
-def have_same_unknowns(new: Document, old: Document) -> bool:
+def _have_same_unknowns(new: Document, old: Document) -> bool:
     """Return whether two revisions of an object lack the same things. A value that is gone may have become unknown."""
 
     def known_paths(document: Document) -> set[FieldPath]:

@@ -6,11 +6,14 @@ https://fluxcd.io/flux/components/kustomize/kustomizations/#controlling-the-appl
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
+from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
 from crdkit.checkers.dry_run.result import ValidationError, error_at
@@ -18,6 +21,7 @@ from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.validate import updates
+from crdkit.checkers.validate.plan import Step
 
 _FIELD_MANAGERS: Final = {
     Tool.HELM: "helm",
@@ -49,17 +53,15 @@ class Delivery(NamedTuple):
         prepared: JsonObject = kubectl_apply.created(manifest) if self.normalizes else manifest
         return prepared
 
-    def errors(self, document: Document, manifest: JsonObject, *, is_namespaced: bool) -> list[ValidationError]:
-        """Return why the tool would not send a manifest at all."""
-        errors = []
+    def errors(self, document: Document, manifest: JsonObject, *, is_namespaced: bool) -> Iterator[ValidationError]:
+        """Yield each error for which the tool would not send a manifest at all."""
         if is_namespaced and self.tool in _NO_NAMESPACE and not string_at(manifest, "metadata", "namespace"):
             message = f"Required value: {_NO_NAMESPACE[self.tool]}"
-            errors.append(error_at(METADATA / "namespace", message, "FieldValueRequired"))
+            yield error_at(METADATA / "namespace", message, "FieldValueRequired")
         is_server_side = self.deployer.method is Method.SERVER_SIDE
         if self.tool is Tool.ARGO_CD and is_server_side and "force=true" in updates.sync_options(document):
             message = "Argo CD cannot combine the sync option Force=true with ServerSideApply=true"
-            errors.append(error_at(METADATA / "annotations", message, "BadRequest"))
-        return errors
+            yield error_at(METADATA / "annotations", message, "BadRequest")
 
 
 def of(document: Document, chosen: Deployer) -> Delivery:
@@ -86,3 +88,20 @@ def _method(document: Document) -> Method:
     if "serversideapply=true" in options and "serversideapply=false" not in options:
         return Method.SERVER_SIDE
     return Method.CLIENT_SIDE if is_argo else Method.CREATE_OR_UPDATE
+
+
+def is_method_unknown(document: Document, chosen: Deployer) -> bool:
+    """Return whether neither ``--method`` nor the repository says how an object is sent, so it may be client-side."""
+    has_sync_option = updates.sync_options(document) & {"serversideapply=true", "replace=true"}
+    return chosen.method is Method.CREATE_OR_UPDATE and document.origin.tool is Tool.UNKNOWN and not has_sync_option
+
+
+def is_too_large_to_apply(step: Step) -> bool:
+    """Return whether the copy of a manifest that client-side apply keeps in an annotation would exceed the limit."""
+    # A shortcut for most objects. Go's escapes make the copy at most six times as long, and the other annotations are
+    # no longer than the manifest.
+    if 8 * len(json.encode(step.document.value)) < ANNOTATIONS_LIMIT:
+        return False
+    annotated = kubectl_apply.annotated(step.document.value, step.key.namespace)
+    annotations = mapping_at(annotated, "metadata", "annotations")
+    return sum(len(f"{name}{value}".encode()) for name, value in annotations.items()) > ANNOTATIONS_LIMIT

@@ -19,7 +19,7 @@ from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import live, validator, versions
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 
 
 @record(kw_only=True)

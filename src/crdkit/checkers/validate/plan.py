@@ -7,7 +7,8 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple, TypeVar
 
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at, value_at
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
@@ -103,6 +104,11 @@ class Step(NamedTuple):
         return self.document.origin.overlay
 
     @property
+    def is_input(self) -> bool:
+        """Whether the manifest is from the input, as opposed to an object that is in the cluster beforehand."""
+        return self.role in (Role.CHECKED, Role.CONTEXT)
+
+    @property
     def is_context(self) -> bool:
         """Whether the object affects others, and so must be stored."""
         return self.stage is not Stage.DRY_RUN
@@ -196,9 +202,21 @@ class Plan:
         self.steps.append(Step(stage, role, key, subject, document))
 
 
+def missing_identity_field(manifest: JsonObject) -> FieldPath | None:
+    """Return the first of ``apiVersion``, ``kind`` and ``metadata.name`` that a manifest needs but lacks, or None."""
+    if is_test_file(manifest) or string_at(manifest, "metadata", "generateName"):
+        return None
+    fields = (ROOT / "apiVersion", ROOT / "kind", METADATA / "name")
+    return next((field for field in fields if not string_at(paths.get(manifest, field))), None)
+
+
+def is_test_file(document: JsonObject) -> bool:
+    return document.keys() - {"base"} == {"crd", "cases"}
+
+
 def in_order(steps: Iterable[Step]) -> list[Step]:
     """Sort steps by stage, with the objects that already exist first."""
-    return sorted(steps, key=lambda step: (step.stage, step.role in (Role.CHECKED, Role.CONTEXT), step.subject.number))
+    return sorted(steps, key=lambda step: (step.stage, step.is_input, step.subject.number))
 
 
 def grouped(items: Iterable[_Item], key: Callable[[_Item], _Key]) -> dict[_Key, list[_Item]]:

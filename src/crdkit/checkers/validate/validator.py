@@ -15,9 +15,10 @@ from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate import batches, overlays
 from crdkit.checkers.validate.crd_sources.library import CATALOG_HINT, CRDLibrary
-from crdkit.checkers.validate.plan import Plan, Role, Step
+from crdkit.checkers.validate.plan import Plan, Role, Step, missing_identity_field
 from crdkit.checkers.validate.relations import definitions, projects, references
-from crdkit.checkers.validate.runner import Runner, Settings, missing_identity_field
+from crdkit.checkers.validate.runner import Runner
+from crdkit.checkers.validate.settings import Settings
 
 
 def validate(

@@ -11,7 +11,7 @@ from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.report.findings import FailOn, Severity
 from crdkit.checkers.validate import pipeline
-from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.settings import Settings
 from crdkit.cli import inputs, options, reporting
 
 

@@ -26,6 +26,8 @@ class Outcome(NamedTuple):
     unchecked: Unchecked | None = None
     warnings: Sequence[tuple[FieldPath, str]] = ()
     guessed: JsonObject | None = None
+    update_problem: str = ""
+    """Why the old version could not be stored, so that the manifest was validated as a create."""
 
 
 def is_encrypted(manifest: JsonObject) -> bool:

@@ -1,0 +1,185 @@
+"""Sends the manifest of a step to the server, as a create or as an update, and returns the response.
+
+An update needs its old object in the cluster. Old context, such as a CRD, is stored once and stays (`store_existing`).
+The old version of an ordinary object, `Step.previous`, is stored only for the duration of `validate`, because
+manifests of several overlays can have the same name and different old versions. Nothing here writes to a report.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
+from crdkit.checkers.dry_run.cluster import (
+    DEFAULT_DEPLOYER,
+    Deployer,
+    Method,
+    TargetCluster,
+    without_metadata,
+)
+from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind
+from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.report.findings import Subject
+from crdkit.checkers.responses import unknown_kinds
+from crdkit.checkers.validate import delivery, pods, updates
+from crdkit.checkers.validate.crd_sources import crd_cache
+from crdkit.checkers.validate.plan import Plan, Role, Step, missing_identity_field
+from crdkit.checkers.validate.settings import Settings
+from crdkit.checkers.validate.unknown_values import guesses, placeholders
+
+_STORAGE_CLASS: Final = GroupKind("storage.k8s.io", "StorageClass")
+
+
+class Sender:
+    """Sends the manifests of ``steps`` to one cluster."""
+
+    def __init__(self, cluster: TargetCluster, steps: Sequence[Step], plan: Plan, settings: Settings) -> None:
+        self._cluster = cluster
+        self._plan = plan
+        self._settings = settings
+        self._pods = pods.PodCheck(cluster, steps)
+        self.inputs = {step.key: step for step in steps if step.is_input}
+        """The last manifest of the input for each object, which is the one that takes effect."""
+        self.existing = {step.key: step for step in steps if not step.is_input}
+        """The last manifest for each context object that is in the cluster before the input is applied."""
+        self.unusable_crds: dict[GroupKind, str] = {}
+        """The kinds whose CRD could not be stored or served, each with the reason, such as ``is invalid``."""
+        self.unserved_crds: dict[Subject, str] = {}
+        """The CRDs that were stored but are not served, for example for a name conflict, with the server's message."""
+
+    def old_version(self, step: Step) -> Document | None:
+        """Return the existing object that a step's manifest updates, or None if the manifest creates its object."""
+        existing = self.existing.get(step.key)
+        return step.previous or (existing.document if existing else None)
+
+    def delivery_of(self, step: Step) -> delivery.Delivery:
+        """Return the method and the field manager with which a step's manifest is sent."""
+        if self._settings.store:
+            return delivery.Delivery(self._settings.deployer)
+        if step.role is Role.CONTEXT:  # Its tool's method is checked in the batch in which it is a checked step.
+            return delivery.Delivery(DEFAULT_DEPLOYER)
+        return delivery.of(step.document, self._settings.deployer)
+
+    async def validate(self, step: Step, *, store: bool = False) -> placeholders.Outcome:
+        """Return the response to a manifest and to its first pod, without the errors that unknown values may cause.
+
+        The manifest is an update if the step has an old version. It is a dry run unless ``store`` is set.
+        """
+        if self._settings.store:  # A running server gets the manifest as it is written.
+            return placeholders.Outcome(await self._deliver(step, step.document.value, store=store))
+
+        async def send(manifest: JsonObject, *, final: bool) -> ValidationResult:
+            result = await self._deliver(step, manifest, store=store and final)
+            return await self._pods.check(manifest, result)
+
+        problem = await self._store_previous(step, step.previous.value) if step.previous else ""
+        old = self.old_version(step)
+        outcome = await placeholders.check(step.document, guesses.Target(send, old.value if old else {}))
+        if step.previous and (resource := self._cluster.find(step.previous.value)):
+            await self._cluster.forget(resource, step.previous.value)
+        return outcome._replace(update_problem=problem)
+
+    async def _deliver(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
+        """Send a manifest as its deploy tool would, and add the errors that the tool itself would raise."""
+        way = self.delivery_of(step)
+        prepared = way.prepared(manifest)
+        result = await self.apply(step, prepared, way.deployer, store=store)
+        if result.code == 500 and way.tool is not Tool.UNKNOWN:
+            # Server-side apply responds so to an object that does not fit its schema, and gives no field paths.
+            # A plain create or update reports every error with its path.
+            plain = await self.apply(step, prepared, DEFAULT_DEPLOYER, store=store)
+            if plain.errors or plain.unknown_fields:
+                result = plain
+        is_namespaced = bool(self._plan.is_namespaced(step.key.group_kind))
+        if errors := list(way.errors(step.document, prepared, is_namespaced=is_namespaced)):
+            return replace(result, object=None, errors=[*errors, *result.errors])
+        return result
+
+    async def apply(self, step: Step, manifest: JsonObject, deployer: Deployer, *, store: bool) -> ValidationResult:
+        """Send one request, and return the response. After storing a CRD, record whether its kind is served."""
+        if resource := self._cluster.find(manifest):
+            dry_run = not store or (step.is_webhook_configuration and not self._settings.webhooks)
+            result = await self._cluster.apply(
+                resource, crd_cache.without_placeholder_ca(manifest), deployer, dry_run=dry_run
+            )
+        else:
+            result = unknown_kinds.not_served(manifest, self._plan.kinds, self._settings.kube)
+        if store and is_crd(manifest):
+            kind = defined_kind(manifest)
+            self.unusable_crds.pop(kind, None)
+            if not result.accepted:
+                self.unusable_crds[kind] = "is invalid" if resource else "has an unsupported apiVersion"
+            elif problems := self._cluster.crd_problems(step.key.name):
+                self.unserved_crds[step.subject] = problems[0]
+                self.unusable_crds[kind] = "would not be served"
+        return result
+
+    async def store_existing(self, step: Step) -> ValidationResult | None:
+        """Store an existing context object, such as a CRD or a policy. Return the response only if it is rejected.
+
+        The object is not stored if the deploy tool would create it anew, as it does a Helm hook.
+        """
+        update = self.inputs.get(step.key)
+        if step.document.is_stored:
+            await self._cluster.restore_crd(step.document.value)
+        elif not (update and updates.is_created(update.document)):
+            manifest = without_metadata(step.document.value, "uid", "managedFields")
+            result = await self.apply(step, manifest, self._earlier_deployer(update or step), store=True)
+            if result.message:
+                return result
+            await self._cluster.restore_stored_versions(manifest)
+        return None
+
+    async def _store_previous(self, step: Step, previous: JsonObject) -> str:
+        """Store the old version of an ordinary object. Return why it cannot be stored, or else "".
+
+        The result is also "" if nothing is stored and a warning would not help: the old version is encrypted or is a
+        webhook configuration, which must not be called, or the missing identity or kind is reported elsewhere.
+        """
+        new = step.document.value
+        old = updates.expanded(previous, new) if self._allows_expansion(previous) else previous
+        if missing_identity_field(old) or not self._cluster.find(new):
+            return ""
+        if (resource := self._cluster.find(old)) is None:
+            return unknown_kinds.not_served(old, {}).message
+        if step.is_webhook_configuration or placeholders.is_encrypted(old):
+            return ""
+        uses_webhook = self._cluster.uses_conversion_webhook(resource)
+        if uses_webhook and old["apiVersion"] != new["apiVersion"]:
+            versions = f"{resource.info.version} to {new['apiVersion'].rpartition('/')[2]}"
+            return f"{resource.info.group_resource} converts {versions} with a webhook"
+        # A manifest lacks the fields that a create generates, so it is created. An object that was exported from a
+        # cluster has those fields, and goes straight into storage. So does a custom resource that the create rejects,
+        # since it may be older than its schema's rules.
+        is_exported = string_at(old, "metadata", "uid") or (old.get("status") and not resource.info.typed)
+        if not (is_exported or uses_webhook):
+            result = await self._cluster.apply(resource, old, self._earlier_deployer(step), dry_run=False)
+            if result.accepted or resource.info.typed:
+                return result.message
+        try:
+            await self._cluster.restore(resource, old)
+        except ObjectDecodeError as error:
+            return str(error)
+        return ""
+
+    def _allows_expansion(self, claim: JsonObject) -> bool:
+        """Return whether a claim's StorageClass lets it grow. A class that is not in the input is assumed to."""
+        storage_class = self.inputs.get(ObjectKey(_STORAGE_CLASS, "", string_at(claim, "spec", "storageClassName")))
+        return storage_class is None or storage_class.document.value.get("allowVolumeExpansion") is True
+
+    def _earlier_deployer(self, step: Step) -> Deployer:
+        """Return the client with which to store the old version of a step's object.
+
+        Server-side apply must store both versions, so that its field manager owns the old fields and removes those
+        that the new manifest lacks. Other methods are not used for the old version, since their own restrictions,
+        such as the size limit of client-side apply, concern only the new manifest.
+        """
+        deployer = self.delivery_of(step).deployer
+        return deployer if deployer.method is Method.SERVER_SIDE else DEFAULT_DEPLOYER

@@ -1,0 +1,34 @@
+"""The options that say how manifests are applied."""
+
+from __future__ import annotations
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer
+from crdkit.checkers.dry_run.write import FieldValidation
+from crdkit.checkers.manifests.identity import GroupKind
+
+
+@record
+class Settings:
+    """The options of ``crdkit validate``.
+
+    ``validation`` says how to treat unknown fields. ``deployer`` is for the objects whose tool is not known.
+    ``ignore_kinds`` has names such as ``Issuer`` or ``Issuer.cert-manager.io``. ``jobs`` is the number of processes.
+    """
+
+    kube: KubeVersion = DEFAULT
+    validation: FieldValidation = FieldValidation.STRICT
+    deployer: Deployer = DEFAULT_DEPLOYER
+    ignore_kinds: tuple[str, ...] = ()
+    jobs: int = 1
+    store: bool = False
+    """Whether to store every valid object, instead of only those that affect others. Unknown values are not guessed."""
+    webhooks: bool = False
+    """Whether to store admission webhook configurations, whose servers must then be running."""
+    keep_objects: bool = True
+    """Whether to fill in `Report.objects`."""
+
+    def ignores(self, kind: GroupKind) -> bool:
+        """Return whether the objects of a kind are not to be checked."""
+        return kind.kind in self.ignore_kinds or str(kind) in self.ignore_kinds
