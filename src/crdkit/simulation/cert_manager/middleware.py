@@ -8,7 +8,7 @@ from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION as CRD
 from crdkit.apiserver.controllers.client import Client
 from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse
 from crdkit.apiserver.resources.registry import Registry
-from crdkit.simulation.cert_manager.controllers import is_simulated_crd
+from crdkit.simulation.cert_manager.kinds import is_simulated_crd
 
 
 async def replace_simulated_crds(registry: Registry, call_next: Handler, request: HttpRequest) -> HttpResponse:
