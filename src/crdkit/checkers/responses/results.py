@@ -122,7 +122,7 @@ def _manifest_path(document: Document, path: FieldPath) -> FieldPath:
 
     They differ for CRDs, where the server reports ``spec.validation`` for ``spec.versions[0].schema``, for example.
     """
-    for reported, actual in _SHARED_FIELD_PATHS.items() if is_crd(document.value) else ():
-        if path.is_within(reported):
+    for reported, actual in _SHARED_FIELD_PATHS.items():
+        if path.is_within(reported) and is_crd(document.value):
             return actual.join(path[len(reported) :])
     return path

@@ -28,9 +28,8 @@ def may_have_crd(obj: JsonObject, known: KnownKinds) -> bool:
     Its API group must contain a dot, as ``example.com`` does, and not be built in. Its kind must not be ``known`` in
     that group, even in another case. Other kinds of the group may be, since separate products share groups.
     """
-    wanted = group_kind(obj)
-    group, kind = wanted
-    if wanted in known or not kind or "." not in group or group in builtin_groups():
+    group, kind = group_kind(obj)
+    if not kind or "." not in group or group in builtin_groups():
         return False
     return all(other.group != group or other.kind.lower() != kind.lower() for other in known)
 
@@ -107,10 +106,7 @@ def _suggest(obj: JsonObject, known: KnownKinds) -> tuple[FieldPath, str]:
     if is_crd(obj) and obj["apiVersion"].endswith("/v1beta1"):
         return ROOT / "apiVersion", "run crdkit versions upgrade-v1beta1 to convert it to v1"
     wanted = group_kind(obj)
-    elsewhere: list[str] = []
-    for other, api_versions in known.items():
-        if other.kind == wanted.kind:
-            elsewhere += api_versions
+    elsewhere = [api_version for other in known if other.kind == wanted.kind for api_version in known[other]]
     if versions := known.get(wanted, elsewhere):
         return ROOT / "apiVersion", f"did you mean {' or '.join(versions)}?"
     siblings = {kind.lower(): kind for group, kind in known if group == wanted.group}

@@ -6,17 +6,18 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath
+from crdkit.apimachinery.meta.paths import METADATA, ROOT
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster, without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Document, Input, ScanResult
-from crdkit.checkers.manifests.identity import defined_kind, group_kind
-from crdkit.checkers.report.findings import Finding, Report, Severity, Subject, field_text
-from crdkit.checkers.validate import validator
+from crdkit.checkers.manifests.documents import Document, Input, ScanResult, objects
+from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind
+from crdkit.checkers.report.findings import Report
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.plan import Plan
+from crdkit.checkers.validate.relations import definitions
+from crdkit.checkers.validate.runner import Runner
 from crdkit.checkers.validate.settings import Settings
 
 
@@ -33,52 +34,45 @@ class Applier:
         self._applied: set[bytes] = set()
 
     async def apply(self, inputs: Sequence[Input]) -> tuple[Report, list[Input]]:
-        """Apply the manifests that are new, have changed or had problems. Return the report, and those manifests.
+        """Apply the manifests that are new, have changed or had findings. Return the report, and those manifests.
 
-        Other objects keep what operators have done to them, unless their CRD has changed.
+        Other objects keep what operators have done to them, unless their CRD has changed. CRDs are always applied,
+        because the plan needs to know their kinds, and applying a CRD again changes nothing.
         """
-        contents = [json.encode(document.value) if isinstance(document, Document) else b"" for _, document in inputs]
-        is_new = [content not in self._applied for content in contents]
-        crds = {
-            n: defined_kind(document.value)
-            for n, (_, document) in enumerate(inputs)
-            if isinstance(document, Document) and is_crd(document.value)
-        }
-        changed_kinds = {kind for number, kind in crds.items() if is_new[number]}
-        numbers = [  # Validation needs all CRDs, and applying one again changes nothing.
-            number
-            for number, (_, document) in enumerate(inputs)
-            if is_new[number]
-            or number in crds
-            or (isinstance(document, Document) and group_kind(document.value) in changed_kinds)
-        ]
-        selected = [inputs[number] for number in numbers]
+        changed = [item.value for item in objects(inputs) if json.encode(item.value) not in self._applied]
+        changed_kinds = {defined_kind(manifest) for manifest in changed if is_crd(manifest)}
+        selected = [item for item in inputs if self._must_apply(item.document, changed_kinds)]
         report = await self._apply(selected)
-        self._applied = set(contents) - {
-            b"",
-            *(contents[numbers[finding.subject.number]] for finding in report.findings),
-        }
+        with_findings = [selected[finding.subject.number] for finding in report.findings]
+        self._applied = _contents(inputs) - _contents(with_findings)
         return report, selected
+
+    def _must_apply(self, document: ScanResult, changed_kinds: set[GroupKind]) -> bool:
+        """Return whether `apply` selects a document. A syntax error is selected, so that it is reported again."""
+        if not isinstance(document, Document) or is_crd(document.value):
+            return True
+        return json.encode(document.value) not in self._applied or group_kind(document.value) in changed_kinds
 
     async def _apply(self, inputs: Sequence[Input]) -> Report:
         """Apply manifests, and report each object that was rejected, skipped or altered."""
         orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
         plan = Plan(orphaned, (), CRDLibrary(), self._settings.kube)
-        report = await validator.apply_plan(self._cluster, plan, self._settings)
-
-        def warn(subject: Subject, path: FieldPath, message: str) -> None:
-            document = inputs[subject.number].document
-            assert isinstance(document, Document)
-            report.findings.append(Finding(subject, document.line(path), Severity.WARNING, field_text(path), message))
-
+        report = Report([*plan.parse_errors, *definitions.repeated(plan.steps, is_one_cluster=True)])
+        # Webhook configurations come last, because their servers may start only later.
+        steps = sorted(plan.steps, key=lambda step: step.is_webhook_configuration)
+        await Runner(self._cluster, steps, plan, self._settings, report).run(lambda: None)
+        by_subject = {step.subject: step for step in steps}
         for subject, reason in report.skip_reasons.items():
-            warn(subject, ROOT, f"not applied: {reason}")
+            report.findings.append(by_subject[subject].finding(ROOT, f"not applied: {reason}"))
         for subject in report.objects:
             if orphaned[subject.number].document is not inputs[subject.number].document:
-                warn(
-                    subject, METADATA / "ownerReferences", "removed, because the owners' UIDs are from another cluster"
-                )
+                message = "removed, because the owners' UIDs are from another cluster"
+                report.findings.append(by_subject[subject].field_finding(METADATA / "ownerReferences", message))
         return report
+
+
+def _contents(inputs: Sequence[Input]) -> set[bytes]:
+    return {json.encode(document.value) for document in objects(inputs)}
 
 
 def _without_owners(document: ScanResult) -> ScanResult:

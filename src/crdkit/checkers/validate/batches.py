@@ -27,9 +27,7 @@ def divide(clusters: Sequence[Contents], jobs: int) -> list[list[Step]]:
     size = max(_MIN_BATCH, total_weight // (jobs * _BATCHES_PER_JOB))
     batches = []
     for contents in clusters:
-        parts = [contents.checked]
-        if jobs > 1:
-            parts = list(_parts(contents.checked, size))
+        parts = _parts(contents.checked, size) if jobs > 1 else [contents.checked]
         batches += [in_order([*part, *_needed(part, contents)]) for part in parts]
     return sorted(batches, key=lambda batch: -_weight(batch))
 
@@ -66,14 +64,11 @@ def _needed(part: list[Step], contents: Contents) -> Iterator[Step]:
     # Type checking needs the CRDs of the groups that a policy mentions. The policy may still be malformed here.
     policies = b"".join(json.encode(step.document.value) for step in part if step.stage is Stage.POLICY)
     for step in others:
-        if not _is_ordinary_crd(step):
-            yield step
-            continue
         group = _api_group(step)
         is_used = defined_kind(step.document.value) in kinds
         may_conflict = group in groups and step.key not in replaced
         is_in_policy = bool(policies) and group.encode() in policies
-        if is_used or may_conflict or is_in_policy:
+        if not _is_ordinary_crd(step) or is_used or may_conflict or is_in_policy:
             yield step
 
 

@@ -5,8 +5,9 @@ The object is sent again to servers that have more gates on, so no list of gated
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import AsyncExitStack
+from functools import partial
 from typing import Final, TypeAlias
 
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
@@ -30,6 +31,10 @@ class GateHints:
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
+        self._disabled = tuple(
+            name for name, gate in known_gates(kube).items() if not (gate.locked or is_enabled(name, kube))
+        )
+        """The gates that are off and can be turned on."""
         self._candidates: list[tuple[Step, dict[FieldPath, str], bool]] = []
         """Each object with its `_faulty_fields`, and whether it was accepted without them."""
         self._clusters: dict[frozenset[str], TargetCluster] = {}
@@ -48,7 +53,7 @@ class GateHints:
         findings = []
         async with self._running:
             for step, paths, is_dropped in self._candidates:
-                for path, gates in (await self._gates_by_field(step.document.value, paths)).items():
+                async for path, gates in self._gates_by_field(step.document.value, paths):
                     flag = "--feature-gates=" + ",".join(f"{gate}=true" for gate in gates)
                     problem = "a value is dropped" if is_dropped else "rejected"
                     message = f"{problem} because a feature gate is off (if the cluster enables it, pass {flag})"
@@ -56,7 +61,9 @@ class GateHints:
                     findings.append(Finding(step.subject, step.document.line(path), severity, paths[path], message))
         return findings
 
-    async def _gates_by_field(self, manifest: JsonObject, paths: Iterable[FieldPath]) -> dict[FieldPath, list[str]]:
+    async def _gates_by_field(
+        self, manifest: JsonObject, paths: Iterable[FieldPath]
+    ) -> AsyncIterator[tuple[FieldPath, list[str]]]:
         responses: dict[_Gates, ValidationResult] = {}
 
         async def send(gates: _Gates) -> ValidationResult:
@@ -64,20 +71,16 @@ class GateHints:
                 responses[gates] = await self._send(manifest, gates)
             return responses[gates]
 
-        found = {}
-        disabled = self._disabled_gates()
+        async def is_fixed(path: FieldPath, gates: _Gates) -> bool:
+            response = await send(gates)
+            # If the gates get an accepted object rejected, the response does not show which fields would be dropped.
+            is_comparable = response.accepted or (response.code == 422 and not (await send(())).accepted)
+            return is_comparable and path not in _faulty_fields(manifest, response)
+
         for path in paths:
-
-            async def is_enough(gates: _Gates, path: FieldPath = path) -> bool:
-                response = await send(gates)
-                # A rejection hides which fields would be dropped.
-                is_comparable = response.accepted or (response.code == 422 and not (await send(())).accepted)
-                return is_comparable and path not in _faulty_fields(manifest, response)
-
             # These servers have no policies and no existing objects, so a fault may vanish without any gate.
-            if await is_enough(disabled) and path in _faulty_fields(manifest, await send(())):
-                found[path] = self._with_required(await _smallest_set((), disabled, is_enough))
-        return found
+            if await is_fixed(path, self._disabled) and path in _faulty_fields(manifest, await send(())):
+                yield path, self._with_required(await _smallest_set((), self._disabled, partial(is_fixed, path)))
 
     async def _send(self, manifest: JsonObject, gates: _Gates) -> ValidationResult:
         """Create an object as a dry run in an empty cluster in which some more gates are on."""
@@ -91,18 +94,12 @@ class GateHints:
             return ValidationResult(404)
         return await cluster.apply(resource, manifest, dry_run=True)
 
-    def _disabled_gates(self) -> _Gates:
-        """Return the gates that are off and can be turned on."""
-        unlocked = [name for name, gate in known_gates(self._kube).items() if not gate.locked]
-        return tuple(name for name in unlocked if not is_enabled(name, self._kube))
-
     def _with_required(self, gates: Iterable[str]) -> list[str]:
         """Return some gates and the disabled ones that they depend on, without which the server would not start."""
-        disabled = self._disabled_gates()
         result = list(gates)
         for name in result:  # The list grows.
             required = known_gates(self._kube)[name].requires
-            result += [other for other in required if other in disabled and other not in result]
+            result += [other for other in required if other in self._disabled and other not in result]
         return result
 
 

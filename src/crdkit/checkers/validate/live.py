@@ -38,10 +38,7 @@ def read_existing(source: str, inputs: Sequence[Input]) -> list[Input]:
     with sources.connect(source, "objects") as client:
         found = list(_relevant(_Reader(client), [document.value for document in documents.objects(inputs)]))
     by_name = {_file_name(source, obj): obj for obj in found}
-    existing = []
-    for name, obj in by_name.items():
-        existing += documents.parse(json.encode(obj), name)
-    return existing
+    return [item for name, obj in by_name.items() for item in documents.parse(json.encode(obj), name)]
 
 
 def _file_name(source: str, obj: JsonObject) -> str:

@@ -37,13 +37,10 @@ class Contents(NamedTuple):
 
 
 def assign(steps: Sequence[Step]) -> list[Step]:
-    """Return the steps, each with the overlay in which it is checked.
-
-    Directories of plain manifests that define an object differently are overlays too. An existing object belongs to
-    the overlay that has taken the place of its own.
-    """
-    directories = _conflicting_directories([step for step in steps if step.role is Role.CHECKED])
-    new = {_own_overlay(step, directories) for step in steps if step.role is Role.CHECKED}
+    """X"""
+    checked = [step for step in steps if step.role is Role.CHECKED]
+    directories = _conflicting_directories(checked)
+    new = {_own_overlay(step, directories) for step in checked}
     old = {step.overlay for step in steps if step.role is not Role.CHECKED} - {NO_OVERLAY}
     successors = {overlay: _successor(overlay, old, new) for overlay in old}
     assigned = []
@@ -52,7 +49,8 @@ def assign(steps: Sequence[Step]) -> list[Step]:
             overlay = _own_overlay(step, directories)
         else:
             overlay = successors.get(step.overlay, NO_OVERLAY)
-        assigned.append(_moved(step, overlay))
+        origin = step.document.origin._replace(overlay=overlay)
+        assigned.append(step._replace(document=replace(step.document, origin=origin)))
     return assigned
 
 
@@ -62,12 +60,6 @@ def _own_overlay(step: Step, conflicting_directories: Collection[PurePath]) -> O
             if parent in conflicting_directories:
                 return Overlay(relative_path(str(parent)))
     return step.overlay
-
-
-def _moved(step: Step, overlay: Overlay) -> Step:
-    if overlay == step.overlay:
-        return step
-    return step._replace(document=replace(step.document, origin=step.document.origin._replace(overlay=overlay)))
 
 
 def _conflicting_directories(steps: Sequence[Step]) -> set[PurePath]:
@@ -82,15 +74,11 @@ def _conflicting_directories(steps: Sequence[Step]) -> set[PurePath]:
 
 def _successor(overlay: Overlay, old: Collection[Overlay], new: set[Overlay]) -> Overlay:
     """Return an old overlay itself if it still exists, or else the added one whose path ends most like its own."""
-
-    def common_ending(other: Overlay) -> int:
-        return updates.common_ending(overlay.path, other.path)
-
     if overlay in new:
         return overlay
     added = [other for other in sorted(new.difference(old)) if other._replace(path=overlay.path) == overlay]
-    best = max(added, key=common_ending, default=NO_OVERLAY)
-    if common_ending(best):
+    best = max(added, key=lambda other: updates.common_ending(overlay.path, other.path), default=NO_OVERLAY)
+    if updates.common_ending(overlay.path, best.path):
         return best
     has_other_values = any(other.path == overlay.path for other in new)
     if len(old) == 1 and not has_other_values:  # A single overlay describes the cluster of all input.
@@ -115,9 +103,9 @@ def clusters(steps: Sequence[Step]) -> Iterator[Contents]:
         own_old = list(existing.get(NO_OVERLAY, []))
         if first != NO_OVERLAY:
             own_old += existing.get(first, [])
-        borrowed = _agreed_context(candidates, {step.key for step in own_old}, is_plain=first.is_plain) | shared
+        available = _agreed_context(candidates, {step.key for step in own_old}, is_plain=first.is_plain) | shared
         borrowed = {
-            key: step._replace(has_variants=_has_variants(step, candidates[key])) for key, step in borrowed.items()
+            key: step._replace(has_variants=_has_variants(step, candidates[key])) for key, step in available.items()
         }
         yield Contents(own_new, [step for step in own_old if step.is_context], borrowed)
 
@@ -131,15 +119,12 @@ def _previous(step: Step, same_name: Sequence[Step]) -> Document | None:
         return None
     old = [other for other in same_name if other.role is Role.EXISTING]
     new = [other for other in same_name if other.role is Role.CHECKED]
-    candidates = [other for other in old if other.overlay == step.overlay]
-    if candidates:
-        new = [other for other in new if other.overlay == step.overlay]
-    else:
-        candidates = [other for other in old if _is_reachable(step, other, new)]
-    return updates.predecessor(step, candidates, new)
+    if in_same_overlay := [other for other in old if other.overlay == step.overlay]:
+        return updates.predecessor(step, in_same_overlay, [other for other in new if other.overlay == step.overlay])
+    return updates.predecessor(step, [other for other in old if _may_update(step, other, new)], new)
 
 
-def _is_reachable(step: Step, old: Step, new: Sequence[Step]) -> bool:
+def _may_update(step: Step, old: Step, new: Sequence[Step]) -> bool:
     """Return whether a step may update an object of another overlay. ``new`` has the checked steps with its key."""
     if step.overlay.is_plain or old.overlay == NO_OVERLAY:
         return True
@@ -188,9 +173,7 @@ def _agreed_context(
             continue
         if key.group_kind.kind in _PERMISSIVE_KINDS:
             found[key] = (deployed or steps)[-1]
-            continue
-        chosen = new or deployed
-        if is_plain and chosen and _agree(chosen):
+        elif is_plain and (chosen := new or deployed) and _agree(chosen):
             found[key] = chosen[-1]
     return found
 
@@ -210,12 +193,10 @@ def _agree(steps: Sequence[Step]) -> bool:
 def unapplied(all_contents: Sequence[Contents]) -> list[str]:
     """Return the files whose policies or Pod Security levels some objects are not checked against."""
     restrictions = [step for contents in all_contents for step in contents.checked if _is_restriction(step)]
-    if not restrictions:
-        return []
     files = set()
     for checked, existing, borrowed in all_contents:
         ordinary = [step.key for step in checked if not step.is_context]
-        if not ordinary:
+        if not (ordinary and restrictions):
             continue
         present = {step.key for step in chain(checked, existing)}.union(borrowed)
         namespaces_with_pods = {key.namespace for key in ordinary if key.group_kind in _KINDS_WITH_PODS}

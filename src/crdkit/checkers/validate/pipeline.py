@@ -43,7 +43,7 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
     clusters = [source for source in options.against if source.startswith(sources.CLUSTER)]
     library = CRDLibrary([*options.crds, *clusters], options.reading)
     reports = {}
-    for kube, current, existing in _rendered(options, library, progress):
+    for kube, current, existing in _rendered(options, clusters, library, progress):
         settings = replace(options.settings, kube=kube)
         report = validator.validate(
             current.inputs, settings, against=_existing_inputs(existing), library=library, progress=progress
@@ -62,10 +62,9 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
 
 
 def _rendered(
-    options: Options, library: CRDLibrary, progress: Progress
+    options: Options, clusters: Sequence[str], library: CRDLibrary, progress: Progress
 ) -> Iterator[tuple[KubeVersion, Manifests, Manifests]]:
     """Yield the manifests to check and the existing objects for each version of Kubernetes, which charts can read."""
-    clusters = [source for source in options.against if source.startswith(sources.CLUSTER)]
     others = [source for source in options.against if source not in clusters]
     old_paths = [path for source in others for path in git.with_paths(source, options.paths, is_base=True)]
     can_read_again = documents.STDIN not in (*options.paths, *old_paths)
@@ -98,16 +97,14 @@ def _existing_inputs(existing: Manifests) -> list[Input]:
 
 def _add_uncompared(report: Report, existing: Manifests, current: Manifests, *, fail_on_unchecked: bool) -> None:
     """Count the parts of the earlier state that could not be read as unchecked, and warn about them."""
-    warnings = [(Subject(file, -1), message) for file, message in existing.notes]
+    warnings = [(Subject(file, -1), f"not compared: {message}") for file, message in existing.notes]
     for subject, cause in _uncompared(existing, current):
         if not cause.is_expected:
             report.add_partial(subject, cause)
         if cause.is_expected or not fail_on_unchecked:
-            warnings.append((subject, str(cause).removeprefix(f"{Reason.NOT_COMPARED.text}: ")))
+            warnings.append((subject, str(cause) if cause.reason is Reason.NOT_COMPARED else f"not compared: {cause}"))
     for subject, message in warnings:
-        report.findings.append(
-            Finding(subject, subject.line, Severity.WARNING, "", f"not compared: {message}", can_fail=False)
-        )
+        report.findings.append(Finding(subject, subject.line, Severity.WARNING, "", message, can_fail=False))
 
 
 def _uncompared(existing: Manifests, current: Manifests) -> Iterator[tuple[Subject, Unchecked]]:

@@ -27,7 +27,7 @@ from crdkit.checkers.manifests.identity import (
     served_versions,
 )
 from crdkit.checkers.manifests.origin import Overlay, Tool
-from crdkit.checkers.report.findings import Finding, Severity, Subject
+from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 from crdkit.checkers.responses.results import parse_finding
 from crdkit.checkers.validate.crd_sources import json_schemas
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
@@ -98,6 +98,10 @@ class Step(NamedTuple):
         line = self.document.line(path)
         return Finding(self.subject, line, severity, "", message, can_fail=not self.document.is_in_base)
 
+    def field_finding(self, path: FieldPath, message: str, severity: Severity = Severity.WARNING) -> Finding:
+        """Return a `finding` that also names the field before its message."""
+        return replace(self.finding(path, message, severity), field=field_text(path))
+
     @property
     def overlay(self) -> Overlay:
         """The overlay that the object belongs to."""
@@ -129,7 +133,6 @@ class Plan:
     def __init__(
         self, inputs: Sequence[Input], against: Sequence[Input], library: CRDLibrary, kube: KubeVersion
     ) -> None:
-        self.steps: list[Step] = []
         self.parse_errors: list[Finding] = []
         self.kinds: dict[GroupKind, list[str]] = {}
         """The apiVersions of each built-in kind and of each kind that a CRD defines."""
@@ -145,12 +148,13 @@ class Plan:
         for kind in all_kinds(max(SUPPORTED)):  # A kind that is too new is an error, not a matter of a missing CRD.
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), [])
             self._namespaced.setdefault(GroupKind(kind.group, kind.kind), kind.namespaced)
+        steps = []
         for number, (role, (file, document)) in enumerate(items):
             if isinstance(document, Document):
-                self._add_step(document, role, file, number)
+                steps.append(self._step(document, role, file, number))
             else:
                 self.parse_errors.append(parse_finding(Subject(file, number), document))
-        self.steps = in_order(_params_first(self.steps))
+        self.steps = in_order(_params_first(steps))
 
     def is_namespaced(self, kind: GroupKind) -> bool | None:
         """Return whether the objects of a kind have a namespace, or None if that is not known."""
@@ -165,7 +169,9 @@ class Plan:
                 if json_schemas.is_converted(crd):
                     self._without_scope.add(kind)
 
-    def _library_crds(self, library: CRDLibrary, items: Sequence[Input], kube: KubeVersion) -> list[tuple[Role, Input]]:
+    def _library_crds(
+        self, library: CRDLibrary, items: Sequence[Input], kube: KubeVersion
+    ) -> Iterator[tuple[Role, Input]]:
         """Return CRDs from ``library`` for the custom kinds that the manifests use but do not define.
 
         If a library file cannot be parsed, the list contains its parse error.
@@ -180,14 +186,12 @@ class Plan:
         found = library.find_all(missing, kube)
         library_crds = _values([item for item, _ in found])
         self._learn_kinds([crd for crd in library_crds if defined_kind(crd) not in self.kinds])
-        crds = []
         for item, from_catalog in found:
-            if all(defined_kind(crd) in missing for crd in _values([item])):
-                role = Role.CATALOG if from_catalog else Role.EXISTING
-                crds.append((role, item))
-        return crds
+            # The library also returns other CRDs of a group. Those only supply suggestions, and are not created.
+            if not isinstance(item.document, Document) or defined_kind(item.document.value) in missing:
+                yield Role.CATALOG if from_catalog else Role.EXISTING, item
 
-    def _add_step(self, document: Document, role: Role, file: str, number: int) -> None:
+    def _step(self, document: Document, role: Role, file: str, number: int) -> Step:
         kind = group_kind(document.value)
         if document.origin.tool is not Tool.UNKNOWN and not self._namespaced.get(kind, True):
             document = replace(document, value=without_metadata(document.value, "namespace"))
@@ -199,7 +203,7 @@ class Plan:
         stage = _STAGES.get(kind, Stage.DRY_RUN)
         if document.is_approximate or (kind.kind == "LimitRange" and variables.may_have_variables(document)):
             stage = Stage.DRY_RUN  # A made-up value must not reject other objects.
-        self.steps.append(Step(stage, role, key, subject, document))
+        return Step(stage, role, key, subject, document)
 
 
 def missing_identity_field(manifest: JsonObject) -> FieldPath | None:
@@ -256,10 +260,8 @@ def _param_references(steps: list[Step]) -> Iterator[tuple[GroupKind, JsonObject
     for binding in bindings:
         name = string_at(binding, "spec", "policyName")
         ref = value_at(binding, "spec", "paramRef")
-        if not name or not isinstance(ref, dict):
-            continue
         for policy in policies:
-            if policy.key.name == name:
+            if name and policy.key.name == name and isinstance(ref, dict):
                 yield group_kind(policy.document.value, "spec", "paramKind"), ref
 
 

@@ -39,7 +39,8 @@ class PodCheck:
 
     def __init__(self, cluster: TargetCluster, steps: Sequence[Step]) -> None:
         self._cluster = cluster
-        self._context = [step for step in steps if step.is_context]
+        self._policies = [step.document.value for step in steps if step.stage in (Stage.PARAM, Stage.POLICY)]
+        """The admission policies and their parameters."""
 
     async def check(self, manifest: JsonObject, result: ValidationResult) -> ValidationResult:
         """Return the response to a manifest, with errors or warnings added if it is a workload whose pod is rejected.
@@ -90,8 +91,7 @@ class PodCheck:
             return True
         # The hash may happen to be short, and the ServiceAccount may turn its token off.
         other_pod = _with_service_account(workloads.first_pod(workload, workloads.SHORT_HASH), mounts_token=False)
-        other_response = await self._create(workload, other_pod)
-        return other_response.accepted
+        return (await self._create(workload, other_pod)).accepted
 
     def _depends_on_cluster(self, error: ValidationError, pod: JsonObject) -> bool:
         """Return whether an error comes from a policy that needs something which the input does not determine."""
@@ -99,16 +99,12 @@ class PodCheck:
             return False
         if not check_of(error).has_run:  # The policy's parameters are missing, for example.
             return True
-        if any(step.stage in (Stage.PARAM, Stage.POLICY) and _has_variables(step) for step in self._context):
+        if any(variables.VARIABLE.search(json.encode(policy).decode()) for policy in self._policies):
             return True
         filled_in = [
             name for reference, names in _SET_BY_OTHER_OBJECTS.items() if reference in pod["spec"] for name in names
         ]
         return any(guesses.is_read(error, SPEC / name, is_present=False) for name in filled_in)
-
-
-def _has_variables(step: Step) -> bool:
-    return variables.VARIABLE.search(json.encode(step.document.value).decode()) is not None
 
 
 def _with_service_account(pod: JsonObject, *, mounts_token: bool) -> JsonObject:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
 from crdkit.checkers import limits
-from crdkit.checkers.dry_run.cluster import TargetCluster, start_cluster
+from crdkit.checkers.dry_run.cluster import start_cluster
 from crdkit.checkers.manifests import parallel
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.report.findings import Finding, Report
@@ -61,25 +61,25 @@ def validate(
     if lacks_crds and not (library and library.has_catalog):
         report.hints.append(CATALOG_HINT)
     if files := overlays.unapplied(clusters):
-        names = abbreviate(files, 1)
         report.hints.append(
-            f"Other overlays were not checked against {names}. If they share a cluster, use --against FILE."
+            f"Other overlays were not checked against {abbreviate(files, 1)}. "
+            "If they share a cluster, use --against FILE."
         )
     return report
 
 
 def _findings_between_objects(plan: Plan, steps: Sequence[Step], settings: Settings) -> Iterator[Finding]:
     """Yield the findings that no single request to a server would show."""
-    steps = [step for step in steps if not step.document.is_approximate]  # Their names may be empty.
-    current = [step for step in steps if step.role is Role.CHECKED]
-    not_ignored = [step for step in steps if not settings.ignores(step.key.group_kind)]
+    exact = [step for step in steps if not step.document.is_approximate]  # A placeholder can leave a name empty.
+    current = [step for step in exact if step.role is Role.CHECKED]
+    not_ignored = [step for step in exact if not settings.ignores(step.key.group_kind)]
     checked = [step for step in not_ignored if step.role is Role.CHECKED]
     yield from definitions.repeated(not_ignored, is_one_cluster=settings.store)
-    yield from definitions.installed_too_early(steps, checked)
+    yield from definitions.installed_too_early(exact, checked)
     # --ignore-kind Application stands in for a missing CRD, and what an Application deploys is checked all the same.
     yield from references.findings(current)
     yield from projects.findings(current, plan.is_namespaced)
-    for step in steps:
+    for step in exact:
         if step.role is Role.EXISTING and (field := missing_identity_field(step.document.value)):
             yield step.finding(field, f"existing object ignored: {field} is missing or not a string")
 
@@ -92,12 +92,4 @@ def _run_batch(steps: Sequence[Step], plan: Plan, settings: Settings, advance: C
             await Runner(cluster, steps, plan, settings, report).run(advance)
 
     limits.run_interruptibly(run())
-    return report
-
-
-async def apply_plan(cluster: TargetCluster, plan: Plan, settings: Settings) -> Report:
-    """Apply all of a plan's manifests to one cluster, and return the findings."""
-    report = Report([*plan.parse_errors, *definitions.repeated(plan.steps, is_one_cluster=settings.store)])
-    steps = sorted(plan.steps, key=lambda step: step.is_webhook_configuration)  # Their servers may start only later.
-    await Runner(cluster, steps, plan, settings, report).run(lambda: None)
     return report

@@ -18,14 +18,6 @@ from crdkit.checkers.manifests.identity import GroupKind, defined_kind
 from crdkit.checkers.validate.crd_sources import crd_cache, json_schemas
 
 _PLACEHOLDER: Final = re.compile(r"\{\{ *\.(\w+) *\}\}|\{(\w+)\}")
-_ALIASES: Final = {
-    "Group": "group",
-    "Kind": "kind",
-    "ResourceKind": "kind",
-    "Version": "version",
-    "ResourceAPIVersion": "version",
-}
-"""The placeholders of kubeconform and flux-schema."""
 _SAFE_NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]{0,252}")
 
 
@@ -54,14 +46,17 @@ class Catalog:
         return crd_cache.validated(name, b"\0".join(contents.values()), kube, lambda: _find(kind, locations, contents))
 
     def _locate(self, kind: GroupKind, version: str) -> str:
-        values = {"group": kind.group, "kind": kind.kind.lower(), "version": version}
         prefix = kind.group.partition(".")[0]
-        values["GroupPrefix"] = prefix
-        values["KindSuffix"] = f"-{prefix}-{version}"
+        values = {
+            **dict.fromkeys(("group", "Group"), kind.group),
+            **dict.fromkeys(("kind", "Kind", "ResourceKind"), kind.kind.lower()),
+            **dict.fromkeys(("version", "Version", "ResourceAPIVersion"), version),
+            "GroupPrefix": prefix,
+            "KindSuffix": f"-{prefix}-{version}",
+        }
 
         def expand(match: re.Match[str]) -> str:
             name = match[1] or match[2]
-            name = _ALIASES.get(name, name)
             if name not in values:
                 raise NoInput(
                     f"unknown placeholder {match[0]} in {self._template}; use {{group}}, {{kind}} or {{version}}"

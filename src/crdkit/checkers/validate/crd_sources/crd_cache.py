@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
@@ -29,28 +30,30 @@ def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], 
 
     ``name`` says where the content is from. The result is cached for as long as the content stays the same.
     """
-    if len(content) < _MIN_BYTES:
-        return _validate_crds(parse(), kube)
-    inputs: list[Input] = []
 
-    def validate() -> Rendered:
-        inputs.extend(_validate_crds(parse(), kube))
+    @functools.cache
+    def validate() -> list[Input]:
+        return [_validate(item, kube) for item in crds_and_errors(parse())]
+
+    def render() -> Rendered:
+        inputs = validate()
         stored = [document for document in documents.objects(inputs) if document.is_stored]
         entries = [[document.file, document.source.first_line, document.value] for document in stored]
         return Rendered(json.encode(entries), has_failed=len(stored) < len(inputs))
 
+    if len(content) < _MIN_BYTES:
+        return validate()
     key = f"{kube.release} {sorted(kube.flipped_gates)} {Path.cwd()} {name}".encode(errors="replace")
-    result = cache.of_working_directory().rendering([cache.installation(), key, content], validate)
-    if inputs or result.has_failed:
-        return inputs or _validate_crds(parse(), kube)
+    result = cache.of_working_directory().rendering([cache.installation(), key, content], render)
+    if result.has_failed:  # The cache has only valid CRDs, so the errors must come from the content itself.
+        return validate()
     entries = json.decode(result.output)
     return [Input(file, Document(file, crd, Source(b"", line), is_stored=True)) for file, line, crd in entries]
 
 
-def _validate_crds(inputs: list[Input], kube: KubeVersion) -> list[Input]:
-    """Return the CRDs and syntax errors among some inputs, with each valid CRD as a server stores it."""
-    relevant = [item for item in inputs if not isinstance(item.document, Document) or is_crd(item.document.value)]
-    return [_validate(item, kube) for item in relevant]
+def crds_and_errors(inputs: Iterable[Input]) -> list[Input]:
+    """Return the CRDs and the syntax errors among some inputs."""
+    return [item for item in inputs if not isinstance(item.document, Document) or is_crd(item.document.value)]
 
 
 def _validate(item: Input, kube: KubeVersion) -> Input:

@@ -9,7 +9,7 @@ from functools import cached_property, partial
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.dry_run.crd import KIND, is_crd
+from crdkit.checkers.dry_run.crd import KIND
 from crdkit.checkers.manifests import crossplane, documents, files, git, loading, parallel, sources
 from crdkit.checkers.manifests.documents import Document, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, served_versions
@@ -62,7 +62,11 @@ class _Collection:
         return index
 
     def find(self, kind: GroupKind, _versions: Collection[str], kube: KubeVersion) -> list[Input]:
-        return [item for item in self.search(kind.group, kube, kind.kind) if _defines(item) == kind]
+        """Return the CRDs that define a kind, whichever versions they have."""
+        found = self.search(kind.group, kube, kind.kind)
+        return [
+            item for item in found if isinstance(item.document, Document) and defined_kind(item.document.value) == kind
+        ]
 
     def search(self, group: str, kube: KubeVersion, kind: str = "") -> Iterator[Input]:
         """Yield the CRDs of a group whose text mentions a kind, and the syntax errors of such documents."""
@@ -70,13 +74,16 @@ class _Collection:
         for part in self._index.get(group, ()):
             if not kind or kind in part.kinds:
                 candidates += self._parse_once(part, kube)
-        return (item for item in candidates if not isinstance(item.document, Document) or _group(item) == group)
+        return (
+            item
+            for item in candidates
+            if not isinstance(item.document, Document) or defined_kind(item.document.value).group == group
+        )
 
     def _parse_once(self, part: _Part, kube: KubeVersion) -> list[Input]:
         key = (part.file, part.line, kube)
         if key not in self._parsed:
-            parse = partial(_parse, part)
-            self._parsed[key] = crd_cache.validated(f"{part.file}:{part.line}", part.text, kube, parse)
+            self._parsed[key] = crd_cache.validated(f"{part.file}:{part.line}", part.text, kube, partial(_parse, part))
         return self._parsed[key]
 
 
@@ -110,10 +117,8 @@ class CRDLibrary:
         for collection in self._collections:
             list(collection.search("", kube))  # This builds the index once, instead of in each process.
         tasks = [partial(self._find, kind, wanted[kind], kube) for kind in sorted(wanted)]
-        distinct = {}
-        for found in parallel.run_all(tasks, self._options.jobs):
-            for item, from_catalog in found:
-                distinct[_identity(item)] = (item, from_catalog)
+        found = parallel.run_all(tasks, self._options.jobs)
+        distinct = {_identity(item): (item, from_catalog) for items in found for item, from_catalog in items}
         return list(distinct.values())
 
     def _find(self, kind: GroupKind, versions: Collection[str], kube: KubeVersion) -> list[tuple[Input, bool]]:
@@ -124,8 +129,7 @@ class CRDLibrary:
             found = [(item, is_catalog) for item in items]
             if _is_usable(items, kind, versions) or (items and not is_catalog):
                 return found
-            if not fallback:
-                fallback = found
+            fallback = fallback or found
         if not fallback:
             for collection in self._collections:
                 fallback += [(item, False) for item in collection.search(kind.group, kube)]
@@ -142,12 +146,9 @@ class CRDLibrary:
 
 def _is_usable(items: Sequence[Input], kind: GroupKind, versions: Collection[str]) -> bool:
     """Return whether the CRDs for a kind are valid and serve all the versions in use."""
-    served = set()
-    for document in documents.objects(items):
-        if not document.is_stored:
-            return False
-        served.update(served_versions(document.value))
-    return all(f"{kind.group}/{version}" in served for version in versions)
+    crds = list(documents.objects(items))
+    served = {api_version for crd in crds for api_version in served_versions(crd.value)}
+    return all(crd.is_stored for crd in crds) and all(f"{kind.group}/{version}" in served for version in versions)
 
 
 def _parse(part: _Part) -> list[Input]:
@@ -163,8 +164,7 @@ def _collect(location: str, options: ReadOptions) -> list[_Collection]:
         for file, _, cause, _ in manifests.unrendered:
             if cause.reason is Reason.NO_SUBMODULE:
                 options.notices.add(f"CRDs may be missing: {file}: {cause}")
-        found = manifests.distinct()
-        inputs = [item for item in found if not isinstance(item.document, Document) or _defines(item)]
+        inputs = crd_cache.crds_and_errors(manifests.distinct())
     contents = []
     if not is_revision:
         for name, data in sources.fetch(location):
@@ -180,19 +180,8 @@ def _needs_rendering(location: str) -> bool:
     return any(path.name in MARKER_FILES for path in files.Listing([location]).found)
 
 
-def _defines(item: Input) -> GroupKind | None:
-    document = item.document
-    if isinstance(document, Document) and is_crd(document.value):
-        return defined_kind(document.value)
-    return None
-
-
-def _group(item: Input) -> str | None:
-    kind = _defines(item)
-    return kind.group if kind else None
-
-
 def _identity(item: Input) -> tuple[str, int, GroupKind | None]:
+    """Return what distinguishes a CRD or a syntax error, which the lookups for several kinds may all return."""
     if isinstance(item.document, Document):
-        return item.file, item.document.source.first_line, _defines(item)
+        return item.file, item.document.source.first_line, defined_kind(item.document.value)
     return item.file, item.document.line, None

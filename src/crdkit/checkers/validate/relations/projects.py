@@ -32,32 +32,28 @@ class _Requirement(NamedTuple):
 
     field: FieldPath
     description: str
+    """Quotes what the manifest asks for, as in ``the repository https://example.com/a``."""
     is_permitted: Callable[[Json], bool]
     """Takes the spec of the project."""
 
 
 def findings(steps: Sequence[Step], is_namespaced: Callable[[GroupKind], bool | None]) -> Iterator[Finding]:
-    """Yield an error for each Application, and each of its objects, that its project does not permit.
-
-    ``is_namespaced`` returns None for a kind whose scope is not known.
-    """
+    """X"""
     projects = grouped((step for step in steps if step.key.group_kind == _PROJECT), lambda step: step.key.name)
-    if not projects:
-        return
     extended = _extended_projects(steps)
     for step in steps:
-        for application, requirement in _requirements(step, is_namespaced):
+        for application, (field, description, is_permitted) in _requirements(step, is_namespaced(step.key.group_kind)):
             name = string_at(application.value, "spec", "project") or "default"
             candidates = _nearest(application, [project.document for project in projects.get(name, ())])
             specs = [project.value.get("spec") for project in candidates]
-            if "${" in requirement.description or b"${" in json.encode(specs):
+            has_variables = "${" in description or b"${" in json.encode(specs)
+            if has_variables or not specs or any(map(is_permitted, specs)):
                 continue
-            if specs and not any(map(requirement.is_permitted, specs)):
-                message = f"{requirement.description} is not permitted in the project {name}"
-                if extended & {name, "*"}:
-                    yield step.finding(requirement.field, message)
-                else:
-                    yield relation_finding(step, requirement.field, message, candidates)
+            message = f"{description} is not permitted in the project {name}"
+            if extended & {name, "*"}:
+                yield step.finding(field, message)
+            else:
+                yield relation_finding(step, field, message, candidates)
 
 
 def _nearest(application: Document, same_name: list[Document]) -> list[Document]:
@@ -87,16 +83,13 @@ def _extended_projects(steps: Sequence[Step]) -> set[str]:
     return names
 
 
-def _requirements(
-    step: Step, is_namespaced: Callable[[GroupKind], bool | None]
-) -> Iterator[tuple[Document, _Requirement]]:
+def _requirements(step: Step, is_namespaced: bool | None) -> Iterator[tuple[Document, _Requirement]]:
     document = step.document
     if step.key.group_kind == _APPLICATION:
         for requirement in _application_requirements(document.value):
             yield document, requirement
     if document.owner and document.origin.tool is Tool.ARGO_CD:
-        scope = is_namespaced(step.key.group_kind)
-        for requirement in _object_requirements(step, document.owner.value, scope):
+        for requirement in _object_requirements(step, document.owner.value, is_namespaced):
             yield document.owner, requirement
 
 
@@ -115,12 +108,7 @@ def _application_requirements(application: JsonObject) -> Iterator[_Requirement]
 
 
 def _object_requirements(step: Step, application: JsonObject, is_namespaced: bool | None) -> Iterator[_Requirement]:
-    scopes = (True, False) if is_namespaced is None else (is_namespaced,)
-
-    def permits_kind(project: Json) -> bool:
-        return any(_permits_kind(step, project, is_namespaced=scope) for scope in scopes)
-
-    yield _Requirement(ROOT / "kind", f"the kind {step.key.group_kind}", permits_kind)
+    yield _Requirement(ROOT / "kind", f"the kind {step.key.group_kind}", partial(_permits_kind, step, is_namespaced))
     destination = value_at(application, "spec", "destination")
     namespace = string_at(step.document.value, "metadata", "namespace")
     if is_namespaced and namespace not in ("", string_at(destination, "namespace")):
@@ -129,18 +117,22 @@ def _object_requirements(step: Step, application: JsonObject, is_namespaced: boo
 
 
 def _permits_source(url: str, project: Json) -> bool:
-    """Return whether a pattern of ``sourceRepos`` allows a URL, and none with ``!`` forbids it."""
-    is_allowed = False
-    for entry in map(str, items_at(project, "sourceRepos")):
-        pattern = _normalized(entry.removeprefix("!"))
-        match = (
-            globs.matches_text if pattern == "*" or "**" in pattern else partial(globs.matches_path, double_star=True)
-        )
-        is_match = match(pattern, _normalized(url))
-        if is_match and entry.startswith("!"):
-            return False
-        is_allowed |= is_match or entry.startswith("!")
-    return is_allowed
+    """Return whether a project's ``sourceRepos`` allow a URL.
+
+    A pattern that begins with ``!`` forbids the URLs that it matches, and allows all others.
+    """
+    entries = [str(entry) for entry in items_at(project, "sourceRepos")]
+    forbidden = [entry.removeprefix("!") for entry in entries if entry.startswith("!")]
+    if forbidden:
+        return not any(_matches_url(pattern, url) for pattern in forbidden)
+    return any(_matches_url(pattern, url) for pattern in entries)
+
+
+def _matches_url(pattern: str, url: str) -> bool:
+    """Return whether a glob matches a URL. ``*`` stops at a slash, unless it stands alone or the glob has ``**``."""
+    if _normalized(pattern) == "*" or "**" in pattern:
+        return globs.matches_text(_normalized(pattern), _normalized(url))
+    return globs.matches_path(_normalized(pattern), _normalized(url), double_star=True)
 
 
 def _normalized(url: str) -> str:
@@ -166,11 +158,11 @@ def _permits_destination(destination: Json, namespace: str, project: Json) -> bo
         may_be_cluster = any(known.values()) or len(known) < len(patterns)
         namespace_pattern = string_at(entry, "namespace")
         is_namespace = _allows(namespace_pattern, namespace)
+        forbids_cluster = is_namespace and any(patterns[field].startswith("!") for field in known)
+        forbids_namespace = namespace_pattern.startswith("!") and known.get("server")
         if may_be_cluster and is_namespace:
             is_allowed = True
-        elif (is_namespace and any(patterns[field].startswith("!") for field in known)) or (
-            namespace_pattern.startswith("!") and known.get("server")
-        ):
+        elif forbids_cluster or forbids_namespace:
             return False
     return is_allowed
 
@@ -180,8 +172,10 @@ def _allows(pattern: str, text: str) -> bool:
     return (name == "*" or globs.matches_text(name, text)) != pattern.startswith("!")
 
 
-def _permits_kind(step: Step, project: Json, *, is_namespaced: bool) -> bool:
+def _permits_kind(step: Step, is_namespaced: bool | None, project: Json) -> bool:
     """Return whether the lists of a project allow an object. Only namespaced kinds are allowed by default."""
+    if is_namespaced is None:
+        return any(_permits_kind(step, scope, project) for scope in (True, False))
     prefix = "namespaceResource" if is_namespaced else "clusterResource"
     if any(_is_listed(step, entry) for entry in items_at(project, f"{prefix}Blacklist")):
         return False

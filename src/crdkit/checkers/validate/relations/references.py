@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests.origin import Tool
-from crdkit.checkers.report.findings import Finding, Severity, field_text
+from crdkit.checkers.report.findings import Finding, field_text
 from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.plan import Step, grouped
 
@@ -53,13 +53,26 @@ class _Target(NamedTuple):
 
 
 def findings(steps: Sequence[Step]) -> Iterator[Finding]:
+    """Yield a warning for each reference that leads to none of ``steps``, and an error for each cycle."""
+    referrers = [step for step in steps if _is_gitops(step) and not step.document.is_unused]
+    yield from _missing_targets(referrers, steps)
+    # A cycle counts only within one cluster: an overlay with the plain manifests that deploy it, or a plain directory.
+    for members in grouped(referrers, lambda step: step.overlay).values():
+        owner_files = {step.document.owner.file for step in members if step.document.owner}
+        roots = [step for step in referrers if step.overlay.is_plain and step.document.file in owner_files]
+        yield from _cycles([*members, *roots])
+    plain = [step for step in referrers if step.overlay.is_plain]
+    for members in grouped(plain, lambda step: PurePath(step.document.file).parent).values():
+        yield from _cycles(members)
+
+
+def _missing_targets(referrers: Sequence[Step], steps: Sequence[Step]) -> Iterator[Finding]:
     """Yield a warning for each reference that leads to none of ``steps``, and an error for each cycle.
 
     The input may leave all objects of a kind to the cluster. A reference to one then gets a warning only if its
     spelling differs slightly from that of more frequent ones.
     """
     defined = grouped(dict.fromkeys(target for step in steps for target in _defines(step)), lambda target: target.kind)
-    referrers = [step for step in steps if _is_gitops(step) and not step.document.is_unused]
     uses = Counter(target for step in referrers for _, target in _references(step))
     for step in referrers:
         for field, target in _references(step):
@@ -73,14 +86,7 @@ def findings(steps: Sequence[Step]) -> Iterator[Finding]:
                 message += f"; did you mean {intended}?"
             elif not of_kind or of_kind == [_identity(step)] or any("${" in str(other) for other in of_kind):
                 continue
-            yield Finding(step.subject, step.document.line(field), Severity.WARNING, field_text(field), message)
-    for members in grouped(referrers, lambda step: step.overlay).values():
-        owner_files = {step.document.owner.file for step in members if step.document.owner}
-        roots = [step for step in referrers if step.overlay.is_plain and step.document.file in owner_files]
-        yield from _cycles([*members, *roots])
-    plain = [step for step in referrers if step.overlay.is_plain]
-    for members in grouped(plain, lambda step: PurePath(step.document.file).parent).values():  # Each may be a cluster.
-        yield from _cycles(members)
+            yield step.field_finding(field, message)
 
 
 def _is_gitops(step: Step) -> bool:

@@ -26,10 +26,9 @@ _References: TypeAlias = frozenset[_Reference]
 _Scope: TypeAlias = Mapping[str, _References]
 
 _NOTHING: Final[_References] = frozenset()
-_OBJECT: Final = frozenset({_Reference(ROOT)})
 _NAMESPACE: Final = frozenset({_Reference(METADATA / "namespace")})
 _ROOTS: Final = {
-    **dict.fromkeys(("self", "oldSelf", "object", "oldObject"), _OBJECT),
+    **dict.fromkeys(("self", "oldSelf", "object", "oldObject"), frozenset({_Reference(ROOT)})),
     "namespaceObject": _NAMESPACE,
     "request.namespace": _NAMESPACE,
     "request.name": frozenset({_Reference(METADATA / "name")}),

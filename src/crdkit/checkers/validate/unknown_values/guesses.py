@@ -75,7 +75,7 @@ class _Attempt(NamedTuple):
         return [error for error in self.result.errors if error not in caused]
 
     @property
-    def faults(self) -> tuple[object, ...]:
+    def signature(self) -> tuple[object, ...]:
         """A summary that is equal for two attempts if neither can have stopped earlier than the other."""
         nulls = [guess is None for guess in self.guesses.values()]
         return self.progress, set(self.caused), len(self.other_errors), nulls
@@ -100,7 +100,7 @@ class Search:
         for path, value in list(self._known.items()):
             if not isinstance(value, str) or path in (("apiVersion",), ("kind",)):
                 continue
-            marked = self._guess(value, _GAP)
+            marked = self._substituted(value, _GAP)
             if is_encrypted and _CIPHERTEXT.fullmatch(value):
                 marked = _GAP
             if _GAP in marked:
@@ -118,7 +118,7 @@ class Search:
         candidates = {path: self._candidates(path, existing) for path in self._unknown}
         best = await self._try({path: guesses[0] for path, guesses in candidates.items()})
         if best.progress is _Progress.NOT_DECODED:  # A null can be decoded as any type.
-            untyped = [path for path, guess in best.guesses.items() if not _is_text(guess)]
+            untyped = [path for path, guess in best.guesses.items() if not _has_spaces(guess)]
             best = await self._try(best.guesses | dict.fromkeys(untyped))
             if best.progress is _Progress.NOT_DECODED:
                 return best.result
@@ -139,27 +139,19 @@ class Search:
         """Return the values to try in a field: its present one, typical ones, and those of fields that it may match."""
         if path[-1] in _CLASS_FIELDS and path not in existing:
             return [None]
-        candidates: list[Json] = []
-        if path in existing:
-            candidates += self._fitting(path, [existing[path]])
+        present = self._fitting(path, [existing[path]]) if path in existing else []
         parts = self._unknown[path]
         texts = _DATA_TEXTS if path[0] == "data" else _TEXTS
-        for text in texts:
-            candidates.append(text.join(parts) if any(parts) else text)
+        typical = [text.join(parts) if any(parts) else text for text in texts]
         unique_number = _FIRST_UNIQUE_NUMBER + self.fields.index(path)
-        related = []
-        for other, value in self._known.items():
-            has_same_name = other[-1] == path[-1]
-            is_sibling = other[:-1] == path[:-1]
-            if has_same_name or is_sibling:
-                related.append(value)
-        return candidates + self._fitting(path, [*_SCALARS, unique_number, *related[:_MAX_SEARCHED]])
+        related = [value for other, value in self._known.items() if other[-1] == path[-1] or other[:-1] == path[:-1]]
+        return [*present, *typical, *self._fitting(path, [*_SCALARS, unique_number, *related[:_MAX_SEARCHED]])]
 
     def _fitting(self, path: FieldPath, values: Iterable[Json]) -> list[Json]:
         """Return the values that have the known start and end of an unknown one."""
         parts = self._unknown[path]
         if not any(parts):
-            return [value for value in values if not _is_text(value)]
+            return [value for value in values if not _has_spaces(value)]
         strings = [value for value in values if isinstance(value, str)]
         return [string for string in strings if string.startswith(parts[0]) and string.endswith(parts[-1])]
 
@@ -179,10 +171,7 @@ class Search:
 
     async def _without_unguessable(self, best: _Attempt) -> _Attempt:
         """Leave out the fields that no guess fits, if that lets the server run more of its checks."""
-        unfit = []
-        for path, errors in best.caused.items():
-            if any(_is_about(error, path) for error in errors):
-                unfit.append(path)
+        unfit = [path for path, errors in best.caused.items() if any(_is_about(error, path) for error in errors)]
         if not unfit:
             return best
         attempt = await self._try(best.guesses | dict.fromkeys(unfit))
@@ -196,10 +185,10 @@ class Search:
         omitted = [path for path, guess in best.guesses.items() if guess is None and path[-1] not in _CLASS_FIELDS]
         if omitted and best.result.code == 403:  # Admission plugins name no field, and may require an omitted one.
             return []
-        errors = [error for error in best.other_errors if _KEY not in f"{error.field} {error.value}"]
-        faults = best.faults
+        errors = [error for error in best.other_errors if not _is_about_guessed_key(error)]
+        signature = best.signature
         for attempt in self._attempts:
-            if attempt.faults == faults:
+            if attempt.signature == signature:
                 identities = {_identity(error) for error in attempt.result.errors}
                 errors = [error for error in errors if _identity(error) in identities]
         if all(says_rules_were_skipped(error) for error in errors):
@@ -211,8 +200,7 @@ class Search:
         caused: dict[FieldPath, list[ValidationError]] = {}
         for error in result.errors:
             for path, guess in guesses.items():
-                is_present = guess is not None
-                if _is_about(error, path, guess) or is_read(error, path, is_present=is_present):
+                if _is_about(error, path, guess) or is_read(error, path, is_present=guess is not None):
                     caused.setdefault(path, []).append(error)
         attempt = _Attempt(guesses, result, caused)
         self._attempts.append(attempt)
@@ -224,12 +212,12 @@ class Search:
             result = paths.replace(result, path, value)
         return result
 
-    def _guess(self, text: str, guess: str) -> str:
+    def _substituted(self, text: str, guess: str) -> str:
         return variables.VARIABLE.sub(lambda match: guess if match["name"] in self._names else match[0], text)
 
     def _with_guessed_keys(self, value: Json) -> Json:
         if isinstance(value, dict):
-            return {self._guess(key, _KEY): self._with_guessed_keys(item) for key, item in value.items()}
+            return {self._substituted(key, _KEY): self._with_guessed_keys(item) for key, item in value.items()}
         return list(map(self._with_guessed_keys, value)) if isinstance(value, list) else value
 
 
@@ -238,7 +226,12 @@ def _named_values(error: ValidationError) -> list[str]:
     return [*check_of(error).supported, *([error.value] if isinstance(error.value, str) else [])]
 
 
-def _is_text(guess: Json) -> bool:
+def _is_about_guessed_key(error: ValidationError) -> bool:
+    """Return whether `_KEY` is in the path of an error or in its invalid value, such as a map of labels."""
+    return any(_KEY in str(part) for part in (*error.path, error.value))
+
+
+def _has_spaces(guess: Json) -> bool:
     """Return whether a guess has several words. A variable in such a text cannot give it another type."""
     return isinstance(guess, str) and " " in guess
 
@@ -247,7 +240,7 @@ def _is_about(error: ValidationError, path: FieldPath, guess: Json = None) -> bo
     """Return whether an error is in a field, or in an enclosing map and has the field's ``guess`` as its value."""
     if error.value == path[-1] and isinstance(error.value, str) and guess != error.value:
         return False  # The fault is in the key.
-    if _is_text(guess) and error.reason == ErrorKind.TYPE_INVALID.reason:
+    if _has_spaces(guess) and error.reason == ErrorKind.TYPE_INVALID.reason:
         return False
     own = (ROOT / "data").join(path[1:]) if path[0] == "stringData" else path
     if error.path == own or (guess is None and error.path.is_within(own)):
