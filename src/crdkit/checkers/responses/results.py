@@ -37,7 +37,7 @@ def parse_finding(subject: Subject, error: DocumentError) -> Finding:
 
 
 def unknown_field_errors(result: ValidationResult) -> list[ValidationError]:
-    """Return an error for each unknown field, with its name as the value."""
+    """Return an error for each unknown field of a response. The error's value is the name of the field."""
     return [error_at(path, str(unknown_field(path)), UNKNOWN_FIELD, path[-1]) for path in result.unknown_paths]
 
 
@@ -59,6 +59,7 @@ def result_findings(
         errors += unknown_field_errors(result)
     last_line = 0
     for error in errors:
+        # The server's remark that it has skipped the CEL rules is no error of its own. It follows the errors as a note.
         if says_rules_were_skipped(error) and last_line and error.field == WHOLE_OBJECT:
             yield Finding(subject, last_line, Severity.NOTE, "", error.detail)
             continue
@@ -84,19 +85,26 @@ def result_findings(
 
 
 def note(cause: Unchecked) -> str:
-    """Return what is added to the message of an error that is reported as a warning."""
+    """Return the suffix for the message of an uncertain error, which says why it is only a warning and what to do."""
     return f" ({cause}; {cause.reason.remedy})"
 
 
 def helm_value(document: Document, error: ValidationError, *, is_exact: bool = False) -> tuple[str, int] | None:
-    """Return the file and line of the Helm value that has caused an error, if there is one."""
+    """Return the file and line of the Helm value that has probably caused an error, or None if none is found.
+
+    With ``is_exact``, a Helm value that is only a part of the invalid value does not count.
+    """
     if not document.values:
         return None
     return helm_values.find(document.values, error.path, invalid_value(document, error), is_exact=is_exact)
 
 
 def invalid_value(document: Document, error: ValidationError) -> Json:
-    """Return the scalar or the key that an error is about. A missing value is "", and any other is None."""
+    """Return the scalar or the map key that an error is about, as the manifest has it if possible.
+
+    The result is "" for a required field that is missing, and None if the error is about something else, such as a
+    list.
+    """
     if error.reason == ErrorKind.REQUIRED.reason:
         return ""
     if error.reason != UNKNOWN_FIELD and error.path and error.value != error.path[-1]:
@@ -108,7 +116,10 @@ def invalid_value(document: Document, error: ValidationError) -> Json:
 
 
 def _shortened(error: ValidationError) -> str:
-    """Return a message without a long object or the unchanged lines of a diff, which may have generated values."""
+    """Return an error's message with ``{...}`` in place of a long object, and without the unchanged lines of a diff.
+
+    The server prints those for an immutable field. They may have generated values, which would differ between runs.
+    """
     message = error.message
     is_long = len(message) - len(error.detail) > _MAX_VALUE_LENGTH
     if is_long and error.reason == ErrorKind.INVALID.reason and not isinstance(error.value, str | None):

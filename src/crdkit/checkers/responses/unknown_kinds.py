@@ -26,7 +26,8 @@ def may_have_crd(obj: JsonObject, known: KnownKinds) -> bool:
     """Return whether an unrecognized object looks like a custom resource whose CRD the user did not supply.
 
     Its API group must contain a dot, as ``example.com`` does, and not be built in. Its kind must not be ``known`` in
-    that group, even in another case. Other kinds of the group may be, since separate products share groups.
+    that group, even with other capitalization. The group may have other known kinds, since separate products share
+    groups: Argo CD and Argo Workflows both use ``argoproj.io``.
     """
     group, kind = group_kind(obj)
     if not kind or "." not in group or group in builtin_groups():
@@ -35,7 +36,11 @@ def may_have_crd(obj: JsonObject, known: KnownKinds) -> bool:
 
 
 def likely_mistake(obj: JsonObject, known: KnownKinds) -> tuple[FieldPath, str] | None:
-    """Return a field and a hint if an object without a CRD resembles the ``known`` kinds, or else None."""
+    """Return the field that may be misspelled and a hint, if an object without a CRD resembles a ``known`` kind.
+
+    The kind is suspect if its group has other known kinds. The group is suspect if the same kind is known in a group
+    with nearly the same name, such as ``cert-manager.io`` for ``certmanager.io``. Otherwise the result is None.
+    """
     wanted = group_kind(obj)
     if any(other.group == wanted.group for other in known):
         _, hint = _suggest(obj, known)
@@ -48,7 +53,7 @@ def likely_mistake(obj: JsonObject, known: KnownKinds) -> tuple[FieldPath, str] 
 
 
 def is_newer(obj: JsonObject, api_versions: Sequence[str]) -> bool:
-    """Return whether an object's version was released after all of some others, as ``v2alpha1`` is after ``v1``."""
+    """Return whether an object's version is later than all ``api_versions``, as ``v2alpha1`` is later than ``v1``."""
     own = _release_order(string_at(obj, "apiVersion"))
     if own is None or not api_versions:
         return False

@@ -1,7 +1,11 @@
 """Finds the errors that may depend on something which crdkit has made up, or does not know. They become warnings.
 
-An object carries its assumptions from rendering. An error is certain if the object has it under each assumption's
-alternative too, or if `_is_certain` says so.
+Rendering attaches an `Assumption` to an object for each such thing. For example, a HelmRelease may take values from a
+Secret that only the cluster has, and a field that is missing here may come from that Secret.
+
+An assumption can have an *alternative*: the same object, rendered with a different guess. An error that the alternative
+has too is certain. For any other error, `_is_certain` decides. An object is *approximate* if its chart was rendered
+with placeholders, such as empty functions in place of a library chart that is missing.
 """
 
 from __future__ import annotations
@@ -25,7 +29,7 @@ from crdkit.checkers.validate.sender import Sender
 from crdkit.checkers.validate.settings import Settings
 
 _ONLY_VALUES_MISSING: Final = (Reason.NEEDS_CLUSTER, Reason.NEEDS_VALUES, Reason.NOT_IN_INPUT)
-"""With other reasons, even the templates may differ."""
+"""The reasons which mean that only values are unknown. With any other reason, even the templates may differ."""
 
 
 async def uncertain_errors(
@@ -61,6 +65,10 @@ def _errors(result: ValidationResult, settings: Settings) -> list[ValidationErro
 
 
 def _assumptions(document: Document) -> list[Assumption]:
+    """Return an object's assumptions from rendering, and one more if the object is incomplete by design.
+
+    The Operator SDK keeps a ClusterServiceVersion with an empty install strategy, and fills it in for a bundle.
+    """
     assumptions = list(document.assumptions)
     if other_tools.is_base_of_bundle(document.value):
         assumptions.append(Assumption(Unchecked(Reason.NOT_DEPLOYED, "the Operator SDK completes it")))
@@ -70,7 +78,12 @@ def _assumptions(document: Document) -> list[Assumption]:
 def _is_certain(
     document: Document, error: ValidationError, assumption: Assumption, caused_by_change: Collection[ValidationError]
 ) -> bool:
-    """Return whether an error stands whatever the truth about an assumption is."""
+    """Return whether an error is real whatever the truth about an assumption is, although no alternative shows it.
+
+    No error is certain in an object that is probably not deployed, or is approximate. If only values are missing, an
+    unknown field is certain, and so is an error in ``caused_by_change``, which the object has as an update but not as a
+    create. Without an alternative, an error is also certain if its invalid value is one of the known Helm values.
+    """
     reason = assumption.cause.reason
     if reason is Reason.NOT_DEPLOYED or assumption.uses_placeholders:
         return False
@@ -84,7 +97,10 @@ def _is_certain(
 
 
 def _have_same_unknowns(new: Document, old: Document) -> bool:
-    """Return whether two revisions of an object lack the same things. A value that is gone may have become unknown."""
+    """Return whether the new and the old version of an object rest on the same assumptions.
+
+    They do not if a Helm value of the old version is gone, because it may have moved into a Secret that is not known.
+    """
 
     def known_paths(document: Document) -> set[FieldPath]:
         return {path for values in document.values for path, _ in scalars(values.value)}
@@ -96,9 +112,10 @@ def _have_same_unknowns(new: Document, old: Document) -> bool:
 
 
 def without_placeholder_errors(document: Document, result: ValidationResult) -> ValidationResult:
-    """Return the response to an approximate object, without the errors that its placeholders obviously cause.
+    """Return the response to an approximate object, without warnings and the errors that placeholders may cause.
 
-    What is left are unknown fields, and numbers, types and enumerations that are wrong. A stand-in is empty or 1.
+    A placeholder is empty or 1, so errors about those values are dropped. It may also be part of a string, as in the
+    name ``-web``, so an error about a string is kept only if it is about its type or an enumeration.
     """
     errors = []
     for error in result.errors:
@@ -113,7 +130,10 @@ def without_placeholder_errors(document: Document, result: ValidationResult) -> 
 
 
 def relation_finding(step: Step, path: FieldPath, message: str, others: Sequence[Document] = ()) -> Finding:
-    """Return an error about how an object relates to ``others``, or a warning if a spec rests on an assumption."""
+    """Return an error about how an object relates to ``others``, or a warning if the error is uncertain.
+
+    It is uncertain if one of the objects rests on an assumption that has no alternative, or one with another spec.
+    """
     for document in (step.document, *others):
         for cause, alternative, _ in document.assumptions:
             if alternative is None or alternative.get("spec") != document.value.get("spec"):

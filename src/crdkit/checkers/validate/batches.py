@@ -1,4 +1,9 @@
-"""Divides the objects of clusters into batches that different processes can check."""
+"""Divides the objects of clusters into batches that different processes can check.
+
+A batch is applied to a new server. It has some of one cluster's checked objects, and the *context* that those need: the
+CRDs, Namespaces, policies and classes that affect them. Context can therefore be in many batches, but only one batch
+checks it and reports its findings.
+"""
 
 from __future__ import annotations
 
@@ -14,12 +19,13 @@ from crdkit.checkers.validate.plan import Role, Stage, Step, grouped, in_order
 _MIN_BATCH: Final = 200
 """The number of objects that is worth starting a process and a cluster for."""
 _BATCHES_PER_JOB: Final = 3
+"""With several batches for each process, a process that finishes early can take another one."""
 _CRD_WEIGHT: Final = 40
 """Creating a CRD takes about as long as checking this many objects."""
 
 
 def divide(clusters: Sequence[Contents], jobs: int) -> list[list[Step]]:
-    """Return lists of steps to apply to one new server each, largest first. Every checked step is in exactly one.
+    """Return the batches, largest first, each with its steps in order. Every checked step is in exactly one batch.
 
     The findings do not depend on ``jobs``, which only makes the batches smaller.
     """
@@ -33,10 +39,13 @@ def divide(clusters: Sequence[Contents], jobs: int) -> list[list[Step]]:
 
 
 def _parts(steps: list[Step], size: int) -> Iterator[list[Step]]:
-    """Divide the objects of one cluster into parts of about ``size``, keeping each API group together if it fits."""
+    """Divide the checked objects of one cluster into parts that weigh about ``size``.
+
+    The objects of an API group stay together if they fit, so that few batches have to create the group's CRDs.
+    """
     part: list[Step] = []
     for _, group in sorted(grouped(steps, _api_group).items()):
-        # Context stays in one part, where the last of several definitions takes effect.
+        # A group's context is not divided, so that the last of several manifests for one object takes effect.
         part += [step for step in group if step.is_context]
         ordinary = sorted((step for step in group if not step.is_context), key=lambda step: step.key.group_kind)
         for start in range(0, len(ordinary) or 1, size):
@@ -49,7 +58,11 @@ def _parts(steps: list[Step], size: int) -> Iterator[list[Step]]:
 
 
 def _needed(part: list[Step], contents: Contents) -> Iterator[Step]:
-    """Yield the context that some objects of a cluster need. Unused CRDs are left out."""
+    """Yield the context that must be stored for the objects in ``part``, and is not in ``part`` itself.
+
+    The cluster's own context wins over borrowed context, which replaces an existing object. CRDs are slow to create, so
+    a CRD is left out unless ``part`` uses its kind, has a CRD of its group, or has a policy that mentions its group.
+    """
     numbers = {step.subject.number for step in part}
     own = {step.key: step for step in contents.checked if step.is_context}
     replaced = contents.borrowed.keys() - own.keys()
@@ -73,15 +86,17 @@ def _needed(part: list[Step], contents: Contents) -> Iterator[Step]:
 
 
 def _is_ordinary_crd(step: Step) -> bool:
-    """Return whether a step is a CRD other than that of a policy's parameters."""
+    """Return whether a step is a CRD that can be left out. The CRD for a policy's parameters is always needed."""
     return step.stage is Stage.CRD_OR_NAMESPACE and is_crd(step.document.value)
 
 
 def _api_group(step: Step) -> str:
+    """Return the API group of an object, or for a CRD the group that it defines."""
     if is_crd(step.document.value):
         return defined_kind(step.document.value).group
     return step.key.group_kind.group
 
 
 def _weight(steps: Iterable[Step]) -> int:
+    """Return the time that some steps take, in units of one object that is not a CRD."""
     return sum(_CRD_WEIGHT if _is_ordinary_crd(step) else 1 for step in steps)

@@ -38,13 +38,13 @@ _NO_NAMESPACE: Final = {
 
 
 class Delivery(NamedTuple):
-    """How one object is sent."""
+    """How one object is sent: the method and the field manager, and what its deploy tool does to it beforehand."""
 
     deployer: Deployer
     tool: Tool = Tool.UNKNOWN
-    """The tool whose method applies."""
+    """The deploy tool, or ``UNKNOWN`` if the user's ``--method`` applies."""
     normalizes: bool = False
-    """Whether the tool drops nulls first. It drops unknown fields too, but those are kept in order to report them."""
+    """Whether the tool drops nulls first. It also drops unknown fields, which crdkit keeps in order to report them."""
 
     def prepared(self, manifest: JsonObject) -> JsonObject:
         """Return a manifest as the tool sends it."""
@@ -65,7 +65,10 @@ class Delivery(NamedTuple):
 
 
 def of(document: Document, chosen: Deployer) -> Delivery:
-    """Return how an object is sent. ``chosen`` is what the user has said about objects whose tool is not known."""
+    """Return how an object is sent. ``chosen`` has the user's ``--method`` and the options that go with it.
+
+    Flux and Argo CD always use their own methods. For a chart that neither deploys, ``chosen`` overrides Helm's.
+    """
     tool = document.origin.tool
     if tool not in _FIELD_MANAGERS or (tool is Tool.HELM and chosen != DEFAULT_DEPLOYER):
         return Delivery(chosen)
@@ -78,6 +81,10 @@ def of(document: Document, chosen: Deployer) -> Delivery:
 
 
 def _method(document: Document) -> Method:
+    """Return the method of an object's deploy tool, from sync options that rendering has put in Argo CD's terms.
+
+    A hook or a Helm object without a name relies on ``generateName``, which only a create supports.
+    """
     options = updates.sync_options(document)
     is_argo = document.origin.tool is Tool.ARGO_CD
     has_name = string_at(document.value, "metadata", "name")

@@ -1,6 +1,7 @@
-"""Names the feature gates for lack of which the server rejects a field of a built-in object, or drops it.
+"""Names the feature gates that must be turned on for the server to accept and keep a field of a built-in object.
 
-The object is sent again to servers that have more gates on, so no list of gated fields or messages is needed.
+A *faulty* field is one that the server has rejected, or has silently dropped. The object is sent again to a server with
+all gates on. If that fixes the field, bisection finds the gates that are needed. So no list of gated fields is kept.
 """
 
 from __future__ import annotations
@@ -24,6 +25,7 @@ from crdkit.checkers.validate.plan import Step
 
 _Gates: TypeAlias = tuple[str, ...]
 _NOT_STORED_AS_SENT: Final = ("metadata", "status", "stringData")
+"""The fields that the server changes or drops whatever its gates are."""
 
 
 class GateHints:
@@ -36,7 +38,7 @@ class GateHints:
         )
         """The gates that are off and can be turned on."""
         self._candidates: list[tuple[Step, dict[FieldPath, str], bool]] = []
-        """Each object with its `_faulty_fields`, and whether it was accepted without them."""
+        """Each object with its `_faulty_fields`, and whether those were dropped as opposed to rejected."""
         self._clusters: dict[frozenset[str], TargetCluster] = {}
         self._running = AsyncExitStack()
 
@@ -64,6 +66,7 @@ class GateHints:
     async def _gates_by_field(
         self, manifest: JsonObject, paths: Iterable[FieldPath]
     ) -> AsyncIterator[tuple[FieldPath, list[str]]]:
+        """Yield each of the faulty fields ``paths`` that feature gates would fix, with those gates."""
         responses: dict[_Gates, ValidationResult] = {}
 
         async def send(gates: _Gates) -> ValidationResult:
@@ -95,7 +98,7 @@ class GateHints:
         return await cluster.apply(resource, manifest, dry_run=True)
 
     def _with_required(self, gates: Iterable[str]) -> list[str]:
-        """Return some gates and the disabled ones that they depend on, without which the server would not start."""
+        """Return some gates, and the disabled gates that they require in order for the server to start."""
         result = list(gates)
         for name in result:  # The list grows.
             required = known_gates(self._kube)[name].requires
@@ -104,7 +107,10 @@ class GateHints:
 
 
 async def _smallest_set(given: _Gates, candidates: _Gates, is_enough: Callable[[_Gates], Awaitable[bool]]) -> _Gates:
-    """Return the candidates that are needed besides the ``given`` gates, by bisection. All together must be enough."""
+    """Return the ``candidates`` that must be turned on, besides the ``given`` gates, for ``is_enough`` to hold.
+
+    It must hold with all candidates. If neither half of them is enough, the needed gates of each half are searched for.
+    """
     if len(candidates) == 1:
         return candidates
     first = candidates[: len(candidates) // 2]
@@ -117,7 +123,10 @@ async def _smallest_set(given: _Gates, candidates: _Gates, is_enough: Callable[[
 
 
 def _faulty_fields(manifest: JsonObject, result: ValidationResult) -> dict[FieldPath, str]:
-    """Return a rejected manifest's invalid fields, or the known fields that an accepted one lost, with their texts."""
+    """Return the invalid fields of a rejected manifest, or the fields that the server dropped from an accepted one.
+
+    Each path maps to its text for the report. Unknown fields do not count, since no gate makes them known.
+    """
     if result.object is None:
         return {error.path: error.field for error in result.errors if error.field and result.code == 422}
     content = {name: value for name, value in manifest.items() if name not in _NOT_STORED_AS_SENT}
@@ -126,7 +135,7 @@ def _faulty_fields(manifest: JsonObject, result: ValidationResult) -> dict[Field
 
 
 def _is_dropped(difference: Difference) -> bool:
-    """Return whether a field is missing or a list is shorter. Empty values are omitted with any gates."""
+    """Return whether a field is missing or a list is shorter. An empty value does not count: it is always omitted."""
     if isinstance(difference.before, list) and isinstance(difference.after, list):
         return len(difference.after) < len(difference.before)
     return difference.after is ABSENT and bool(difference.before)

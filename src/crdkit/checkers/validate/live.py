@@ -1,4 +1,4 @@
-"""Reads from a cluster the objects that some manifests would update, and those that would affect them."""
+"""Reads from a cluster the objects that some manifests would update, and the objects that would affect them."""
 
 from __future__ import annotations
 
@@ -48,6 +48,10 @@ def _file_name(source: str, obj: JsonObject) -> str:
 
 
 def _relevant(reader: _Reader, manifests: Sequence[JsonObject]) -> Iterator[JsonObject]:
+    """Yield the live version of each manifest, and the objects that admission would read for the manifests.
+
+    Those are their Namespaces with their LimitRanges, and all policies, bindings, policy parameters and classes.
+    """
     for manifest in manifests:
         key = object_key(manifest)
         if key.name:
@@ -93,6 +97,7 @@ class _Reader:
         return None
 
     def _get(self, path: str) -> JsonObject:
+        """Return the response to a GET. It is empty for 404, and for a name such as ``..`` that leads elsewhere."""
         from crdkit.checkers.remote.client import ApiError  # noqa: PLC0415 (most runs read only files)
 
         if {".", ".."} & set(path.split("/")):

@@ -1,8 +1,13 @@
-"""Decides which objects share a cluster, and what each cluster takes from the others.
+"""Decides which objects share a cluster, and which context each cluster takes from the others.
 
-An overlay is a kustomization, a chart or a tree of Flux Kustomizations. Its *context* is the objects that affect
-others: CRDs, Namespaces, policies and classes. An overlay sees its own context first, then that of the plain manifests,
-and last the CRDs and classes of other overlays, which can only permit more.
+An *overlay* is a kustomization, a chart or a tree of Flux Kustomizations. Each is a cluster of its own, because
+``prod`` and ``test`` may define the same Namespace differently. *Plain* manifests belong to no overlay. A *left-out*
+manifest lies below a kustomization that does not list it, and counts as plain.
+
+*Context* is the objects that affect others: CRDs, Namespaces, policies and classes. An overlay uses its own context
+first. Next it borrows the context of the plain manifests, and of overlays that have nothing but context. From other
+overlays it borrows only CRDs, PriorityClasses and RuntimeClasses, without which its objects could not be checked or
+would be rejected. For example, an application gets its CRD from the overlay that installs the operator.
 """
 
 from __future__ import annotations
@@ -30,6 +35,7 @@ class Contents(NamedTuple):
     """The objects of one cluster."""
 
     checked: list[Step]
+    """The manifests of the input that are checked in this cluster."""
     existing: list[Step]
     """The context that exists already."""
     borrowed: dict[ObjectKey, Step]
@@ -37,7 +43,11 @@ class Contents(NamedTuple):
 
 
 def assign(steps: Sequence[Step]) -> list[Step]:
-    """X"""
+    """Return the steps, each with the overlay in which it is checked.
+
+    A directory of plain manifests becomes an overlay if another directory defines the same context differently. An
+    existing object gets the overlay of the input that has succeeded its old overlay.
+    """
     checked = [step for step in steps if step.role is Role.CHECKED]
     directories = _conflicting_directories(checked)
     new = {_own_overlay(step, directories) for step in checked}
@@ -55,6 +65,7 @@ def assign(steps: Sequence[Step]) -> list[Step]:
 
 
 def _own_overlay(step: Step, conflicting_directories: Collection[PurePath]) -> Overlay:
+    """Return the overlay of a manifest. A plain file gets the nearest conflicting directory above it, if any."""
     if conflicting_directories and step.overlay == NO_OVERLAY:
         for parent in PurePath(step.document.file).parents:
             if parent in conflicting_directories:
@@ -63,6 +74,10 @@ def _own_overlay(step: Step, conflicting_directories: Collection[PurePath]) -> O
 
 
 def _conflicting_directories(steps: Sequence[Step]) -> set[PurePath]:
+    """Return the directories whose plain manifests define the same context object differently.
+
+    For example, ``prod/`` and ``test/`` may give one Namespace different labels. They cannot be meant for one cluster.
+    """
     found = set()
     plain = [step for step in steps if step.is_context and step.overlay == NO_OVERLAY]
     for definitions in grouped(plain, lambda step: step.key).values():
@@ -73,7 +88,12 @@ def _conflicting_directories(steps: Sequence[Step]) -> set[PurePath]:
 
 
 def _successor(overlay: Overlay, old: Collection[Overlay], new: set[Overlay]) -> Overlay:
-    """Return an old overlay itself if it still exists, or else the added one whose path ends most like its own."""
+    """Return the overlay of the input with which the objects of an ``old`` overlay are compared.
+
+    That is the same overlay if it still exists. If it was moved, as from ``envs/prod`` to ``clusters/prod``, it is the
+    added overlay whose path has the longest ending in common with the old path. If there is no such overlay, the old
+    one is returned and so applies to no cluster, or `NO_OVERLAY`, whose objects exist in every cluster.
+    """
     if overlay in new:
         return overlay
     added = [other for other in sorted(new.difference(old)) if other._replace(path=overlay.path) == overlay]
@@ -81,7 +101,9 @@ def _successor(overlay: Overlay, old: Collection[Overlay], new: set[Overlay]) ->
     if updates.common_ending(overlay.path, best.path):
         return best
     has_other_values = any(other.path == overlay.path for other in new)
-    if len(old) == 1 and not has_other_values:  # A single overlay describes the cluster of all input.
+    # A single old overlay, as with --against DIRECTORY, describes the cluster of the whole input. It does not if it is
+    # a chart that the input renders with other value files.
+    if len(old) == 1 and not has_other_values:
         return NO_OVERLAY
     return overlay
 
@@ -111,9 +133,10 @@ def clusters(steps: Sequence[Step]) -> Iterator[Contents]:
 
 
 def _previous(step: Step, same_name: Sequence[Step]) -> Document | None:
-    """Return the object that an ordinary one updates: that of its own overlay, or else one that it can reach.
+    """Return the old version of an ordinary object, or None if its manifest is validated as a create.
 
-    ``same_name`` has all steps with the object's key.
+    ``same_name`` has all steps with the object's kind, namespace and name. An old object of the step's own overlay is
+    preferred. Without one, old objects of other overlays are considered if `_may_update` allows it.
     """
     if step.is_context or not step.key.name:
         return None
@@ -125,7 +148,12 @@ def _previous(step: Step, same_name: Sequence[Step]) -> Document | None:
 
 
 def _may_update(step: Step, old: Step, new: Sequence[Step]) -> bool:
-    """Return whether a step may update an object of another overlay. ``new`` has the checked steps with its key."""
+    """Return whether a manifest may be an update of an ``old`` object that belongs to another overlay.
+
+    A plain manifest may update any object, and a plain old object may be updated from any overlay. Otherwise the object
+    must have moved: its old overlay no longer defines it (``new`` has its current manifests), and the same HelmRelease
+    or Application deploys both versions.
+    """
     if step.overlay.is_plain or old.overlay == NO_OVERLAY:
         return True
     if any(other.overlay == old.overlay for other in new):
@@ -141,7 +169,11 @@ def _release_name(step: Step) -> str:
 
 
 def _overlays_by_cluster(checked: dict[Overlay, list[Step]], existing: Collection[Overlay]) -> list[list[Overlay]]:
-    """Group the overlays. Those without context or history of their own share a cluster, which saves time."""
+    """Return the overlays of each cluster.
+
+    An overlay with context or old objects of its own gets its own cluster. The other overlays would get identical
+    clusters, so they share one to save time. Left-out manifests share a separate one, since they borrow more.
+    """
 
     def cluster(overlay: Overlay) -> tuple[bool, Overlay | None]:
         if overlay == NO_OVERLAY or overlay in existing or any(step.is_context for step in checked[overlay]):
@@ -152,7 +184,11 @@ def _overlays_by_cluster(checked: dict[Overlay, list[Step]], existing: Collectio
 
 
 def _shared_context(checked: dict[Overlay, list[Step]]) -> dict[ObjectKey, Step]:
-    """Return the context for all clusters: that of overlays that have nothing else, and that of plain manifests."""
+    """Return the context that every cluster gets. For one object, a plain manifest wins over an overlay.
+
+    It comes from the plain manifests, and from each overlay that has only context. For example, a kustomization with
+    nothing but policies would be pointless unless it were meant for the objects of other overlays.
+    """
     steps = []
     for overlay, own in checked.items():
         if not overlay.is_plain and all(step.is_context for step in own):
@@ -164,7 +200,12 @@ def _shared_context(checked: dict[Overlay, list[Step]]) -> dict[ObjectKey, Step]
 def _agreed_context(
     candidates: dict[ObjectKey, list[Step]], existing: Collection[ObjectKey], *, is_plain: bool
 ) -> dict[ObjectKey, Step]:
-    """Return the permissive context of all overlays. Plain manifests also take whatever the overlays agree on."""
+    """Return the context that a cluster borrows from all other overlays. ``candidates`` has each object's manifests.
+
+    Every cluster gets CRDs, PriorityClasses and RuntimeClasses. A cluster of plain manifests (``is_plain``) also gets
+    any other context on which the overlays agree. An object in ``existing``, which the cluster has already, is borrowed
+    only if the input has a new version of it. Left-out manifests are a last resort, and only for the three kinds.
+    """
     found = {}
     for key, steps in candidates.items():
         deployed = [step for step in steps if not step.overlay.is_left_out]
@@ -179,6 +220,10 @@ def _agreed_context(
 
 
 def _has_variants(step: Step, others: Sequence[Step]) -> bool:
+    """Return whether a step is an overlay's CRD, and ``others`` from the input give that CRD different versions.
+
+    A cluster that borrows the CRD may then get the wrong schema, so its custom resources count as checked in part.
+    """
     if not is_crd(step.document.value) or step.overlay == NO_OVERLAY:
         return False
     versions = value_at(step.document.value, "spec", "versions")
@@ -187,11 +232,16 @@ def _has_variants(step: Step, others: Sequence[Step]) -> bool:
 
 
 def _agree(steps: Sequence[Step]) -> bool:
+    """Return whether some manifests are identical."""
     return all(step.document.value == steps[0].document.value for step in steps)
 
 
 def unapplied(all_contents: Sequence[Contents]) -> list[str]:
-    """Return the files whose policies or Pod Security levels some objects are not checked against."""
+    """Return the files with a policy binding or a Pod Security level that has not reached some other cluster.
+
+    The user is told, because the overlays may share a real cluster. A Namespace's level matters only to a cluster with
+    pods or workloads in that namespace.
+    """
     restrictions = [step for contents in all_contents for step in contents.checked if _is_restriction(step)]
     files = set()
     for checked, existing, borrowed in all_contents:
@@ -208,6 +258,7 @@ def unapplied(all_contents: Sequence[Contents]) -> list[str]:
 
 
 def _is_restriction(step: Step) -> bool:
+    """Return whether a step is a deployed policy binding, or a deployed Namespace that enforces Pod Security."""
     level = string_at(step.document.value, "metadata", "labels", "pod-security.kubernetes.io/enforce")
     is_enforcing = step.key.group_kind.kind == "Namespace" and level not in ("", "privileged")
     return (step.stage is Stage.BINDING or is_enforcing) and not step.overlay.is_left_out

@@ -1,4 +1,9 @@
-"""Takes a repository from files to findings. This is all that ``crdkit validate`` does, apart from printing."""
+"""Takes a repository from files to findings. This is all that ``crdkit validate`` does, apart from printing.
+
+``current`` has the manifests to check, and ``existing`` the earlier state that ``--against`` names. The *base* is that
+state if it is a git revision. Something is *unrendered* if it deploys objects that crdkit could not produce, such as a
+HelmRelease whose chart was not downloaded.
+"""
 
 from __future__ import annotations
 
@@ -64,7 +69,11 @@ def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report
 def _rendered(
     options: Options, clusters: Sequence[str], library: CRDLibrary, progress: Progress
 ) -> Iterator[tuple[KubeVersion, Manifests, Manifests]]:
-    """Yield the manifests to check and the existing objects for each version of Kubernetes, which charts can read."""
+    """Yield each Kubernetes version with the manifests to check and the existing objects.
+
+    A chart can read the version, so the input is rendered again for each version if it depends on that. Standard input
+    can be read only once. ``clusters`` has the values of ``--against`` that name a live cluster.
+    """
     others = [source for source in options.against if source not in clusters]
     old_paths = [path for source in others for path in git.with_paths(source, options.paths, is_base=True)]
     can_read_again = documents.STDIN not in (*options.paths, *old_paths)
@@ -84,7 +93,10 @@ def _rendered(
 
 
 def _existing_inputs(existing: Manifests) -> list[Input]:
-    """Return the existing objects. A malformed file is an error too, unless it is in git, where it cannot be fixed."""
+    """Return the existing objects, marked if they are from the base, and the errors of malformed files.
+
+    An error in the base is left out, because the user cannot correct it there. `_add_uncompared` warns about it.
+    """
     inputs = []
     for file, document in existing.inputs:
         is_in_base = file.startswith(tuple(existing.revisions))
@@ -96,7 +108,10 @@ def _existing_inputs(existing: Manifests) -> list[Input]:
 
 
 def _add_uncompared(report: Report, existing: Manifests, current: Manifests, *, fail_on_unchecked: bool) -> None:
-    """Count the parts of the earlier state that could not be read as unchecked, and warn about them."""
+    """Count the parts of the earlier state that could not be read as unchecked, and warn about them.
+
+    With ``fail_on_unchecked`` they are reported as errors later, so only those that never fail a run get a warning.
+    """
     warnings = [(Subject(file, -1), f"not compared: {message}") for file, message in existing.notes]
     for subject, cause in _uncompared(existing, current):
         if not cause.is_expected:
@@ -108,7 +123,10 @@ def _add_uncompared(report: Report, existing: Manifests, current: Manifests, *, 
 
 
 def _uncompared(existing: Manifests, current: Manifests) -> Iterator[tuple[Subject, Unchecked]]:
-    """Yield each part of the earlier state that could not be read or rendered, unless it still cannot."""
+    """Yield each part of the earlier state that could not be read or rendered, with the cause.
+
+    A part that fails in the ``current`` state too is left out, since it is reported there.
+    """
     failing = {_local_path(file) for file, document in current.inputs if isinstance(document, DocumentError)}
     unrendered = {(_local_path(entry.file), entry.cause.reason) for entry in current.unrendered}
     for file, name, cause, line in existing.unrendered:
@@ -121,14 +139,15 @@ def _uncompared(existing: Manifests, current: Manifests) -> Iterator[tuple[Subje
 
 
 def _local_path(file: str) -> str:
-    """Return the path that a file of the working tree or of a revision has in the working directory."""
+    """Return a file's path relative to the working directory, without a revision: ``a.yaml`` for ``main:./a.yaml``."""
     return os.path.normpath(files.relative_path(file.rpartition(":")[2] or "."))
 
 
 def _add_unrendered(report: Report, manifests: Manifests) -> None:
-    """Add the files to a report, and count what deploys more than was rendered as checked only in part.
+    """Add the input's files to a report, and count each unrendered object or directory as checked only in part.
 
-    Unlike `Manifests.add_to`, this attaches that to the validated object, and is repeated for each Kubernetes version.
+    Unlike `Manifests.add_to`, this uses the subject under which the object, such as a HelmRelease, was validated, so
+    that the report counts the object once.
     """
     report.files |= manifests.files
     subjects = {}

@@ -1,4 +1,8 @@
-"""Decides in which order manifests are applied, so that the result does not depend on the order of the files."""
+"""Decides in which order manifests are applied, so that the result does not depend on the order of the files.
+
+Each manifest becomes a `Step`. Its `Role` says why it is applied, and its `Stage` says when. *Context* is the objects
+that affect others, such as CRDs, Namespaces and policies: every stage but the last.
+"""
 
 from __future__ import annotations
 
@@ -36,8 +40,9 @@ from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 class Stage(enum.IntEnum):
     """The phases in which ``crdkit validate`` applies manifests to its in-memory cluster.
 
-    Objects that affect others, such as policies, CRDs and namespaces, come first and are stored. All remaining
-    objects come last and are applied as dry runs.
+    The parameters of admission policies come first, after the CRDs and Namespaces that they need. Policies and bindings
+    follow, so that they check everything later. ``PLUGIN_CONFIGURATION`` has the objects that admission plugins read,
+    such as LimitRanges. All of these are stored. The remaining objects come last and are applied as dry runs.
     """
 
     PARAM_DEPENDENCY = enum.auto()
@@ -72,12 +77,13 @@ class Role(enum.Enum):
     """Why a manifest is applied."""
 
     CHECKED = enum.auto()
+    """It is in the input, and its findings are reported."""
     EXISTING = enum.auto()
-    """It stands for an object that is already in the cluster."""
+    """It stands for an object that is already in the cluster: from ``--against``, or a CRD from ``--crds``."""
     CATALOG = enum.auto()
     """It is a CRD from a catalog, whose faults are not the user's."""
     CONTEXT = enum.auto()
-    """It affects other objects, and its own findings are reported elsewhere."""
+    """It is in the input and is checked in another batch. Here it is stored only because it affects other objects."""
 
 
 class Step(NamedTuple):
@@ -89,12 +95,12 @@ class Step(NamedTuple):
     subject: Subject
     document: Document
     has_variants: bool = False
-    """Whether this is a CRD from another overlay, and a third one has different schemas for it."""
+    """Whether this is a CRD that is borrowed from another overlay, while a third overlay gives it other schemas."""
     previous: Document | None = None
-    """The existing object that this one updates, unless it is context."""
+    """The old version of an ordinary object, if this is an update. Old context has a step of its own instead."""
 
     def finding(self, path: FieldPath, message: str, severity: Severity = Severity.WARNING) -> Finding:
-        """Return a finding about the object, at the line of a field. One about the base revision cannot fail a run."""
+        """Return a finding at the line of a field. It cannot fail a run if the manifest is from the base revision."""
         line = self.document.line(path)
         return Finding(self.subject, line, severity, "", message, can_fail=not self.document.is_in_base)
 
@@ -161,6 +167,7 @@ class Plan:
         return None if kind in self._without_scope else self._namespaced.get(kind)
 
     def _learn_kinds(self, manifests: Iterable[JsonObject]) -> None:
+        """Record the apiVersions and the scope of the kind that each CRD among some manifests defines."""
         for crd in filter(is_crd, manifests):
             kind = defined_kind(crd)
             if kind.kind:
@@ -172,9 +179,9 @@ class Plan:
     def _library_crds(
         self, library: CRDLibrary, items: Sequence[Input], kube: KubeVersion
     ) -> Iterator[tuple[Role, Input]]:
-        """Return CRDs from ``library`` for the custom kinds that the manifests use but do not define.
+        """Yield CRDs from ``library`` for the custom kinds that the manifests use but do not define.
 
-        If a library file cannot be parsed, the list contains its parse error.
+        The ``paramKind`` of a policy counts as a use. If a library file cannot be parsed, its parse error is yielded.
         """
         missing: dict[GroupKind, set[str]] = {}
         for value in _values(items):
@@ -192,6 +199,10 @@ class Plan:
                 yield Role.CATALOG if from_catalog else Role.EXISTING, item
 
     def _step(self, document: Document, role: Role, file: str, number: int) -> Step:
+        """Return the step for a manifest. If a known tool deploys it, a cluster-scoped object loses its namespace.
+
+        An object with placeholders is never stored, nor is a LimitRange with a variable such as ``max: ${LIMIT}``.
+        """
         kind = group_kind(document.value)
         if document.origin.tool is not Tool.UNKNOWN and not self._namespaced.get(kind, True):
             document = replace(document, value=without_metadata(document.value, "namespace"))
@@ -207,7 +218,10 @@ class Plan:
 
 
 def missing_identity_field(manifest: JsonObject) -> FieldPath | None:
-    """Return the first of ``apiVersion``, ``kind`` and ``metadata.name`` that a manifest needs but lacks, or None."""
+    """Return the first of ``apiVersion``, ``kind`` and ``metadata.name`` that a manifest lacks, or None.
+
+    A manifest with ``generateName`` and a file of ``crdkit test`` are not expected to identify an object.
+    """
     if is_test_file(manifest) or string_at(manifest, "metadata", "generateName"):
         return None
     fields = (ROOT / "apiVersion", ROOT / "kind", METADATA / "name")
@@ -215,6 +229,7 @@ def missing_identity_field(manifest: JsonObject) -> FieldPath | None:
 
 
 def is_test_file(document: JsonObject) -> bool:
+    """Return whether a document has the test cases of ``crdkit test``, and so is not a Kubernetes object."""
     return document.keys() - {"base"} == {"crd", "cases"}
 
 

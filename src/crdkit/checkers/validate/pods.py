@@ -1,4 +1,8 @@
-"""Tries each workload with one pod, because the API server accepts workloads whose pods it would reject."""
+"""Tries each workload with one pod, because the API server accepts workloads whose pods it would reject.
+
+For example, a Deployment with ``hostNetwork`` is accepted in a namespace that enforces the ``baseline`` level of Pod
+Security, but never gets a pod. `workloads` builds the pod. Its errors are reported at the workload's own fields.
+"""
 
 from __future__ import annotations
 
@@ -32,10 +36,7 @@ _SET_BY_OTHER_OBJECTS: Final = {
 
 
 class PodCheck:
-    """Creates the first pod of workloads in a cluster, as a dry run.
-
-    ``steps`` is all that is applied to the cluster.
-    """
+    """Creates the first pod of workloads in a cluster, as a dry run. ``steps`` has all manifests of that cluster."""
 
     def __init__(self, cluster: TargetCluster, steps: Sequence[Step]) -> None:
         self._cluster = cluster
@@ -69,7 +70,11 @@ class PodCheck:
         return replace(result, warnings=[*result.warnings, *warnings])
 
     async def _create(self, workload: JsonObject, pod: JsonObject) -> ValidationResult:
-        """Send a pod as the workload's controller, with a stand-in for each class that only the real cluster has."""
+        """Send a pod as a dry run, as the user of the workload's controller, and return the response.
+
+        A PriorityClass or RuntimeClass that the pod names is assumed to exist. If the cluster lacks the class, a
+        stand-in is stored for the duration of the request.
+        """
         stand_ins = [obj for obj in _classes(pod["spec"]) if not self._cluster.contains(self._resource(obj), obj)]
         for obj in stand_ins:
             await self._cluster.restore(self._resource(obj), obj)
@@ -86,15 +91,22 @@ class PodCheck:
         return resource
 
     async def _is_uncertain(self, workload: JsonObject, pod: JsonObject, response: ValidationResult) -> bool:
-        """Return whether the real cluster may accept a pod that was rejected here."""
+        """Return whether the real cluster may accept a pod that was rejected here.
+
+        It may if every error depends on something outside the input, or if the pod passes with other made-up details.
+        """
         if all(self._depends_on_cluster(error, pod) for error in response.errors):
             return True
-        # The hash may happen to be short, and the ServiceAccount may turn its token off.
+        # A shorter template hash may keep a label within its limit, and the ServiceAccount may mount no token.
         other_pod = _with_service_account(workloads.first_pod(workload, workloads.SHORT_HASH), mounts_token=False)
         return (await self._create(workload, other_pod)).accepted
 
     def _depends_on_cluster(self, error: ValidationError, pod: JsonObject) -> bool:
-        """Return whether an error comes from a policy that needs something which the input does not determine."""
+        """Return whether an error comes from an admission policy whose result the input does not determine.
+
+        That is so if the policy could not run, if any policy or parameter has a variable such as ``${REGISTRY}``, or if
+        the policy reads a field that admission fills in from another object, such as the pod's ``priority``.
+        """
         if not check_of(error).policy:
             return False
         if not check_of(error).has_run:  # The policy's parameters are missing, for example.
@@ -108,7 +120,10 @@ class PodCheck:
 
 
 def _with_service_account(pod: JsonObject, *, mounts_token: bool) -> JsonObject:
-    """Do to a pod what the ServiceAccount plugin would do, if the account existed, and return the pod."""
+    """Change a pod as the ServiceAccount admission plugin would if the account existed, and return the pod.
+
+    ``mounts_token`` stands for the account's ``automountServiceAccountToken``, which the pod can override.
+    """
     spec = pod["spec"]
     spec.setdefault("serviceAccountName", "default")
     if spec.get("automountServiceAccountToken", mounts_token):
@@ -117,7 +132,7 @@ def _with_service_account(pod: JsonObject, *, mounts_token: bool) -> JsonObject:
 
 
 def _classes(spec: JsonObject) -> Iterator[JsonObject]:
-    """Yield a PriorityClass and a RuntimeClass that fit a pod's spec, if it names such classes."""
+    """Yield stand-ins for the PriorityClass and the RuntimeClass that a pod names. They agree with the pod's spec."""
     if name := spec.get("priorityClassName"):
         yield {
             "apiVersion": "scheduling.k8s.io/v1",
@@ -134,7 +149,11 @@ def _classes(spec: JsonObject) -> Iterator[JsonObject]:
 
 
 def _on_workload(workload: JsonObject, error: ValidationError, summary: str) -> ValidationError:
-    """Turn an error of a pod into one of its workload, at the field that it comes from."""
+    """Return a pod's error as an error of its workload, with ``summary`` before the message.
+
+    The error is placed at the field of the template, or at the workload's field from which the controller derives the
+    pod's. An error without a field, such as a denial by a policy, is placed at the template as a whole.
+    """
     template = workloads.template_path(workload["kind"])
     message = f"{summary}: {error.message}"
     if not error.field:
@@ -146,8 +165,11 @@ def _on_workload(workload: JsonObject, error: ValidationError, summary: str) -> 
 
 
 def _source_outside_template(workload: JsonObject, path: FieldPath) -> FieldPath | None:
-    """Return the field of a workload from which its controller derives an invalid field of the pod, if there is one."""
-    # The template's own labels and host name were validated with the workload.
+    """Return the field of a workload from which its controller derives a field of the pod, or else None.
+
+    For example, a StatefulSet's name is part of a label of its pods, and can make that label too long.
+    """
+    # The template's labels and host name have passed with the workload, so only what is made from its name can fail.
     if path in (METADATA / "name", METADATA / "generateName", METADATA / "labels", SPEC / "hostname"):
         return METADATA / "name"
     if workload["kind"] != "StatefulSet":

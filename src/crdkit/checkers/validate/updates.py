@@ -1,4 +1,9 @@
-"""Decides which existing object a manifest updates, if its deploy tool updates it at all."""
+"""Decides which existing object a manifest updates, if its deploy tool updates it at all.
+
+Only an update can violate an immutable field or a transition rule. To avoid false errors, a manifest is validated as a
+create if its tool would not update the old object (`is_created`), or if the old object may not be its earlier version
+(`predecessor`). `expanded` and `with_ignored_fields` account for what a cluster or a tool changes.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +27,9 @@ from crdkit.checkers.validate.plan import Step
 
 _SYNC_OPTIONS: Final = "argocd.argoproj.io/sync-options"
 _JQ_STEP: Final = re.compile(r'\.([A-Za-z_]\w*+)|\.?\["([^"]*+)"\]|\."([^"]*+)"|\.?\[([0-9]*+)\]')
+"""One step of a jq path: ``.name``, ``["name"]``, ``."name"``, ``[0]`` or ``[]``."""
 _MAX_TTL_SECONDS: Final = 7 * 24 * 60 * 60
+"""A Job with at most this ``ttlSecondsAfterFinished``, a week, is assumed to be gone by the next deployment."""
 _HOOKS: Final = ("helm.sh/hook", "argocd.argoproj.io/hook")
 _NOT_UPDATED: Final = {
     _SYNC_OPTIONS: ("force=true",),
@@ -31,18 +38,22 @@ _NOT_UPDATED: Final = {
     "kustomize.toolkit.fluxcd.io/reconcile": ("disabled",),
     "kustomize.toolkit.fluxcd.io/ssa": ("ifnotpresent", "ignore"),
 }
-"""The labels and annotations with which an existing object is left alone, or is recreated if an update fails."""
+"""The labels and annotations, with their values, that make a tool leave an existing object alone or recreate it."""
 _HONORED: Final = {
     Tool.KUSTOMIZE_CONTROLLER: ("kustomize.toolkit.fluxcd.io/",),
     Tool.HELM: ("helm.sh/",),
     Tool.HELM_CONTROLLER: ("helm.sh/",),
     Tool.ARGO_CD: ("argocd.argoproj.io/", "helm.sh/"),
 }
-"""The prefixes of those that a tool acts on. If it is not known, all count."""
+"""The prefixes of the labels and annotations that each tool acts on. For any other tool, all of them count."""
 
 
 def settings(document: Document, name: str) -> set[str]:
-    """Return the words, in lower case, of a label or an annotation that the tool which deploys an object acts on."""
+    """Return the comma-separated values of a label or an annotation, in lower case, if the object's tool acts on it.
+
+    For example, ``helm.sh/hook`` has no values for an object that a Flux Kustomization deploys. The sync options
+    include those that the object's Application or Flux object sets for all of its objects.
+    """
     texts = []
     if name.startswith(_HONORED.get(document.origin.tool, "")):
         texts += [string_at(document.value, "metadata", field, name) for field in ("annotations", "labels")]
@@ -62,7 +73,12 @@ def is_hook(document: Document) -> bool:
 
 
 def is_created(document: Document) -> bool:
-    """Return whether the tool that deploys an object creates it, or does nothing, even though it exists."""
+    """Return whether a deploy tool never updates an object that exists, but recreates it or leaves it alone.
+
+    Helm and Argo CD recreate a hook, unless its delete policy removes it only after a failure. Even then, a hook that
+    runs only on installation or in tests is not updated. Other objects need a setting in `_NOT_UPDATED`, or are kept as
+    they are by Helm (`Document.is_kept`).
+    """
     for hook in _HOOKS:
         if events := settings(document, hook):
             policies = settings(document, f"{hook}-delete-policy")
@@ -73,7 +89,11 @@ def is_created(document: Document) -> bool:
 
 
 def expanded(old: JsonObject, new: JsonObject) -> JsonObject:
-    """Return the earlier manifest of a claim with its new size if that is larger, since a bound claim can grow."""
+    """Return the old manifest of a PersistentVolumeClaim with the new size, if the claim grows.
+
+    The server lets only a bound claim grow, and no claim is bound here. Giving the old claim the new size hides the
+    change. A claim with a status comes from a cluster and is returned as it is, like an object of any other kind.
+    """
     if old.get("kind") != "PersistentVolumeClaim" or old.get("status"):
         return old
     before = value_at(old, "spec", "resources", "requests", "storage")
@@ -86,9 +106,10 @@ def expanded(old: JsonObject, new: JsonObject) -> JsonObject:
 
 
 def with_ignored_fields(document: Document, old: JsonObject) -> Document:
-    """Return an object with the old values in the fields that its Application ignores, if Argo CD keeps those.
+    """Return a manifest with the ``old`` values in the fields that its Application's ``ignoreDifferences`` lists.
 
-    Of a jq expression, the path before the first filter counts.
+    Argo CD sends this if the sync option ``RespectIgnoreDifferences=true`` is set. A jq expression is not evaluated:
+    only the path at its start counts, so ``.spec.ports[] | select(...)`` ignores all ports.
     """
     if not document.owner or "respectignoredifferences=true" not in sync_options(document):
         return document
@@ -102,6 +123,7 @@ def with_ignored_fields(document: Document, old: JsonObject) -> Document:
 
 
 def _is_selected(manifest: JsonObject, entry: Json) -> bool:
+    """Return whether an entry of ``ignoreDifferences`` applies to a manifest, by group, kind, name and namespace."""
     group, kind = group_kind(manifest)
     types = (string_at(entry, "group"), group), (string_at(entry, "kind"), kind)
     names = (string_at(entry, field) in ("", string_at(manifest, "metadata", field)) for field in ("name", "namespace"))
@@ -120,9 +142,9 @@ def _jq_path(expression: str) -> list[str]:
 
 
 def _with_old_value(new: Json, old: Json, path: Sequence[str]) -> Json:
-    """Return a value with what another has at a path, or without the field if that has none.
+    """Return ``new`` with the value that ``old`` has at a path, or without the field if ``old`` lacks it.
 
-    The path is one of Argo CD's, in which a number can be an index or a key, and an empty step selects all items.
+    In the path, a number can be an index or a key, and an empty string selects all items of a list.
     """
     if not path:
         return old
@@ -140,26 +162,34 @@ def _with_old_value(new: Json, old: Json, path: Sequence[str]) -> Json:
 
 
 def predecessor(step: Step, candidates: Sequence[Step], definitions: Iterable[Step]) -> Document | None:
-    """Return the existing object that a manifest updates, unless another of its ``definitions`` is more like that.
+    """Return the old version against which a manifest is validated as an update, or None for a create.
 
-    All have the same name. Examples and environments often share one, so each is compared with its own earlier self.
+    ``candidates`` are existing objects and ``definitions`` are manifests of the input, all with the same kind,
+    namespace and name as ``step``. For example, ``prod/web.yaml`` and ``test/web.yaml`` may both define ``web``, and
+    each must be compared with its own old file. So the manifest takes the candidate with the highest `_likeness`,
+    unless another manifest resembles that candidate more.
     """
     best = max(reversed(candidates), key=lambda old: _likeness(step, old), default=None)
     new = step.document
     if best is None or is_created(new) or _is_gone(best.document):
         return None
     old = best.document
+    # A difference may be due to a placeholder, or to a value that was unknown in the old version and is known now.
     if old.is_approximate or new.is_approximate or (_lacks_values(old) and not _lacks_values(new)):
         return None
     if any(_likeness(other, best) > _likeness(step, best) for other in definitions if not other.document.is_kept):
         return None
-    # A release that has not changed is not upgraded, so the random values of its chart stay as they are.
+    # A release that has not changed is not upgraded, so the random values of its chart stay as they are. The manifest
+    # is therefore its own old version.
     is_same_release = bool(new.release_digest) and new.release_digest == old.release_digest
     return new if is_same_release and _post_rendering(new) == _post_rendering(old) else old
 
 
 def _is_gone(old: Document) -> bool:
-    """Return whether an earlier manifest is of a Job that the cluster deletes soon after it has finished."""
+    """Return whether an old manifest is of a Job that the cluster has probably deleted after it finished.
+
+    A suspended Job does not finish, and a Job with a UID was read from a cluster that still has it.
+    """
     seconds = value_at(old.value, "spec", "ttlSecondsAfterFinished")
     if old.value.get("kind") != "Job" or not isinstance(seconds, int) or seconds > _MAX_TTL_SECONDS:
         return False
@@ -167,16 +197,22 @@ def _is_gone(old: Document) -> bool:
 
 
 def _lacks_values(document: Document) -> bool:
+    """Return whether an object rests on an assumption for which no alternative was rendered, such as absent values."""
     return any(assumption.alternative is None for assumption in document.assumptions)
 
 
 def _post_rendering(document: Document) -> list[Json]:
+    """Return the settings with which an object's HelmRelease changes the output of Helm."""
     owner = document.owner.value if document.owner else {}
     return [value_at(owner, "spec", name) for name in ("postRenderers", "commonMetadata")]
 
 
 def _likeness(new: Step, old: Step) -> tuple[int, bool, bool]:
-    """Return how alike the files, the origins and the contents of two objects are. One from a cluster is like none."""
+    """Return a key that is higher the more likely it is that ``old`` is the earlier version of ``new``.
+
+    The common ending of the file paths counts first, then whether both were rendered from the same thing, and then
+    whether they are equal. An object with a UID was exported from a cluster, and gets the lowest key for any manifest.
+    """
     left = new.document
     right = old.document
     if string_at(right.value, "metadata", "uid"):

@@ -1,4 +1,4 @@
-"""Validation of a set of manifests, by applying them to in-memory clusters."""
+"""Validates a set of manifests for one Kubernetes version. The package's docstring lists the steps."""
 
 from __future__ import annotations
 
@@ -76,7 +76,8 @@ def _findings_between_objects(plan: Plan, steps: Sequence[Step], settings: Setti
     checked = [step for step in not_ignored if step.role is Role.CHECKED]
     yield from definitions.repeated(not_ignored, is_one_cluster=settings.store)
     yield from definitions.installed_too_early(exact, checked)
-    # --ignore-kind Application stands in for a missing CRD, and what an Application deploys is checked all the same.
+    # These two include ignored kinds. A user may ignore Applications for lack of their CRD, and what an Application
+    # deploys is still checked.
     yield from references.findings(current)
     yield from projects.findings(current, plan.is_namespaced)
     for step in exact:
@@ -85,7 +86,8 @@ def _findings_between_objects(plan: Plan, steps: Sequence[Step], settings: Setti
 
 
 def _run_batch(steps: Sequence[Step], plan: Plan, settings: Settings, advance: Callable[[], None]) -> Report:
-    report = Report()  # Not the result of the task, whose repr the runner computes on exit.
+    """Apply the steps of one batch to a new server, and return the report. This may run in another process."""
+    report = Report()  # If `run` returned it, asyncio would compute its repr on exit, which is slow.
 
     async def run() -> None:
         async with start_cluster(settings.kube) as cluster:

@@ -47,7 +47,11 @@ def combine(reports: Mapping[KubeVersion, Report]) -> Report:
 
 
 def _common_subjects(report: Report, numbers: dict[tuple[str, str, int], int]) -> dict[Subject, Subject]:
-    """Give the subjects of a report the numbers of earlier reports, for which charts may have had other objects."""
+    """Map each subject of a report to one whose number is the same in the reports of all Kubernetes versions.
+
+    A subject's number is its position in the input, which shifts if a chart renders an object only for some versions.
+    So subjects are matched by file, name and occurrence. ``numbers`` has the numbers given so far, and is extended.
+    """
     subjects = {
         *report.checked,
         *report.skip_reasons,

@@ -55,7 +55,7 @@ def template_path(kind: str) -> FieldPath:
 
 
 def is_idle(workload: JsonObject) -> bool:
-    """Return whether a workload asks for no pods at present, or leaves them to a controller of another project."""
+    """Return whether a workload asks for no pods at present, or ``managedBy`` gives it to another controller."""
     spec = workload["spec"]
     if spec.get("suspend") or spec.get("paused") or spec.get("managedBy", _JOB_CONTROLLER) != _JOB_CONTROLLER:
         return True
@@ -70,7 +70,7 @@ def generated_name(prefix: str) -> str:
 
 
 def first_pod(workload: JsonObject, template_hash: str = USUAL_HASH) -> JsonObject:
-    """Return the first pod of a workload, which must be valid and defaulted. The pod shares no data with it."""
+    """Return the first pod of a valid and defaulted workload. The pod is a copy, so the caller may change it."""
     kind = workload["kind"]
     name = workload["metadata"]["name"]
     pod: JsonObject = deep_copy(paths.get(workload, template_path(kind)))
@@ -116,6 +116,7 @@ def _add_job_labels(pod: JsonObject, job_name: str) -> None:
 
 
 def _add_job_fields(pod: JsonObject, job_name: str, job_spec: JsonObject) -> None:
+    """Add the finalizer that the Job controller gives every pod, and for an indexed Job the fields of index 0."""
     metadata = pod["metadata"]
     if "batch.kubernetes.io/job-tracking" not in metadata["finalizers"]:
         metadata["finalizers"].append("batch.kubernetes.io/job-tracking")
@@ -136,6 +137,7 @@ def _add_job_fields(pod: JsonObject, job_name: str, job_spec: JsonObject) -> Non
 
 
 def _add_stateful_set_fields(pod: JsonObject, stateful_set: JsonObject, template_hash: str) -> None:
+    """Add the name, the labels, the host name and the claims that the pod with the first ordinal gets."""
     set_name = stateful_set["metadata"]["name"]
     ordinal = value_at(stateful_set, "spec", "ordinals", "start") or 0
     name = f"{set_name}-{ordinal}"
@@ -157,6 +159,7 @@ def _add_stateful_set_fields(pod: JsonObject, stateful_set: JsonObject, template
 
 
 def _add_daemon_set_fields(pod: JsonObject, template_hash: str) -> None:
+    """Add the labels and tolerations of a DaemonSet's pod, and the affinity that binds it to one made-up node."""
     pod["metadata"]["labels"] |= {_REVISION_LABEL: template_hash, "pod-template-generation": "1"}
     spec = pod["spec"]
     effects = dict(_DAEMON_TOLERATIONS)

@@ -37,7 +37,11 @@ class Catalog:
             raise NoInput(f"the path {directory} does not exist")
 
     def find(self, kind: GroupKind, versions: Collection[str], kube: KubeVersion) -> list[Input]:
-        """Return the CRD for a kind as a list of one or none. Raises `NoInput` if its file is unreadable."""
+        """Return a list with the CRD for a kind, or an empty list. Raises `NoInput` if its file is unreadable.
+
+        The kind and the versions come from manifests, so names such as ``..`` that could lead elsewhere are not looked
+        up.
+        """
         if not all(_SAFE_NAME.fullmatch(name) and ".." not in name for name in kind):
             return []
         locations = {version: self._locate(kind, version) for version in sorted(versions) if version.isalnum()}
@@ -46,6 +50,10 @@ class Catalog:
         return crd_cache.validated(name, b"\0".join(contents.values()), kube, lambda: _find(kind, locations, contents))
 
     def _locate(self, kind: GroupKind, version: str) -> str:
+        """Return the path or URL for a version of a kind.
+
+        The capitalized placeholders are those of kubeconform and flux-schema.
+        """
         prefix = kind.group.partition(".")[0]
         values = {
             **dict.fromkeys(("group", "Group"), kind.group),
@@ -67,7 +75,7 @@ class Catalog:
 
 
 def _find(kind: GroupKind, locations: Mapping[str, str], contents: Mapping[str, bytes]) -> list[Input]:
-    """Return the first CRD for a kind in the files for its versions, or else one made of their JSON Schemas."""
+    """Return the first CRD for a kind in the files for its versions, or else a CRD made of their JSON Schemas."""
     schemas = {}
     schema_file = ""
     for version, location in locations.items():

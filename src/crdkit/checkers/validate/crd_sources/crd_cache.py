@@ -57,6 +57,10 @@ def crds_and_errors(inputs: Iterable[Input]) -> list[Input]:
 
 
 def _validate(item: Input, kube: KubeVersion) -> Input:
+    """Return a valid CRD as a server stores it, marked ``is_stored``, and any other item as it is.
+
+    An invalid CRD is reported later, when the runner creates it.
+    """
     file, document = item
     if not isinstance(document, Document) or document.value["apiVersion"] != "apiextensions.k8s.io/v1":
         return item
@@ -76,6 +80,7 @@ def _validate(item: Input, kube: KubeVersion) -> Input:
 
 
 def _drop_descriptions(schema: Json) -> None:
+    """Remove the descriptions from a schema. They can be most of a CRD's size, and do not affect validation."""
     if not isinstance(schema, dict):
         return
     schema.pop("description", None)
@@ -87,10 +92,10 @@ def _drop_descriptions(schema: Json) -> None:
 
 
 def without_placeholder_ca(manifest: JsonObject) -> JsonObject:
-    """Return a manifest without the ``caBundle`` of a CRD's conversion webhook, unless that has a certificate.
+    """Return a manifest without the ``caBundle`` of a CRD's conversion webhook, unless the bundle has a certificate.
 
-    Manifests often have a placeholder there, such as ``Cg==``, which would keep the CRD from being served. A bundle
-    that is not even base64 is kept, so that validation reports it.
+    Manifests often have a placeholder there, which would keep the CRD from being served. Kubeflow's notebook controller
+    has ``Cg==``, for example. A bundle that is not even base64 is kept, so that validation reports it.
     """
     bundle = string_at(manifest, "spec", "conversion", "webhook", "clientConfig", "caBundle")
     is_base64 = bundle and len(bundle) % 4 == 0 and _BASE64.fullmatch(bundle)

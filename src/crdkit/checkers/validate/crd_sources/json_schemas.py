@@ -1,4 +1,8 @@
-"""Turns the JSON Schemas that kubeconform and flux-schema use back into CRDs."""
+"""Turns the JSON Schemas that kubeconform and flux-schema use back into CRDs.
+
+Such a schema was generated from one version of a CRD. It does not state the kind's scope or plural, and may lack CEL
+rules and defaults, so the objects that it validates count as checked only in part.
+"""
 
 from __future__ import annotations
 
@@ -48,7 +52,11 @@ def is_converted(crd: JsonObject) -> bool:
 
 
 def _structural(schema: Json) -> Json:
-    """Undo what the converters do: close objects, spell out int-or-string, and express nullable as a type."""
+    """Return a JSON Schema as a CRD's structural schema, by undoing what the generators of JSON Schemas do.
+
+    They add ``additionalProperties: false`` to reject unknown fields, which a CRD prunes anyway. An object with neither
+    that keyword nor properties may have any fields, so it preserves unknown fields.
+    """
     if not isinstance(schema, dict):
         return schema
     node = {keyword: value for keyword, value in schema.items() if keyword not in _ANNOTATIONS}
@@ -64,7 +72,7 @@ def _structural(schema: Json) -> Json:
     for keyword in node.keys() & {"items", "additionalProperties"}:
         node[keyword] = _structural(node[keyword])
     for keyword in node.keys() & {"allOf", "anyOf", "oneOf", "not"}:
-        # A CRD cannot close the alternatives of a schema.
+        # A CRD may not have additionalProperties inside these keywords.
         node[keyword] = without(node[keyword], lambda name, item: (name, item) == ("additionalProperties", False))
     return node
 
@@ -86,6 +94,7 @@ def _restore_type(node: JsonObject) -> None:
 
 
 def _is_int_or_string(alternatives: Json) -> bool:
+    """Return whether the items of a ``oneOf`` or an ``anyOf`` say only that a value is an integer or a string."""
     if not isinstance(alternatives, list):
         return False
     types = set()

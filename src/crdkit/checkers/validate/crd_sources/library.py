@@ -23,6 +23,7 @@ CATALOG_HINT: Final = (
     "'https://raw.githubusercontent.com/CustomResourceDefinition/catalog/main/definitions/{group}/{kind}.yaml'"
 )
 _FIELD: Final = re.compile(rb"""(kind|group)["']?\s*+:\s*+["']?([\w.-]++)""")
+"""Finds each ``kind:`` and ``group:`` in the text of a YAML or JSON document, at any depth."""
 _MARKERS: Final = (KIND.encode(), crossplane.KIND.encode())
 
 
@@ -69,7 +70,10 @@ class _Collection:
         ]
 
     def search(self, group: str, kube: KubeVersion, kind: str = "") -> Iterator[Input]:
-        """Yield the CRDs of a group whose text mentions a kind, and the syntax errors of such documents."""
+        """Yield the CRDs of a group, and the syntax errors of the documents that may be such CRDs.
+
+        With ``kind``, only the documents whose text mentions that kind are parsed.
+        """
         candidates = list(self._inputs)
         for part in self._index.get(group, ()):
             if not kind or kind in part.kinds:
@@ -88,11 +92,10 @@ class _Collection:
 
 
 class CRDLibrary:
-    """The places in which to look up the CRD for a kind. The first that has it is taken.
+    """The places in which to look up the CRD for a kind. The first place that has the CRD is used.
 
-    A location is anything that `loading.load` reads, or a template for `catalog.Catalog`. A catalog is passed over
-    if its CRD is invalid or lacks a version in use. Raises `NoInput` if one is
-    unreadable or, unless it is a cluster or a template, has no CRDs.
+    A location is anything that `loading.load` reads, or a template for `catalog.Catalog`. Raises `NoInput` if a
+    location is unreadable, or if it has no CRDs and is neither a cluster nor a template.
     """
 
     def __init__(self, locations: Iterable[str] = (), options: ReadOptions | None = None) -> None:
@@ -107,9 +110,9 @@ class CRDLibrary:
         self.has_catalog = len(self._collections) < len(self._places)
 
     def find_all(self, wanted: Mapping[GroupKind, Collection[str]], kube: KubeVersion) -> list[tuple[Input, bool]]:
-        """Return the CRDs for kinds and their versions in use, each with whether it is from a catalog.
+        """Return the CRDs for the ``wanted`` kinds and their versions in use, each with whether it is from a catalog.
 
-        For a kind without one, the list has clues for the error message instead: the group's other CRDs, in case the
+        For a kind without a CRD, the list has clues for the error message instead: the group's other CRDs, in case the
         kind is misspelled, and the syntax errors of YAML documents that mention the group.
         """
         if not wanted or not self._places:
@@ -122,6 +125,11 @@ class CRDLibrary:
         return list(distinct.values())
 
     def _find(self, kind: GroupKind, versions: Collection[str], kube: KubeVersion) -> list[tuple[Input, bool]]:
+        """Return the CRDs for one kind, as `find_all` does.
+
+        A catalog may be out of date. If its CRD is invalid or lacks a version in use, it is used only if no later place
+        has a better one. The CRD of a collection is the user's own choice, and is always used.
+        """
         fallback: list[tuple[Input, bool]] = []
         for place in self._places:
             items = place.find(kind, versions, kube)
@@ -136,7 +144,10 @@ class CRDLibrary:
         return fallback
 
     def apis(self, groups: set[str]) -> Iterator[str]:
-        """Yield ``group/version/Kind`` for the CRDs of some groups. Those in catalogs do not count as installed."""
+        """Yield ``group/version/Kind`` for the CRDs of some groups, for a chart's ``.Capabilities.APIVersions``.
+
+        A catalog has CRDs of all projects, so its CRDs do not count as installed.
+        """
         for collection in self._collections:
             for group in groups:
                 for document in documents.objects(collection.search(group, self._options.kube)):
@@ -156,7 +167,10 @@ def _parse(part: _Part) -> list[Input]:
 
 
 def _collect(location: str, options: ReadOptions) -> list[_Collection]:
-    """Return the CRDs that the kustomizations and charts at a location render, then those in its files."""
+    """Return two collections for a location: the CRDs that its kustomizations and charts render, and its raw files.
+
+    The rendered CRDs come first, because a kustomization may patch the CRDs in the files.
+    """
     is_revision = git.is_revision_path(location)
     inputs = []
     if is_revision or (options.render and not sources.is_remote(location) and _needs_rendering(location)):

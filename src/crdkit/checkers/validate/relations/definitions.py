@@ -19,14 +19,15 @@ from crdkit.checkers.validate.plan import Role, Step, grouped
 def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding]:
     """Warn about each manifest that has the same kind, namespace and name as an earlier one for the same cluster.
 
-    Harmless duplicates get no warning. A CRD, policy or other object that affects validation may be repeated with
-    identical content. An ordinary object may appear once in each Helm chart or kustomize overlay.
+    Context, such as a CRD or a policy, gets a warning only if the two manifests differ. Any other object gets one only
+    if both manifests are applied together: from one rendering, or from one directory of plain manifests. Each overlay
+    is a cluster of its own, unless ``is_one_cluster`` is set.
     """
     seen: dict[object, Step] = {}
     for step in steps:
         document = step.document
         if document.is_in_base or (not step.is_context and (step.role is Role.EXISTING or document.is_kept)):
-            continue  # These cannot be changed, or are never applied together.
+            continue  # The base cannot be corrected, and an old or kept version is not applied beside the new one.
         overlay = NO_OVERLAY if is_one_cluster else step.overlay
         unit = "" if step.is_context else document.origin.label or _applied_with(document.file)
         scope = step.key, step.role, overlay, unit
@@ -42,7 +43,10 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
 
 
 def _applied_with(file: str) -> str:
-    """Return what identifies the plain manifests that are applied together: a directory, or one example or test."""
+    """Return a name that the plain manifests which are applied together share: usually their directory.
+
+    In a directory such as ``examples`` or ``tests``, each file stands alone, so the name is the file's.
+    """
     return file if exclusions.test_directory(file) else str(PurePath(file).parent)
 
 
@@ -62,6 +66,7 @@ def installed_too_early(steps: Sequence[Step], checked: Sequence[Step]) -> Itera
         own = [crd.document for crd in crds if crd.document.origin == document.origin]
         if not own or own[0].is_in_crds_directory:
             continue
+        # If the CRD exists already or also comes from another source, the installation may succeed.
         if all(crd.role is Role.CHECKED and crd.document.template == own[0].template for crd in crds):
             message = f"Helm cannot install it together with its CRD from {own[0].template}; move that to crds/"
             yield relation_finding(step, ROOT / "kind", message)

@@ -1,5 +1,9 @@
 """Checks what each Argo CD Application deploys against what its AppProject permits.
 
+An Application needs its project to permit its repositories and its destination. Each object that it deploys needs
+permission for its kind, and for its namespace if that is not the destination's. Nothing is reported if the project is
+not in the input, or if a variable such as ``${CLUSTER}`` could change the result.
+
 See https://argo-cd.readthedocs.io/en/stable/user-guide/projects/.
 """
 
@@ -38,7 +42,11 @@ class _Requirement(NamedTuple):
 
 
 def findings(steps: Sequence[Step], is_namespaced: Callable[[GroupKind], bool | None]) -> Iterator[Finding]:
-    """X"""
+    """Yield an error for each Application, and each of its objects, that its project does not permit.
+
+    It is a warning if the project may permit more than its manifest says (`_extended_projects`). ``is_namespaced``
+    returns None for a kind whose scope is not known.
+    """
     projects = grouped((step for step in steps if step.key.group_kind == _PROJECT), lambda step: step.key.name)
     extended = _extended_projects(steps)
     for step in steps:
@@ -57,12 +65,16 @@ def findings(steps: Sequence[Step], is_namespaced: Callable[[GroupKind], bool | 
 
 
 def _nearest(application: Document, same_name: list[Document]) -> list[Document]:
-    """Return the definitions of an Application's project that are most likely in its cluster."""
+    """Return those AppProjects in ``same_name`` that are most likely in an Application's cluster.
+
+    A repository with several clusters can define a project once for each. Projects in the Application's overlay are
+    preferred, and among them those in its directory.
+    """
     own = [project for project in same_name if project.origin.overlay == application.origin.overlay]
     beside = [project for project in own if PurePath(project.file).parent == PurePath(application.file).parent]
     if own:
         return beside or own
-    # Every cluster has a default project, so that of another overlay says nothing.
+    # Every cluster has its own project named default, so another overlay's says nothing about this cluster.
     return [
         project
         for project in same_name
@@ -71,7 +83,11 @@ def _nearest(application: Document, same_name: list[Document]) -> list[Document]
 
 
 def _extended_projects(steps: Sequence[Step]) -> set[str]:
-    """Return the projects to which a Secret adds a repository or a cluster, and ``*`` if there are global projects."""
+    """Return the names of the projects that may permit more than their manifests say. ``*`` stands for all projects.
+
+    A Secret for a repository or a cluster can add that to one project. If the project's name is in ``data`` it is not
+    decoded, and may be any. ``globalProjects`` in Argo CD's ConfigMap can extend any project too.
+    """
     names = set()
     for value in (step.document.value for step in steps):
         if string_at(value, "metadata", "labels", "argocd.argoproj.io/secret-type"):
@@ -84,6 +100,7 @@ def _extended_projects(steps: Sequence[Step]) -> set[str]:
 
 
 def _requirements(step: Step, is_namespaced: bool | None) -> Iterator[tuple[Document, _Requirement]]:
+    """Yield what a step needs as an Application and as an object that one deploys, each with that Application."""
     document = step.document
     if step.key.group_kind == _APPLICATION:
         for requirement in _application_requirements(document.value):
@@ -94,6 +111,7 @@ def _requirements(step: Step, is_namespaced: bool | None) -> Iterator[tuple[Docu
 
 
 def _application_requirements(application: JsonObject) -> Iterator[_Requirement]:
+    """Yield a requirement for the repository of each of an Application's sources, and one for its destination."""
     listed = {
         (SPEC / "sources").index(index): item for index, item in enumerate(items_at(application, "spec", "sources"))
     }
@@ -108,6 +126,7 @@ def _application_requirements(application: JsonObject) -> Iterator[_Requirement]
 
 
 def _object_requirements(step: Step, application: JsonObject, is_namespaced: bool | None) -> Iterator[_Requirement]:
+    """Yield a requirement for an object's kind, and one for its namespace if that is not the destination's."""
     yield _Requirement(ROOT / "kind", f"the kind {step.key.group_kind}", partial(_permits_kind, step, is_namespaced))
     destination = value_at(application, "spec", "destination")
     namespace = string_at(step.document.value, "metadata", "namespace")
@@ -144,10 +163,14 @@ def _normalized(url: str) -> str:
 
 
 def _permits_destination(destination: Json, namespace: str, project: Json) -> bool:
-    """Return whether an entry of ``destinations`` allows a cluster and namespace, and none with ``!`` forbids it."""
+    """Return whether a project's ``destinations`` allow a cluster and a namespace, and no ``!`` forbids them.
+
+    A cluster is given by name or by server. If an entry uses the name and the Application the server, or the reverse,
+    they are assumed to match.
+    """
     cluster = {"name": string_at(destination, "name"), "server": string_at(destination, "server").rstrip("/")}
     if cluster["server"] == OWN_CLUSTER[1]:
-        cluster["name"] = ""  # It can be renamed.
+        cluster["name"] = ""  # Argo CD's own cluster can be renamed, so only its server is certain.
     elif cluster["name"] == OWN_CLUSTER[0]:
         cluster["server"] = OWN_CLUSTER[1]
     is_allowed = False
@@ -168,12 +191,17 @@ def _permits_destination(destination: Json, namespace: str, project: Json) -> bo
 
 
 def _allows(pattern: str, text: str) -> bool:
+    """Return whether a glob matches a text, or, if the glob begins with ``!``, whether the rest of it does not."""
     name = pattern.removeprefix("!")
     return (name == "*" or globs.matches_text(name, text)) != pattern.startswith("!")
 
 
 def _permits_kind(step: Step, is_namespaced: bool | None, project: Json) -> bool:
-    """Return whether the lists of a project allow an object. Only namespaced kinds are allowed by default."""
+    """Return whether a project's whitelists and blacklists allow an object's kind.
+
+    Without a whitelist, all namespaced kinds are allowed and no cluster-scoped kind is. If ``is_namespaced`` is None,
+    the scope is not known, and permission for either scope is enough.
+    """
     if is_namespaced is None:
         return any(_permits_kind(step, scope, project) for scope in (True, False))
     prefix = "namespaceResource" if is_namespaced else "clusterResource"
@@ -185,6 +213,7 @@ def _permits_kind(step: Step, is_namespaced: bool | None, project: Json) -> bool
 
 
 def _is_listed(step: Step, entry: Json) -> bool:
+    """Return whether an entry of a whitelist or a blacklist matches an object's group, kind and name."""
     group, kind = step.key.group_kind
     pairs = (string_at(entry, "group"), group), (string_at(entry, "kind"), kind)
     is_named = globs.matches_text(string_at(entry, "name") or "*", step.key.name or "?")

@@ -1,4 +1,9 @@
-"""Follows the references between the objects of Flux and of Argo CD: sources, ``dependsOn`` and projects."""
+"""Follows the references between the objects of Flux and of Argo CD: sources, ``dependsOn``, values and projects.
+
+A reference whose target is not in the input gets a warning, since the target may exist only in the cluster. Objects
+that wait for each other get an error. To find those, each object has two *events*, being applied and being ready, and
+`_order` says which event waits for which.
+"""
 
 from __future__ import annotations
 
@@ -22,6 +27,7 @@ from crdkit.checkers.validate.plan import Step, grouped
 _FLUX: Final = ".toolkit.fluxcd.io"
 _ARGO: Final = "argoproj.io"
 _MIN_SIMILARITY: Final = 0.85
+"""The ratio of `difflib` from which a name counts as a misspelling. ``flux-sytem`` has 0.95 with ``flux-system``."""
 _SOURCE_FIELDS: Final = {
     "Kustomization": (SPEC / "sourceRef",),
     "HelmRelease": (SPEC / "chart" / "spec" / "sourceRef", SPEC / "chartRef"),
@@ -45,7 +51,7 @@ class _Target(NamedTuple):
         return is_same_namespace and self.name == other.name
 
     def is_misspelling_of(self, other: _Target) -> bool:
-        """Return whether two targets differ in only one part, and only slightly."""
+        """Return whether two targets differ in only one of kind, namespace and name, and only slightly."""
         differences = [
             (own, theirs) for own, theirs in zip(self, other, strict=True) if own != theirs and own and theirs
         ]
@@ -67,10 +73,11 @@ def findings(steps: Sequence[Step]) -> Iterator[Finding]:
 
 
 def _missing_targets(referrers: Sequence[Step], steps: Sequence[Step]) -> Iterator[Finding]:
-    """Yield a warning for each reference that leads to none of ``steps``, and an error for each cycle.
+    """Yield a warning for each reference in ``referrers`` whose target is not among ``steps``.
 
-    The input may leave all objects of a kind to the cluster. A reference to one then gets a warning only if its
-    spelling differs slightly from that of more frequent ones.
+    If the input has no other object of the target's kind, all such objects may be only in the cluster. If one has a
+    variable in its name, it may be the target. In both cases there is a warning only for a likely misspelling: of an
+    object in the input, or of a target to which more references lead.
     """
     defined = grouped(dict.fromkeys(target for step in steps for target in _defines(step)), lambda target: target.kind)
     uses = Counter(target for step in referrers for _, target in _references(step))
@@ -99,7 +106,10 @@ def _identity(step: Step) -> _Target:
 
 
 def _defines(step: Step) -> Iterator[_Target]:
-    """Yield an object itself, or the source and the Kustomization that the Flux Operator makes for it."""
+    """Yield the targets that a manifest provides: the object itself, if references can lead to its kind.
+
+    For a FluxInstance with ``sync``, they are the source and the Kustomization that the Flux Operator creates.
+    """
     if _is_gitops(step) or step.key.group_kind == ("", "ConfigMap"):
         yield _identity(step)
     elif step.key.group_kind.kind == "FluxInstance" and (sync := value_at(step.document.value, "spec", "sync")):
@@ -115,14 +125,14 @@ def _references(step: Step) -> Iterator[tuple[FieldPath, _Target]]:
     own = _identity(step)
     if step.key.group_kind == (_ARGO, "Application"):
         project = string_at(value, "spec", "project")
-        if project not in ("", "default"):  # Argo CD creates that one.
+        if project not in ("", "default"):  # Argo CD creates the default project itself.
             yield SPEC / "project", _Target("AppProject", "", project)  # The namespace of Argo CD is not known.
         return
     for field in _SOURCE_FIELDS.get(own.kind, ()):
         reference = paths.get(value, field)
         if string_at(reference, "name"):
             yield field, _target(string_at(reference, "kind"), reference, own)
-    # Secrets are often only in the cluster, whatever others the input has.
+    # References to Secrets are not checked: a Secret is often only in the cluster, even if the input has others.
     for field in (SPEC / "valuesFrom", SPEC / "postBuild" / "substituteFrom"):
         for index, reference in enumerate(items_at(paths.get(value, field))):
             if string_at(reference, "kind") == "ConfigMap" and value_at(reference, "optional") is not True:
@@ -131,6 +141,7 @@ def _references(step: Step) -> Iterator[tuple[FieldPath, _Target]]:
 
 
 def _dependencies(step: Step) -> Iterator[tuple[FieldPath, _Target]]:
+    """Yield the field and the target of each entry of ``dependsOn``, which names an object of the same kind."""
     own = _identity(step)
     for index, reference in enumerate(items_at(step.document.value, "spec", "dependsOn")):
         if string_at(reference, "name"):
@@ -138,6 +149,7 @@ def _dependencies(step: Step) -> Iterator[tuple[FieldPath, _Target]]:
 
 
 def _target(kind: str, reference: Json, referrer: _Target) -> _Target:
+    """Return the target of a reference. Without a namespace, it is in the namespace of the ``referrer``."""
     return _Target(kind, string_at(reference, "namespace") or referrer.namespace, string_at(reference, "name"))
 
 
@@ -153,7 +165,7 @@ def _cycles(steps: Sequence[Step]) -> Iterator[Finding]:
     by_identity = grouped(steps, _identity)
     prerequisites: dict[_Event, set[_Event]] = defaultdict(set)
     for definitions in by_identity.values():
-        # Several definitions may be meant for different clusters, so only what all of them say is certain.
+        # Several manifests for one object may be meant for different clusters, so a wait counts only if all have it.
         for event, earlier in set.intersection(*(set(_order(step)) for step in definitions)):
             prerequisites[event].add(earlier)
     for step in steps:
@@ -166,18 +178,24 @@ def _cycles(steps: Sequence[Step]) -> Iterator[Finding]:
 
 
 def _order(step: Step) -> Iterator[tuple[_Event, _Event]]:
-    """Yield each event that an object makes wait, with the event that it waits for."""
+    """Yield pairs of an event and an earlier event that it waits for, as far as they follow from one object.
+
+    The object is ready only after it is applied. It is applied only after its dependencies are ready, and after its
+    parent, the Kustomization that deploys it, is applied. With ``wait`` or a health check for the object, the parent is
+    ready only after the object is. A parent with ``kubeConfig`` deploys to another cluster, and is left out.
+    """
     applied = _Event(_identity(step), is_ready=False)
     ready = applied._replace(is_ready=True)
     yield ready, applied
     for entry in items_at(step.document.value, "spec", "dependsOn"):
-        if not value_at(entry, "readyExpr"):  # With one, the other object need not be ready.
+        if not value_at(entry, "readyExpr"):  # With readyExpr, the dependency need not be ready.
             yield applied, _Event(_target(applied.target.kind, entry, applied.target), is_ready=True)
     owner = step.document.owner
     if not owner or step.document.origin.tool is not Tool.KUSTOMIZE_CONTROLLER or "kubeConfig" in owner.value["spec"]:
         return
     parent = _Target("Kustomization", *(string_at(owner.value, "metadata", name) for name in ("namespace", "name")))
-    if parent.matches(applied.target) and applied.target.kind == parent.kind:  # It has been bootstrapped.
+    # A Kustomization that deploys itself, as flux-system does, was first applied by the bootstrap.
+    if parent.matches(applied.target) and applied.target.kind == parent.kind:
         return
     yield applied, _Event(parent, is_ready=False)
     checks = [
@@ -188,6 +206,7 @@ def _order(step: Step) -> Iterator[tuple[_Event, _Event]]:
 
 
 def _reachable(start: _Event, prerequisites: dict[_Event, set[_Event]]) -> set[_Event]:
+    """Return an event and all events that it waits for, directly or indirectly."""
     found = {start}
     pending = [start]
     while pending:

@@ -1,6 +1,11 @@
 """Finds the fields of an object that a CEL expression may read, from its syntax tree.
 
-The result errs on the side of reading: a value that is compared or passed to a function is read with all its fields.
+For example, ``self.min <= self.max`` reads two values, and ``has(self.host)`` only whether a field is set. If a rule
+fails and reads no unknown value, its error is real.
+
+Each node of the tree evaluates to a set of *references*: the fields of the object that its result may be. Selecting a
+field extends their paths. The result errs on the side of reading: a value that is compared or passed to a function is
+read with all its fields.
 """
 
 from __future__ import annotations
@@ -33,11 +38,12 @@ _ROOTS: Final = {
     "request.namespace": _NAMESPACE,
     "request.name": frozenset({_Reference(METADATA / "name")}),
 }
+"""The fields that CEL's variables stand for. The namespace object depends on the object's namespace."""
 _MACROS: Final = {macro.key: macro for macro in (*macros.STANDARD, *macros.OPTIONAL, *macros.TWO_VARIABLES)}
 _PASS_THROUGH: Final = ("dyn", "of", "optional.of", "or", "orValue", "value")
 """The functions that return one of their operands without looking into it."""
 _MAX_REFERENCES: Final = 64
-"""Each variable of a policy can double the number of references."""
+"""Beyond this number, references count as read and are not followed. Each variable of a policy can double them."""
 
 
 class Reads:
@@ -48,7 +54,10 @@ class Reads:
         self.presence: set[FieldPath] = set()
 
     def includes(self, path: FieldPath, *, is_present: bool) -> bool:
-        """Return whether the result may depend on the field at ``path``. ``has()`` counts only for an absent one."""
+        """Return whether the result may depend on the value at ``path``, which is set if ``is_present``.
+
+        A test of the field's presence counts only if the field was left out. A test of a field inside it always counts.
+        """
         if any(_overlaps(pattern, path) for pattern in self.values):
             return True
         for pattern in self.presence:
@@ -104,6 +113,7 @@ class _Analysis:
         self.reads.values.update(reference.pattern for reference in references)
 
     def _evaluate(self, node: ast.Node, scope: _Scope) -> _References:
+        """Do the work of `visit`, without its limit. ``scope`` has the references of each variable."""
         if isinstance(node, ast.Ident):
             return scope.get(node.name.removeprefix("."), _NOTHING)
         if isinstance(node, ast.Select):
@@ -123,6 +133,7 @@ class _Analysis:
         return _NOTHING.union(*(self.visit(node, scope) for node in nodes))
 
     def _select(self, operand: ast.Node, field: str, scope: _Scope) -> _References:
+        """Return the references of ``operand.field``, where the operand may be a policy's ``variables``."""
         if isinstance(operand, ast.Ident) and operand.name not in scope:
             if operand.name == "variables":
                 return self._variable(field)
@@ -133,6 +144,7 @@ class _Analysis:
         return self._children(parents, field) | self._children(parents, unescape(field) or field)
 
     def _variable(self, name: str) -> _References:
+        """Return the references of a policy's variable. Its expression is visited once, when it is first used."""
         if name in self._unvisited_variables:
             expression = self._unvisited_variables.pop(name)
             self._variables[name] = self.visit(parse(expression, _MACROS).root, _ROOTS)
@@ -154,6 +166,7 @@ class _Analysis:
         self._children(references, ANY_KEY)
 
     def _call(self, node: ast.Call, scope: _Scope) -> _References:
+        """Return the references of a call. A function without a case here counts as reading all of its operands."""
         operands = node.operands()
         if node.function in ("_[_]", "_[?_]", "_?._"):
             container, key = operands
@@ -186,6 +199,7 @@ class _Analysis:
         return self._children(containers, ANY_ITEM)
 
     def _loop(self, node: ast.Comprehension, scope: _Scope) -> _References:
+        """Return the references of a macro such as ``all`` or ``map``, by visiting its body once for all items."""
         containers = self.visit(node.range, scope)
         initial = self.visit(node.init, scope)
         inner = {**scope, node.accumulator: initial}

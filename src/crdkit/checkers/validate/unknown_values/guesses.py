@@ -1,8 +1,12 @@
 """Finds the errors that an object has whatever its unknown values are, by trying several guesses for each.
 
-An error is left out if it is in an unknown field, if a guess changes it, or if its CEL rule reads an unknown field.
-The guesses do not come from `samples`, because they must fit the known text around them, and built-in kinds have their
-constraints in code rather than in a schema.
+An *unknown value* is a string with a variable that has no value, such as ``${SIZE}Gi``, or one that SOPS has encrypted.
+An *attempt* sends the object with one guess for each unknown value. A guess of None leaves the field out. The search
+changes one guess at a time, and keeps the attempt with which the server gets furthest.
+
+An error of that attempt is dropped if it is about an unknown value, if its CEL rule reads one, or if it disappears with
+other guesses. The guesses do not come from `samples`, because they must fit the known text around them, and built-in
+kinds have their constraints in code rather than in a schema.
 """
 
 from __future__ import annotations
@@ -23,17 +27,21 @@ from crdkit.checkers.manifests import variables
 
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
 _TEXTS: Final = ("a", "0", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")
+"""Guesses that suit common strings: a name, numbers, a duration, an IP address, ``{}`` in base64, and JSON."""
 _DATA_TEXTS: Final = ("e30=", "10.0.0.1", "1s", "1000", "1", "0", "a")
 """The guesses for ``data``, which in a Secret must be base64."""
 _SCALARS: Final = (1, 0, 1000, True, False)
+"""Guesses for a value that is nothing but a variable, and so may be a number or a Boolean."""
 _CLASS_FIELDS: Final = ("priorityClassName", "runtimeClassName")
 """The fields that are left out, since any guess would name a class that does not exist."""
 _KEY: Final = "unknown-key"
-_GAP: Final = "\udc00"  # No decoded string has a lone surrogate.
+"""The only guess for a variable in the key of a map."""
+_GAP: Final = "\udc00"
+"""Marks the unknown parts of a string. No decoded string has this character, a lone surrogate."""
 _MAX_SEARCHED: Final = 40
-"""The number of unknown values for which more than one guess is tried."""
+"""Bounds the requests: it limits the unknown values that get more than one guess, and the guesses for each."""
 _FIRST_UNIQUE_NUMBER: Final = 30_000
-"""Numbers from here on are valid as ports and as node ports."""
+"""Each field gets a guess of its own from here on, since ports must differ. These are valid as node ports too."""
 
 
 class _Progress(enum.IntEnum):
@@ -45,10 +53,10 @@ class _Progress(enum.IntEnum):
 
 
 class Target(NamedTuple):
-    """The server for one object, and the object that it updates."""
+    """How to send one object to its server, and the ``existing`` object that it updates (empty for a create)."""
 
     send: Callable[..., Awaitable[ValidationResult]]
-    """Takes a manifest and the keyword ``final``. Only a final one may be stored."""
+    """Takes a manifest and the keyword ``final``, and returns the response. Only a final manifest may be stored."""
     existing: JsonObject
 
 
@@ -76,12 +84,19 @@ class _Attempt(NamedTuple):
 
     @property
     def signature(self) -> tuple[object, ...]:
-        """A summary that is equal for two attempts if neither can have stopped earlier than the other."""
+        """A summary that is equal for two attempts in which the server has presumably run the same checks.
+
+        Only then does an error that one attempt lacks depend on a guess. Otherwise its check may just not have run.
+        """
         nulls = [guess is None for guess in self.guesses.values()]
         return self.progress, set(self.caused), len(self.other_errors), nulls
 
     def rank(self, path: FieldPath) -> tuple[int, ...]:
-        """Return a key that is lower for a better guess at ``path``. A null is a last resort."""
+        """Return a key that is lower for a better guess at ``path``.
+
+        The server's progress counts first. Then a value is better than leaving the field out, and fewer errors are
+        better.
+        """
         return self.progress, self.guesses[path] is None, path in self.caused, len(self.caused), len(self.other_errors)
 
 
@@ -113,7 +128,10 @@ class Search:
         """After `run`, the manifest with the best guesses."""
 
     async def run(self) -> ValidationResult:
-        """Return the response to the best guesses, with only the errors that do not depend on them."""
+        """Return the response to the best guesses, with only the errors that do not depend on them.
+
+        If the object cannot be decoded even without the values that may have any type, that response is returned whole.
+        """
         existing = dict(scalars(self._target.existing))
         candidates = {path: self._candidates(path, existing) for path in self._unknown}
         best = await self._try({path: guesses[0] for path, guesses in candidates.items()})
@@ -122,7 +140,8 @@ class Search:
             best = await self._try(best.guesses | dict.fromkeys(untyped))
             if best.progress is _Progress.NOT_DECODED:
                 return best.result
-        fixed = existing.keys() & {("metadata", "name"), ("metadata", "namespace")}  # Another would make it a create.
+        # With another name or namespace than the existing object has, the request would no longer be an update.
+        fixed = existing.keys() & {("metadata", "name"), ("metadata", "namespace")}
         searched = [path for path in candidates if path[-1] not in _CLASS_FIELDS and path not in fixed][:_MAX_SEARCHED]
         for path in searched * 2:  # Twice, because the best guess can depend on later fields.
             best = await self._improved(best, path, candidates[path])
@@ -130,13 +149,18 @@ class Search:
         self.guessed = self._filled(best.guesses)
         await self._target.send(self.guessed, final=True)
         warnings = best.result.warnings
-        if warnings:  # Those that the manifest does not get as it is written may be about a guess.
+        if warnings:  # A warning that the manifest does not get as it is written may be about a guess.
             as_written = await self._target.send(self._manifest, final=False)
             warnings = [warning for warning in warnings if warning in as_written.warnings]
         return replace(best.result, errors=self._certain_errors(best), warnings=warnings)
 
     def _candidates(self, path: FieldPath, existing: dict[FieldPath, Json]) -> list[Json]:
-        """Return the values to try in a field: its present one, typical ones, and those of fields that it may match."""
+        """Return the guesses for a field, in the order in which to try them.
+
+        The existing object's value comes first, since the field may be immutable. Typical values follow. Last come the
+        values of sibling fields and of fields with the same name, because a label may have to match a selector, for
+        example.
+        """
         if path[-1] in _CLASS_FIELDS and path not in existing:
             return [None]
         present = self._fitting(path, [existing[path]]) if path in existing else []
@@ -148,7 +172,11 @@ class Search:
         return [*present, *typical, *self._fitting(path, [*_SCALARS, unique_number, *related[:_MAX_SEARCHED]])]
 
     def _fitting(self, path: FieldPath, values: Iterable[Json]) -> list[Json]:
-        """Return the values that have the known start and end of an unknown one."""
+        """Return the ``values`` that the unknown value at ``path`` could have.
+
+        For ``web-${ENV}``, those are the strings that begin with ``web-``. A bare variable fits any value without
+        spaces.
+        """
         parts = self._unknown[path]
         if not any(parts):
             return [value for value in values if not _has_spaces(value)]
@@ -170,7 +198,11 @@ class Search:
         return best
 
     async def _without_unguessable(self, best: _Attempt) -> _Attempt:
-        """Leave out the fields that no guess fits, if that lets the server run more of its checks."""
+        """Return an attempt without the fields that no guess fits if that lets more checks run, or else ``best``.
+
+        For example, no guess matches the pattern ``^id-[0-9]{9}$``, and an invalid object never reaches admission
+        policies.
+        """
         unfit = [path for path, errors in best.caused.items() if any(_is_about(error, path) for error in errors)]
         if not unfit:
             return best
@@ -181,7 +213,11 @@ class Search:
         return best
 
     def _certain_errors(self, best: _Attempt) -> list[ValidationError]:
-        """Return the errors of an attempt that all comparable attempts have too, and that no guess has caused."""
+        """Return the errors of the best attempt that do not depend on a guess.
+
+        Such an error is not about an unknown value or key, and every attempt with the same `_Attempt.signature` has it
+        too. The remark that CEL rules were skipped is dropped if no other error is left.
+        """
         omitted = [path for path, guess in best.guesses.items() if guess is None and path[-1] not in _CLASS_FIELDS]
         if omitted and best.result.code == 403:  # Admission plugins name no field, and may require an omitted one.
             return []
@@ -196,6 +232,7 @@ class Search:
         return errors
 
     async def _try(self, guesses: dict[FieldPath, Json]) -> _Attempt:
+        """Send the manifest with some guesses, and record and return the attempt."""
         result = await self._target.send(self._filled(guesses), final=False)
         caused: dict[FieldPath, list[ValidationError]] = {}
         for error in result.errors:
@@ -213,16 +250,21 @@ class Search:
         return result
 
     def _substituted(self, text: str, guess: str) -> str:
+        """Return a text with ``guess`` in place of each variable that has no value."""
         return variables.VARIABLE.sub(lambda match: guess if match["name"] in self._names else match[0], text)
 
     def _with_guessed_keys(self, value: Json) -> Json:
+        """Return a value with `_KEY` in place of each variable without a value in the keys of its maps."""
         if isinstance(value, dict):
             return {self._substituted(key, _KEY): self._with_guessed_keys(item) for key, item in value.items()}
         return list(map(self._with_guessed_keys, value)) if isinstance(value, list) else value
 
 
 def _named_values(error: ValidationError) -> list[str]:
-    """Return the values that an error suggests: those of an enumeration, or a name that another field refers to."""
+    """Return the values that an error suggests as guesses: those of an enumeration, and the invalid value itself.
+
+    For example, if a volume mount names the volume ``data`` that is not found, a volume's unknown name may be ``data``.
+    """
     return [*check_of(error).supported, *([error.value] if isinstance(error.value, str) else [])]
 
 
@@ -232,14 +274,21 @@ def _is_about_guessed_key(error: ValidationError) -> bool:
 
 
 def _has_spaces(guess: Json) -> bool:
-    """Return whether a guess has several words. A variable in such a text cannot give it another type."""
+    """Return whether a guess is a text with spaces, such as ``echo a`` for ``echo ${HOME}``.
+
+    Such a value is a string whatever its variables are, so an error about its type is real.
+    """
     return isinstance(guess, str) and " " in guess
 
 
 def _is_about(error: ValidationError, path: FieldPath, guess: Json = None) -> bool:
-    """Return whether an error is in a field, or in an enclosing map and has the field's ``guess`` as its value."""
+    """Return whether an error is about the value at ``path``, for which ``guess`` was sent.
+
+    It is if it names that field, or a field below it that was left out with it, or an enclosing field with the guess as
+    the invalid value, as errors in labels do. The server reports a Secret's ``stringData`` as ``data``.
+    """
     if error.value == path[-1] and isinstance(error.value, str) and guess != error.value:
-        return False  # The fault is in the key.
+        return False  # The map's key is invalid, not its value.
     if _has_spaces(guess) and error.reason == ErrorKind.TYPE_INVALID.reason:
         return False
     own = (ROOT / "data").join(path[1:]) if path[0] == "stringData" else path
@@ -249,7 +298,10 @@ def _is_about(error: ValidationError, path: FieldPath, guess: Json = None) -> bo
 
 
 def is_read(error: ValidationError, path: FieldPath, *, is_present: bool) -> bool:
-    """Return whether the CEL rule or the policy that has caused an error may read the value at a path."""
+    """Return whether the CEL rule or the policy that has caused an error may read the value at a path.
+
+    ``is_present`` says whether the field was sent. If it was, a mere ``has()`` gives the same result for any value.
+    """
     check = check_of(error)
     if not check.expressions:
         return False
@@ -263,6 +315,9 @@ def is_read(error: ValidationError, path: FieldPath, *, is_present: bool) -> boo
 
 
 def _identity(error: ValidationError) -> tuple[object, ...]:
-    """Return the parts of an error apart from a list or an object as its value, which may have a guess."""
+    """Return what identifies an error across attempts. Its value counts only if it is a scalar.
+
+    A list or a map may have a guess somewhere in it, and so differ between attempts.
+    """
     value = error.value if isinstance(error.value, str | int | float) else None
     return error.field, error.reason, error.detail, value

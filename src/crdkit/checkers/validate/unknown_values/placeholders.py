@@ -36,7 +36,11 @@ def is_encrypted(manifest: JsonObject) -> bool:
 
 
 async def check(document: Document, target: guesses.Target) -> Outcome:
-    """Validate an object, leaving out what is unknown."""
+    """Validate an object, and return the response without the errors that its unknown values may cause.
+
+    The object is first sent as it is written. If it is accepted and no substitution was run on it, ``${NAME}`` is taken
+    to be literal text. Otherwise its variables get their defaults, and those without a default get guesses.
+    """
     if is_encrypted(document.value):
         return await _check_encrypted(variables.substitute(document, {}), target)
     literal = await target.send(document.value, final=True)
@@ -51,6 +55,7 @@ async def check(document: Document, target: guesses.Target) -> Outcome:
 
 
 async def _check_encrypted(document: Document, target: guesses.Target) -> Outcome:
+    """Check an object with guesses for its encrypted values, and without ``sops``, which decryption removes."""
     manifest = {name: value for name, value in document.value.items() if name != "sops"}
     search = guesses.Search(manifest, document.unresolved or frozenset(), target, is_encrypted=True)
     encrypted = ", ".join(map(format_path, search.fields)) or "keys"
@@ -58,7 +63,10 @@ async def _check_encrypted(document: Document, target: guesses.Target) -> Outcom
 
 
 async def _check_unresolved(document: Document, literal: ValidationResult, target: guesses.Target) -> Outcome:
-    """Check an object with variables that have no value, and warn if that drops an error."""
+    """Check an object with guesses for its variables that have no value.
+
+    ``literal`` is the response to the object as it is written. A warning is added if the guesses change its errors.
+    """
     names = document.unresolved or frozenset()
     search = guesses.Search(document.value, names, target)
     reason = Unchecked(Reason.NEEDS_VARIABLE, ", ".join(map(format_path, search.fields)) or "keys")
@@ -69,7 +77,11 @@ async def _check_unresolved(document: Document, literal: ValidationResult, targe
 
 
 async def _check_with_defaults(document: Document, literal: ValidationResult, target: guesses.Target) -> Outcome:
-    """Check an object that is invalid as it is written, and whose variables all have defaults."""
+    """Check an object that is invalid as it is written, with each variable replaced by its default.
+
+    If that changes the errors, the object depends on substitution. It gets a warning if its Flux Kustomization does not
+    substitute, and otherwise counts as checked in part.
+    """
     result = await target.send(document.value, final=True)
     if result.errors == literal.errors:
         return Outcome(result)
