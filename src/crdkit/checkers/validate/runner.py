@@ -21,12 +21,7 @@ from typing import Final
 from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
-from crdkit.checkers.dry_run.cluster import (
-    Deployer,
-    Method,
-    TargetCluster,
-    validates_spec,
-)
+from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster, validates_spec
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import variables

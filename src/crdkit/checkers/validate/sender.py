@@ -1,8 +1,9 @@
 """Sends the manifest of a step to the server, as a create or as an update, and returns the response.
 
-An update needs its old object in the cluster. Old context, such as a CRD, is stored once and stays (`store_existing`).
-The old version of an ordinary object, `Step.previous`, is stored only for the duration of `validate`, because
-manifests of several overlays can have the same name and different old versions. Nothing here writes to a report.
+An update needs its old object in the cluster. Old *context*, which is the objects that affect others, such as CRDs, is
+stored once and stays (`store_existing`). The old version of any other, *ordinary* object is `Step.previous`. It is
+stored only for the duration of `validate`, because manifests of several overlays can have the same name and different
+old versions. Nothing here writes to a report.
 """
 
 from __future__ import annotations
@@ -14,13 +15,7 @@ from typing import Final
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
-from crdkit.checkers.dry_run.cluster import (
-    DEFAULT_DEPLOYER,
-    Deployer,
-    Method,
-    TargetCluster,
-    without_metadata,
-)
+from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method, TargetCluster, without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.manifests.documents import Document

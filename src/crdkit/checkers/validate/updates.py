@@ -131,7 +131,10 @@ def _is_selected(manifest: JsonObject, entry: Json) -> bool:
 
 
 def _jq_path(expression: str) -> list[str]:
-    """Return the keys and indexes with which a jq expression begins. An empty string stands for all items."""
+    """Return the keys and indexes with which a jq expression begins. An empty string stands for all items.
+
+    For example, ``.spec.volumeClaimTemplates[]?.kind`` gives ``["spec", "volumeClaimTemplates", "", "kind"]``.
+    """
     text = expression.strip().replace("?", "")
     path = []
     position = 0

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
 import re
 from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Final
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import cache, crossplane, documents, files, sources
@@ -79,7 +77,7 @@ def _find(kind: GroupKind, locations: Mapping[str, str], contents: Mapping[str, 
     schemas = {}
     schema_file = ""
     for version, location in locations.items():
-        for item in crossplane.with_derived_crds(_parse(contents[location], location)):
+        for item in crossplane.with_derived_crds(documents.parse(contents[location], location)):
             if not isinstance(item.document, Document):
                 raise NoInput(f"{location}:{item.document.line}: {item.document}")
             value = item.document.value
@@ -91,15 +89,6 @@ def _find(kind: GroupKind, locations: Mapping[str, str], contents: Mapping[str, 
     if not schemas:
         return []
     return [Input(schema_file, Document(schema_file, json_schemas.to_crd(kind, schemas), Source(b"", 1)))]
-
-
-def _parse(data: bytes, location: str) -> list[Input]:
-    if location.endswith(".json"):
-        with contextlib.suppress(json.JsonError):  # The parser below reports it with a line number.
-            value = json.decode(data)
-            if isinstance(value, dict) and "kind" not in value:  # A JSON Schema needs no line numbers.
-                return [Input(location, Document(location, value, Source(b"", 1)))]
-    return documents.parse(data, location)
 
 
 def _read(location: str) -> bytes:
