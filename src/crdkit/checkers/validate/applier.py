@@ -54,7 +54,7 @@ class Applier:
         return json.encode(document.value) not in self._applied or group_kind(document.value) in changed_kinds
 
     async def _apply(self, inputs: Sequence[Input]) -> Report:
-        """Apply manifests without their ownerReferences, and report each object that was rejected, skipped or altered."""
+        """Apply manifests, and report each object that was rejected, skipped or altered."""
         orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
         plan = Plan(orphaned, (), CRDLibrary(), self._settings.kube)
         report = Report([*plan.parse_errors, *definitions.repeated(plan.steps, is_one_cluster=True)])
