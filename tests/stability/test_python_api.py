@@ -15,13 +15,14 @@ import pytest
 import crdkit
 import crdkit.testing
 from crdkit.apimachinery.meta.paths import Key
+from crdkit.testing import manifests
 from scripts import public_api
 
 
 def annotations_of(definition: Any) -> Iterator[Any]:
     """Yield the types of a function's parameters and result, or those of a class's public attributes and methods."""
     names = {name.rpartition(".")[2]: value for name, value in public_api.exported().items()}
-    hints = typing.get_type_hints(definition, localns=names)
+    hints = typing.get_type_hints(definition, localns=vars(manifests) | names)  # The alias Manifest is a string.
     yield from (hint for name, hint in hints.items() if not name.startswith("_"))
     for name, member in inspect.getmembers(definition) if inspect.isclass(definition) else ():
         function = getattr(member, "fget", None) or getattr(member, "func", member)
