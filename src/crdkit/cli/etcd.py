@@ -5,29 +5,26 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 import click
 
 from crdkit.apiserver.storage.etcd.settings import ROOT, BadEndpoint, Endpoint, EtcdSettings
 from crdkit.cli import options
 
-_OPTIONS: Final = (
-    click.option(
-        "--etcd-endpoints",
-        metavar="URL,URL",
-        help="Use etcd for storage: comma-separated URLs such as https://host:2379.",
-    ),
-    click.option("--etcd-prefix", metavar="PREFIX", default=ROOT, show_default=True, help="Prefix of all etcd keys."),
-    click.option("--etcd-cafile", type=options.INPUT_FILE, help="CA bundle used to verify etcd's server certificate."),
-    click.option("--etcd-certfile", type=options.INPUT_FILE, help="Client certificate for etcd."),
-    click.option("--etcd-keyfile", type=options.INPUT_FILE, help="Private key for --etcd-certfile."),
-)
-
 
 def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add the --etcd-* options to a command, which receives them as ``etcd``: `EtcdSettings` or None."""
 
+    @click.option(
+        "--etcd-endpoints",
+        metavar="URL,URL",
+        help="Use etcd for storage: comma-separated URLs such as https://host:2379.",
+    )
+    @click.option("--etcd-prefix", metavar="PREFIX", default=ROOT, show_default=True, help="Prefix of all etcd keys.")
+    @click.option("--etcd-cafile", type=options.INPUT_FILE, help="CA bundle used to verify etcd's server certificate.")
+    @click.option("--etcd-certfile", type=options.INPUT_FILE, help="Client certificate for etcd.")
+    @click.option("--etcd-keyfile", type=options.INPUT_FILE, help="Private key for --etcd-certfile.")
     @functools.wraps(command)
     def wrapper(
         *,
@@ -53,8 +50,6 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
             raise click.UsageError("the TLS options for etcd require --etcd-endpoints")
         return command(etcd=etcd, **kwargs)
 
-    for option in reversed(_OPTIONS):
-        wrapper = option(wrapper)
     return wrapper
 
 

@@ -278,6 +278,7 @@ class ServerFlags:
     """The values of the server options, by the names of their parameters. A default is for a command without it."""
 
     cluster: ClusterOptions
+    request_header: RequestHeaderConfig
     kube_version: KubeVersion
     simulate: bool
     simulation_rules: Path | None
@@ -294,12 +295,6 @@ class ServerFlags:
     client_ca_file: Path | None = None
     proxy_client_cert_file: Path | None = None
     proxy_client_key_file: Path | None = None
-    requestheader_client_ca_file: Path | None = None
-    requestheader_allowed_names: tuple[str, ...] = ()
-    requestheader_username_headers: tuple[str, ...] = ()
-    requestheader_uid_headers: tuple[str, ...] = ()
-    requestheader_group_headers: tuple[str, ...] = ()
-    requestheader_extra_headers_prefix: tuple[str, ...] = ()
     access_log: bool = False
     audit_log_path: Path | None = None
     audit_policy_file: AuditPolicy | None = None
@@ -350,6 +345,7 @@ def _with_sections(command: Callable[..., Any], *sections: Callable[..., Any]) -
     def wrapper(**values: Any) -> Any:
         given = {field.name: values.get(field.name) for field in fields(ClusterOptions)}
         values["cluster"] = ClusterOptions(**{name: value for name, value in given.items() if value not in (None, ())})
+        values["request_header"] = _request_header_config(values)
         flags = ServerFlags(**{field.name: values[field.name] for field in fields(ServerFlags) if field.name in values})
         flags.simulate |= bool(flags.simulation_rules)
         _check_combinations(flags)
@@ -358,6 +354,16 @@ def _with_sections(command: Callable[..., Any], *sections: Callable[..., Any]) -
     for section in reversed(sections):
         wrapper = section(wrapper)
     return wrapper
+
+
+def _request_header_config(values: dict[str, Any]) -> RequestHeaderConfig:
+    """Return the values of the ``--requestheader-*`` options, each of which is named after a field of the result."""
+    from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
+
+    prefix = "requestheader_"
+    return RequestHeaderConfig(
+        **{name.removeprefix(prefix): values[name] for name in values if name.startswith(prefix)}
+    )
 
 
 def _check_combinations(flags: ServerFlags) -> None:
@@ -371,7 +377,7 @@ def _check_combinations(flags: ServerFlags) -> None:
         raise click.UsageError("--tls-cert-file and --tls-private-key-file must be used together")
     if flags.http and (flags.tls_cert_file or flags.client_ca_file):
         raise click.UsageError("--http cannot be used with --tls-cert-file or --client-ca-file")
-    if flags.http and flags.requestheader_client_ca_file:
+    if flags.http and flags.request_header.client_ca_file:
         raise click.UsageError("--http cannot be used with --requestheader-client-ca-file")
     if bool(flags.proxy_client_cert_file) != bool(flags.proxy_client_key_file):
         raise click.UsageError("--proxy-client-cert-file and --proxy-client-key-file must be used together")
@@ -404,7 +410,7 @@ def settings(flags: ServerFlags, directory: Path, programs: Programs | None = No
         certificate=certificate,
         client_ca_file=flags.client_ca_file,
         proxy_client_certificate=_proxy_client_certificate(flags),
-        request_header=_request_header_config(flags),
+        request_header=flags.request_header,
         tokens=tokens,
         rbac=flags.authorization_mode == "RBAC",
         in_memory=flags.memory,
@@ -435,19 +441,6 @@ def _proxy_client_certificate(flags: ServerFlags) -> ClientCertificate | None:
 
     ProvidedCertificate(flags.proxy_client_cert_file, flags.proxy_client_key_file).load()
     return ClientCertificate(flags.proxy_client_cert_file, flags.proxy_client_key_file)
-
-
-def _request_header_config(flags: ServerFlags) -> RequestHeaderConfig:
-    from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
-
-    return RequestHeaderConfig(
-        client_ca_file=flags.requestheader_client_ca_file,
-        allowed_names=flags.requestheader_allowed_names,
-        username_headers=flags.requestheader_username_headers,
-        uid_headers=flags.requestheader_uid_headers,
-        group_headers=flags.requestheader_group_headers,
-        extra_headers_prefix=flags.requestheader_extra_headers_prefix,
-    )
 
 
 def _simulated_components(flags: ServerFlags, programs: Programs | None) -> SimulatedComponents | None:

@@ -6,10 +6,9 @@ import os
 import re
 import sys
 from pathlib import Path
-from typing import Final, TypedDict
+from typing import Any, Final
 
 import click
-from typing_extensions import Unpack
 
 from crdkit.apiextensions.crd import decoding
 from crdkit.apiextensions.crd.decoding import DecodeError
@@ -29,18 +28,6 @@ from crdkit.cli import options, reporting
 
 _ADMISSION_VARIABLES: Final = ("object", "oldObject", "params", "request", "namespaceObject", "variables")
 _INLINE_VALUE: Final = re.compile(r"""\s*[{\["']|(true|false|null|-?\d+(\.\d+)?([eE][-+]?\d+)?)$""")
-
-
-class _Inputs(TypedDict):
-    """The options of ``crdkit cel`` that give ``self``, ``oldSelf`` and other variables their values and types."""
-
-    new: str | None
-    old: str | None
-    optional_old_self: bool
-    assignments: tuple[str, ...]
-    schema: str | None
-    path: FieldPath | None
-    version: str | None
 
 
 @click.command(
@@ -72,7 +59,7 @@ class _Inputs(TypedDict):
 @click.option("--crd-version", "version", metavar="VERSION", help="CRD version to use.  [default: the storage version]")
 @options.kube_version
 @options.output("json")
-def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Unpack[_Inputs]) -> None:
+def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Any) -> None:
     """Evaluate the CEL expression EXPR like a CRD validation rule, and print its value, type and cost.
 
     A VALUE is a YAML or JSON file, - for standard input, or inline JSON.
@@ -83,7 +70,7 @@ def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Un
 
     Exits with 0 on success, 1 if compilation or evaluation fails, and 2 if the input could not be read.
     """
-    variables = _read_variables(inputs, kube_version)
+    variables = _read_variables(kube_version, **inputs)
     try:
         result = _run(expression, variables, kube_version)
     except FieldPathError as error:
@@ -132,18 +119,28 @@ def _as_text(result: JsonObject) -> str:
     return f"{value_line}\n{type_line}\ncost:  {result['cost']:,}{estimate}"
 
 
-def _read_variables(inputs: _Inputs, kube: KubeVersion) -> expressions.Variables:
-    schema, path, version = inputs["schema"], inputs["path"], inputs["version"]
+def _read_variables(  # noqa: PLR0913 (one parameter per option)
+    kube: KubeVersion,
+    *,
+    new: str | None,
+    old: str | None,
+    optional_old_self: bool,
+    assignments: tuple[str, ...],
+    schema: str | None,
+    path: FieldPath | None,
+    version: str | None,
+) -> expressions.Variables:
+    """Return the values and types that the options give ``self``, ``oldSelf`` and other variables."""
     if schema is None and (path or version):
         reporting.fail("--field and --crd-version require --schema")
     field, kind = (None, "") if schema is None else _read_field(schema, path or ROOT, version, kube)
-    values = dict(map(_read_assignment, inputs["assignments"]))
-    for name, source in (("self", inputs["new"]), ("oldSelf", inputs["old"])):
+    values = dict(map(_read_assignment, assignments))
+    for name, source in (("self", new), ("oldSelf", old)):
         if source is not None:
             values[name] = _read_value(source)
         if field is not None and name in values:
             values[name] = _select_field(name, values[name], field, kind)
-    return expressions.Variables(values, field, inputs["optional_old_self"])
+    return expressions.Variables(values, field, optional_old_self)
 
 
 def _read_field(file: str, path: FieldPath, version: str | None, kube: KubeVersion) -> tuple[SchemaField, str]:

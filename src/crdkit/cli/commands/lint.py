@@ -3,26 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any
 
 import click
 
-from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.lint import linter
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.report.findings import FailOn, Report, Severity
+from crdkit.checkers.report.findings import FailOn, Severity
 from crdkit.cli import inputs, options, reporting
-
-
-@record
-class _Options:
-    paths: tuple[str, ...]
-    reading: ReadOptions
-    style: bool
-    only_rule: tuple[str, ...]
-    ignore_rule: tuple[str, ...]
-    kube_version: KubeVersion
 
 
 @click.command(
@@ -39,14 +27,19 @@ class _Options:
 @options.verbose
 @inputs.read_options
 @reporting.input_errors()
-def lint(
+def lint(  # noqa: PLR0913 (one parameter per option)
     *,
+    paths: tuple[str, ...],
+    reading: ReadOptions,
+    style: bool,
+    only_rule: tuple[str, ...],
+    ignore_rule: tuple[str, ...],
     list_rules: bool,
+    kube_version: KubeVersion,
     fail_on: FailOn,
     output: str,
     verbose: bool,
     baseline: reporting.BaselineFiles,
-    **values: Any,
 ) -> None:
     """Check CRDs for errors that the API server would report, and for likely mistakes that it would accept.
 
@@ -64,28 +57,23 @@ def lint(
             reporting.echo(f"    why: {rule.why}")
             reporting.echo(f"    fix: {rule.fix}")
         return
-    report = _run(_Options(**values), fail_on)
+    enabled = _enabled_rules(only_rule, ignore_rule, style=style)
+    with reporting.progress() as progress:
+        manifests = inputs.load(paths, replace(reading, fail_on_unchecked=fail_on.unchecked), progress)
+        found = manifests.distinct()
+        progress.begin("Checking", len(found))
+        report = linter.lint(
+            found, kube_version, enabled=enabled, advance=progress.advance, limit=reporting.within_limits
+        )
+    manifests.add_to(report)
     unchecked = set(report.unchecked_errors())
     # The server's errors cannot be accepted, since no rule runs on a CRD that it rejects.
     baseline.apply(report, eligible=lambda finding: finding.rule or finding in unchecked)
     reporting.finish(report, output, fail_on, verbose=verbose)
 
 
-def _enabled_rules(given: _Options) -> frozenset[str]:
+def _enabled_rules(only: tuple[str, ...], ignored: tuple[str, ...], *, style: bool) -> frozenset[str]:
     known = {rule.id for rule in linter.RULES}
-    if unknown := {*given.only_rule, *given.ignore_rule} - known:
+    if unknown := {*only, *ignored} - known:
         reporting.fail(f"unknown rule {min(unknown)}; see --list-rules")
-    return frozenset(given.only_rule or (known if given.style else linter.DEFAULT_RULES)).difference(given.ignore_rule)
-
-
-def _run(given: _Options, fail_on: FailOn) -> Report:
-    enabled = _enabled_rules(given)
-    with reporting.progress() as progress:
-        manifests = inputs.load(given.paths, replace(given.reading, fail_on_unchecked=fail_on.unchecked), progress)
-        found = manifests.distinct()
-        progress.begin("Checking", len(found))
-        report = linter.lint(
-            found, given.kube_version, enabled=enabled, advance=progress.advance, limit=reporting.within_limits
-        )
-    manifests.add_to(report)
-    return report
+    return frozenset(only or (known if style else linter.DEFAULT_RULES)).difference(ignored)
