@@ -229,16 +229,14 @@ class CRD:
         name = version or self._version_of(obj) or (self.versions[0] if len(self.versions) == 1 else "")
         resource = self._resource(name)
         if resource is None:
-            msg = f"{self.name} serves {', '.join(self.versions)}, not {name or obj.get('apiVersion')!r}"
-            raise ValueError(msg)
+            raise ValueError(f"{self.name} serves {', '.join(self.versions)}, not {name or obj.get('apiVersion')!r}")
         return resource
 
     @staticmethod
     def _endpoint(resource: CustomResource, subresource: str) -> Endpoint:
         endpoint = resource.endpoint(subresource)
         if endpoint is None:
-            msg = f"{resource.info.api_version} {resource.info.kind} has no subresource {subresource!r}"
-            raise ValueError(msg)
+            raise ValueError(f"{resource.info.api_version} {resource.info.kind} has no subresource {subresource!r}")
         return endpoint
 
     def _not_served(self, obj: JsonObject, version: str) -> ValidationResult:
@@ -252,8 +250,7 @@ class CRD:
         name = self._version_of(old)
         version = self._stored.version(name)
         if version is None:
-            msg = f"the old object's apiVersion {old.get('apiVersion')!r} is not a version of {self.name}"
-            raise ValueError(msg)
+            raise ValueError(f"the old object's apiVersion {old.get('apiVersion')!r} is not a version of {self.name}")
         metadata_of(old)
         version.compiled.coerce(old, drop_invalid=True)
         version.compiled.apply_defaults(old)
@@ -262,8 +259,7 @@ class CRD:
             old["metadata"].setdefault("namespace", "default")
         if name != resource.info.version:
             if self.uses_webhook:
-                msg = f"{self.name} converts {name} to {resource.info.version} with a webhook"
-                raise NeedsWebhook(msg)
+                raise NeedsWebhook(f"{self.name} converts {name} to {resource.info.version} with a webhook")
             old["apiVersion"] = resource.info.api_version
             resource.served.compiled.coerce(old)
         return old

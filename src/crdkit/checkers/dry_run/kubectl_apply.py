@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.merge_keys import merge_keys, retain_keys
 from crdkit.apimachinery.scheme.types import find_type_name
@@ -73,8 +73,7 @@ class _Merge(NamedTuple):
     retained: Collection[str]
 
     def maps(self, live: JsonObject, previous: Json, desired: JsonObject, path: str) -> JsonObject:
-        if not isinstance(previous, dict):
-            previous = {}
+        previous = mapping_at(previous)
         is_union = path in self.retained and desired  # Setting one member removes the others, even defaults.
         result = {name: value for name, value in live.items() if not is_union or name in desired}
         for name in previous | desired:
@@ -114,10 +113,8 @@ class _Merge(NamedTuple):
 
 def _by_merge_key(items: Json, key: str) -> dict[str, Json]:
     """Return the items of a list by the value of their field ``key``, or by their own value if they are scalars."""
-    if not isinstance(items, list):
-        return {}
     by_key = {}
-    for item in items:
+    for item in items_at(items):
         value = item.get(key) if isinstance(item, dict) else item
         by_key[repr(value)] = item
     return by_key

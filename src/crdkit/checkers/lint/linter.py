@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, nullcontext
-from dataclasses import replace
 from typing import Any, Final, TypeVar
 
 from crdkit.apiextensions.crd.model import CRD
@@ -77,8 +76,17 @@ def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], Violation]]
             continue
         reported.add((rule.id, message))
         line = valid.document.line(path)
-        finding = Finding(valid.subject, line, rule.severity, field_text(path), message, rule.id, rule.why, rule.fix)
-        yield replace(finding, details=details or {})
+        yield Finding(
+            valid.subject,
+            line,
+            rule.severity,
+            field_text(path),
+            message,
+            rule.id,
+            rule.why,
+            rule.fix,
+            details=details or {},
+        )
 
 
 def _violations(target: CRDInInput, enabled: frozenset[str]) -> Iterator[tuple[Rule[Any], Violation]]:

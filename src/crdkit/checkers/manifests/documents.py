@@ -308,8 +308,7 @@ def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateK
     for index, item in enumerate(items):
         path = (ROOT / "items").index(index)
         if type(item) is not dict:
-            msg = f"{path} is not an object"
-            raise DocumentError(msg, source.first_line + line_of(source.node, path))
+            raise DocumentError(f"{path} is not an object", source.first_line + line_of(source.node, path))
         if item_kind and not item.get("kind"):
             item = {"apiVersion": value.get("apiVersion"), "kind": item_kind, **item}  # noqa: PLW2901 (items may omit their type)
         yield Document(file, item, source, path, tuple(duplicates) if index == 0 else ())

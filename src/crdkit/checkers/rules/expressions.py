@@ -72,8 +72,7 @@ def _resolve_path(schema: JsonObject, path: FieldPath) -> SchemaField:
         if isinstance(step, str) and not (isinstance(step, Key) and node.items):
             child = node.properties.get(step) or node.values
         if child is None:
-            msg = f"the schema has no field {format_path(path)}"
-            raise FieldPathError(msg)
+            raise FieldPathError(f"the schema has no field {format_path(path)}")
         node = child
     return SchemaField(root, node, path)
 
@@ -92,12 +91,10 @@ def field_value(value: Json, field: SchemaField, *, is_resource: bool) -> Json:
         return value
     for step in field.path:
         if isinstance(step, Wildcard):
-            msg = f"{step.value} does not select a single value of the object: use an index or a key"
-            raise FieldPathError(msg)
+            raise FieldPathError(f"{step.value} does not select a single value of the object: use an index or a key")
         value = paths.get(value, ROOT / step)
         if value is ABSENT:
-            msg = f"the object has no field or item {step!r}"
-            raise FieldPathError(msg)
+            raise FieldPathError(f"the object has no field or item {step!r}")
     return value
 
 
@@ -125,18 +122,17 @@ class CompiledExpression:
         self._inputs = inputs
         self._kube = kube
         self._schema: JsonObject | None = None
-        types: RuleTypes | None = None
+        self._types: RuleTypes | None = None
         if inputs.field is not None:
             if not is_visible(inputs.field.node):
-                msg = "this field's type is not accessible from CEL"
-                raise FieldPathError(msg)
+                raise FieldPathError("this field's type is not accessible from CEL")
             self._schema = to_cel_schema(as_resource(inputs.field.node, kube, is_root=inputs.field.is_root), kube)
-            types = RuleTypes(self._schema, _ROOT_TYPE)
-        self_type = types.declared.type if types else DYN
+            self._types = RuleTypes(self._schema, _ROOT_TYPE)
+        self_type = self._types.declared.type if self._types else DYN
         old_type = optional_of(self_type) if inputs.optional_old_self else self_type
         variables = {**dict.fromkeys(inputs.values, DYN), SELF: self_type, OLD_SELF: old_type}
-        self._types = types
-        self.expression: Expression = environment(kube).compile(source, variables, types.provider if types else None)
+        provider = self._types.provider if self._types else None
+        self.expression: Expression = environment(kube).compile(source, variables, provider)
         self._program = self.expression.program()
 
     @property

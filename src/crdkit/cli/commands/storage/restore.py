@@ -37,8 +37,7 @@ def restore(
         else:
             count = restore_directory(file, options.store_directory(data_dir), replace=replace)
     except NotEmpty as error:
-        msg = f"{error}: use --replace to delete them"
-        raise click.ClickException(msg) from error
+        raise click.ClickException(f"{error}: use --replace to delete them") from error
     except StorageError as error:
         raise click.ClickException(str(error)) from error
     click.echo(f"{count} objects restored.")

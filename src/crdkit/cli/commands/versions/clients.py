@@ -33,8 +33,7 @@ def clients(*, name: str, log: Path, output: str) -> None:
     """
     plural, dot, group = name.partition(".")
     if not dot:
-        msg = f'expected PLURAL.GROUP, got "{name}"'
-        raise click.BadParameter(msg, param_hint="NAME")
+        raise click.BadParameter(f'expected PLURAL.GROUP, got "{name}"', param_hint="NAME")
     usages, events, unreadable = summarize_usage(read_audit_log(log), group, plural)
     if not events:
         reporting.fail(f"{log} contains no audit events")

@@ -6,7 +6,6 @@ See https://fluxcd.io/flux/components/source/gitrepositories/.
 from __future__ import annotations
 
 import base64
-import binascii
 import re
 from collections.abc import Callable, Iterable, Sequence
 from functools import cache, partial
@@ -156,5 +155,5 @@ def data(source: JsonObject) -> dict[str, str]:
 def _decode(text: str) -> str:
     try:
         return base64.b64decode(text, validate=True).decode()
-    except (binascii.Error, ValueError):
+    except ValueError:
         return variables.UNKNOWN

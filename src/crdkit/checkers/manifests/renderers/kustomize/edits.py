@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import items_at, string_at, value_at
+from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at
 
 _RENAMED_FIELDS: Final = {"targetNamespace": "namespace", "namePrefix": "namePrefix", "nameSuffix": "nameSuffix"}
 _MERGED_BY_NAME: Final = ("images", "replicas")
@@ -62,6 +62,4 @@ def patches_of(spec: Json) -> JsonObject:
 
 def strings(value: Json) -> dict[str, str]:
     """Return the entries of a map whose values are strings."""
-    if not isinstance(value, dict):
-        return {}
-    return {name: text for name, text in value.items() if isinstance(text, str)}
+    return {name: text for name, text in mapping_at(value).items() if isinstance(text, str)}

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.sandbox.executables import Executable
@@ -51,15 +51,13 @@ def script(helm: Executable, kube: KubeVersion, apis: Sequence[str], *, may_down
 def spelled(mapping: Json, *names: str) -> JsonObject:
     """Return a mapping with some of its keys spelled as given, since kustomize ignores their case."""
     spellings = {name.casefold(): name for name in names}
-    items = mapping.items() if isinstance(mapping, dict) else ()
-    return {spellings.get(key.casefold()) or key: value for key, value in items}
+    return {spellings.get(key.casefold()) or key: value for key, value in mapping_at(mapping).items()}
 
 
 def checked(entry: Json) -> JsonObject:
     """Return the settings of a chart. Raises `NoInput` if the file names that kustomize makes of them are paths."""
-    entry = spelled(entry, "name", "repo", "version", "chartHome")
-    for text in (string_at(entry, "name"), string_at(entry, "version")):
+    settings = spelled(entry, "name", "repo", "version", "chartHome")
+    for text in (string_at(settings, "name"), string_at(settings, "version")):
         if ".." in Path(text).parts or Path(text).is_absolute():
             raise NoInput(f"helmCharts: {text} is not a valid name or version")
-    result: JsonObject = entry
-    return result
+    return settings
