@@ -27,11 +27,11 @@ from crdkit.checkers.diff.release.crds import diff_crds
 from crdkit.checkers.diff.release.legacy import load_installed, load_stored, pruning_changes
 from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests import files, git, loading, sources
-from crdkit.checkers.manifests.coverage import RENDERING_FAILED, RenderedChart
 from crdkit.checkers.manifests.documents import Document, NoInput, parsed
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.manifests.renderers.helm.rendering import UPGRADE_FAILS
+from crdkit.checkers.manifests.tree import RENDERING_FAILED, RenderedChart
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 FAILURES: Final = (Reason.NOT_COMPARED, Reason.NO_SUBMODULE)

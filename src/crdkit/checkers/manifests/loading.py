@@ -14,13 +14,12 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.manifests import crossplane, files, git, sources, submodules, variables
-from crdkit.checkers.manifests.coverage import RenderedChart, Unrendered
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import ObjectKey, object_key
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers import RENDERERS, other_tools, plain
 from crdkit.checkers.manifests.renderers.scheduler import Scheduler
-from crdkit.checkers.manifests.tree import CustomApis, Tree
+from crdkit.checkers.manifests.tree import CustomApis, RenderedChart, Tree, Unrendered
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked

@@ -14,11 +14,11 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import value_at
 from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.base import Renderer
+from crdkit.checkers.manifests.tree import Unrendered
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _RENDERED: Final[dict[str, tuple[str, ...]]] = {

@@ -10,7 +10,6 @@ from pathlib import Path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import value_at
 from crdkit.checkers.manifests import documents, files, parallel
-from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.origin import PLAIN, Assumption
 from crdkit.checkers.manifests.renderers.base import (
@@ -24,7 +23,7 @@ from crdkit.checkers.manifests.renderers.base import (
     failure,
 )
 from crdkit.checkers.manifests.renderers.programs import ProgramError
-from crdkit.checkers.manifests.tree import Inventory, Tree
+from crdkit.checkers.manifests.tree import Inventory, Tree, Unrendered
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 

@@ -18,10 +18,10 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests import globs
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.renderers.argo import globs
 from crdkit.checkers.manifests.renderers.argo.applications import OWN_CLUSTER
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate.assumptions import relation_finding

@@ -16,11 +16,12 @@ from typing_extensions import override
 from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests import documents, files, globs
+from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, group_kind, object_key
 from crdkit.checkers.manifests.origin import Assumption, Origin, Substitution, Tool
 from crdkit.checkers.manifests.renderers import installation, repositories
+from crdkit.checkers.manifests.renderers.argo import globs
 from crdkit.checkers.manifests.renderers.argo.sources import Source
 from crdkit.checkers.manifests.renderers.base import Build, Stage
 from crdkit.checkers.manifests.renderers.deployers import Deployer

@@ -16,9 +16,10 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests import documents, globs
+from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.renderers import installation, repositories
+from crdkit.checkers.manifests.renderers.argo import globs
 from crdkit.checkers.manifests.renderers.argo.templates import Templates
 from crdkit.checkers.manifests.renderers.kustomize.edits import strings
 from crdkit.checkers.manifests.renderers.repositories import Repository

@@ -13,9 +13,10 @@ from typing import Final
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests import files, globs, sources
+from crdkit.checkers.manifests import files, sources
 from crdkit.checkers.manifests.documents import Document, NoInput
 from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.renderers.argo import globs
 from crdkit.checkers.manifests.renderers.helm import releases
 from crdkit.checkers.manifests.renderers.helm.charts import Chart
 from crdkit.checkers.manifests.renderers.helm.rendering import Release

@@ -17,7 +17,6 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files, sources
-from crdkit.checkers.manifests.coverage import RenderedChart
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.origin import Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import plain
@@ -26,7 +25,7 @@ from crdkit.checkers.manifests.renderers.helm import alternatives, charts, flags
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.rendering import Release, Rendering
 from crdkit.checkers.manifests.renderers.programs import ProgramError
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.tree import RenderedChart, Tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _RELEASE_KIND: Final = re.compile(rb"kind\"?: *+[\"']?(?:Application|ApplicationSet|HelmRelease)\b")

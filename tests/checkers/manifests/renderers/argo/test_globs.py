@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.checkers.manifests import globs
+from crdkit.checkers.manifests.renderers.argo import globs
 
 
 @pytest.mark.parametrize(
