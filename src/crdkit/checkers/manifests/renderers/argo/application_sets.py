@@ -26,8 +26,7 @@ from crdkit.checkers.manifests.origin import Origin, Tool
 from crdkit.checkers.manifests.renderers import repositories
 from crdkit.checkers.manifests.renderers.argo import generators
 from crdkit.checkers.manifests.renderers.argo.templates import Templates
-from crdkit.checkers.manifests.renderers.base import Build, Stage, failure
-from crdkit.checkers.manifests.renderers.deployers import Deployer
+from crdkit.checkers.manifests.renderers.base import Build, Deployer, Stage, failure
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _METADATA_FIELDS: Final = ("name", "labels", "annotations", "finalizers")

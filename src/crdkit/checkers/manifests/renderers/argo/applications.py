@@ -23,8 +23,7 @@ from crdkit.checkers.manifests.origin import Assumption, Origin, Substitution, T
 from crdkit.checkers.manifests.renderers import installation, repositories
 from crdkit.checkers.manifests.renderers.argo import globs
 from crdkit.checkers.manifests.renderers.argo.sources import Source
-from crdkit.checkers.manifests.renderers.base import Build, Stage
-from crdkit.checkers.manifests.renderers.deployers import Deployer
+from crdkit.checkers.manifests.renderers.base import Build, Deployer, Stage
 from crdkit.checkers.manifests.renderers.helm import charts, releases
 from crdkit.checkers.manifests.renderers.helm.rendering import Release
 from crdkit.checkers.manifests.renderers.kustomize import builds, edits

@@ -23,8 +23,7 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, display_name, object_key
 from crdkit.checkers.manifests.origin import Origin, Substitution, Tool
 from crdkit.checkers.manifests.renderers import installation
-from crdkit.checkers.manifests.renderers.base import Build, Stage
-from crdkit.checkers.manifests.renderers.deployers import Deployer
+from crdkit.checkers.manifests.renderers.base import Build, Deployer, Stage
 from crdkit.checkers.manifests.renderers.flux import sources
 from crdkit.checkers.manifests.renderers.helm import charts, releases
 from crdkit.checkers.manifests.renderers.helm.rendering import Release

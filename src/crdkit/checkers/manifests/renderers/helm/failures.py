@@ -12,8 +12,7 @@ from typing import Final, NamedTuple
 
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.renderers.helm import alternatives
-from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
-from crdkit.checkers.manifests.renderers.helm.dependencies import MissingDependencies
+from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative, MissingDependencies
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.renderers.programs import ProgramError
 from crdkit.checkers.manifests.tree import Tree

@@ -24,9 +24,8 @@ from crdkit.checkers.manifests.renderers.helm import (
     schemas,
     template,
 )
-from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
+from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative, MissingDependencies
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
-from crdkit.checkers.manifests.renderers.helm.dependencies import MissingDependencies
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.renderers.programs import ProgramError
 from crdkit.checkers.manifests.tree import Tree

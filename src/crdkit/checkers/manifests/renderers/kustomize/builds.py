@@ -1,27 +1,30 @@
-"""Runs kustomize on a kustomization, or on rendered objects."""
+"""Runs kustomize on a kustomization or on rendered objects, and traces the output back to its source files."""
 
 from __future__ import annotations
 
+import posixpath
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Final
 
-from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at, string_at
+from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.checkers.manifests.identity import object_key
+from crdkit.checkers.manifests.identity import GroupKind, group_kind, object_key
 from crdkit.checkers.manifests.options import Sandbox
 from crdkit.checkers.manifests.origin import Origin, Tool
 from crdkit.checkers.manifests.renderers import programs
-from crdkit.checkers.manifests.renderers.base import Build, Output, failed_build
+from crdkit.checkers.manifests.renderers.base import Build, Output, at_line, failed_build
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES
-from crdkit.checkers.manifests.renderers.kustomize import helm_charts, tracing
+from crdkit.checkers.manifests.renderers.kustomize import helm_charts
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES, Sources
-from crdkit.checkers.manifests.renderers.kustomize.workspace import ENABLE_HELM, Layout
+from crdkit.checkers.manifests.renderers.kustomize.workspace import ENABLE_HELM, ROOT, Layout
 from crdkit.checkers.manifests.renderers.programs import Workspace
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
@@ -35,6 +38,7 @@ _NO_LOAD_RESTRICTIONS: Final = "LoadRestrictionsNone"
 _OPTIONS_ADVICE: Final = " (if it needs options, use --kustomize-option)"
 _ANNOTATIONS_PATH: Final = re.compile(rb"metadata[./]annotations")
 """Marks a patch or a replacement whose result the origin annotation could change."""
+_ORIGIN: Final = "config.kubernetes.io/origin"
 
 
 def prepare(tree: Tree, sources: Sources, origin: Origin, flags: Sequence[str] = ()) -> Build:
@@ -45,7 +49,7 @@ def prepare(tree: Tree, sources: Sources, origin: Origin, flags: Sequence[str] =
     file = sources.files[0] if sources.files else sources.file
     if sources.problems:
         return failed_build(file, sources.files, sources.problems[0])
-    build = Build(file=file, sources=sources.files, origin=origin, trace=partial(tracing.trace, tree, sources, file))
+    build = Build(file=file, sources=sources.files, origin=origin, trace=partial(_trace, tree, sources, file))
     if sources.remote_changes and not tree.options.allow_remote:
         return replace(
             build,
@@ -135,10 +139,10 @@ class _Run:
         sources = self._sources
         workspace = self._workspace(apis)
         directory = self._layout.place(sources.file.parent)
-        wrapper = json.encode(tracing.wrapper(sources.kustomizations[sources.file], f"../{directory}"))
+        wrapper = json.encode(_wrapper(sources.kustomizations[sources.file], f"../{directory}"))
         wrapped = replace(workspace, files={**workspace.files, f"{_WRAPPER}/{FILE_NAMES[0]}": wrapper})
         try:
-            traced = [tracing.with_origin(document, self._layout.root) for document in self._render(wrapped, _WRAPPER)]
+            traced = [_with_origin(document, self._layout.root) for document in self._render(wrapped, _WRAPPER)]
         except DocumentError:
             return self._render(workspace, directory)  # This gives the message that the user would see.
         texts = [*map(json.encode, sources.kustomizations.values()), *map(self._tree.content, sources.settings)]
@@ -168,3 +172,63 @@ def transform(tree: Tree, objects: Sequence[Document], content: JsonObject) -> l
         replace(originals.get(object_key(document.value), document), value=document.value)
         for document in programs.parse(tree, " ".join(_program()), output)
     ]
+
+
+def _wrapper(content: JsonObject, directory: str) -> JsonObject:
+    """Return a kustomization with the output of another, in which each object has an origin annotation."""
+    result = {name: value for name, value in content.items() if name.casefold() == "sortoptions"}
+    metadata = [option for name in content if name.casefold() == "buildmetadata" for option in items_at(content, name)]
+    return result | {"resources": [directory], "buildMetadata": [*metadata, "originAnnotations"]}
+
+
+def _with_origin(document: Document, root: Path) -> Document:
+    """Move the path in an object's origin annotation to its ``file``. ``root`` is the workspace's original."""
+    try:
+        origin = yaml.read(string_at(document.value, "metadata", "annotations", _ORIGIN).encode()).value
+    except yaml.YamlError:
+        origin = None
+    if isinstance(origin, dict):
+        metadata = document.value["metadata"]
+        del metadata["annotations"][_ORIGIN]
+        if not metadata["annotations"]:
+            del metadata["annotations"]
+    path = string_at(origin, "path") or string_at(origin, "configuredIn")
+    if not path or "\0" in path or string_at(origin, "configuredBy", "kind").endswith("Transformer"):
+        return document  # A patch has replaced all annotations.
+    local = files.locate(root / posixpath.normpath(path).removeprefix(f"../{ROOT}/"))
+    return replace(document, file=string_at(origin, "repo") or str(local))
+
+
+def _trace(tree: Tree, sources: Sources, fallback: Path, rendered: Sequence[Document]) -> Iterator[Input]:
+    """Attribute each rendered object to its place in a source file, or else to the start of ``fallback``."""
+    known = {str(path): path for path in sources.files}
+    groups: dict[tuple[str, GroupKind], list[Document]] = {}
+    for document in rendered:
+        groups.setdefault((document.file, group_kind(document.value)), []).append(document)
+    originals: dict[int, Document | None] = {}
+    for (file, kind), group in groups.items():
+        if file and file not in known:
+            continue
+        paths = [known[file]] if file else sources.resources
+        written = [document for document in tree.objects(*paths) if group_kind(document.value) == kind]
+        originals |= {id(document): _original(document, written) for document in group}
+    for document in rendered:
+        if original := originals.get(id(document)):
+            yield Input(original.file, replace(original, value=document.value))
+        else:
+            file = tree.name(known.get(document.file, fallback))
+            yield Input(file, at_line(file, 1, document))
+
+
+def _original(document: Document, written: Sequence[Document]) -> Document | None:
+    """Return the written object with the longest name that a rendered one has within its own, if only one has it."""
+    if len(written) == 1:
+        return written[0]
+    key = object_key(document.value)
+    ranked: dict[tuple[int, bool], list[Document]] = {}
+    for original in written:
+        own = object_key(original.value)
+        if own.name and own.name in key.name:
+            ranked.setdefault((len(own.name), own.namespace == key.namespace), []).append(original)
+    best = ranked[max(ranked)] if ranked else []
+    return best[0] if len(best) == 1 else None
