@@ -7,9 +7,8 @@ import json
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.checkers.lint import schema_paths
 from crdkit.checkers.lint.linter import DEFAULT_RULES, lint
-from crdkit.checkers.lint.schema_paths import Unresolved
+from crdkit.checkers.lint.version_rules import Unresolved, schema_at
 from crdkit.checkers.manifests import documents
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
@@ -346,7 +345,7 @@ def test_only_likely_bugs_are_reported_by_default():
 def test_schema_of_a_json_path(path, expected):
     fields = {"list": array(struct(A)), "map": mapping(string()), "dotted.name": boolean(), "empty": {}}
     root = struct(fields | {"embedded": struct(A, **EMBEDDED), "open": mapping(True)})
-    assert schema_paths.find(root, path) == expected
+    assert schema_at(root, path) == expected
 
 
 def test_first_field_without_a_description_is_named():

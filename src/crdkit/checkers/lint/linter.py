@@ -16,7 +16,6 @@ from crdkit.checkers.lint import (
     crd_rules,
     node_rules,
     unsatisfiable,
-    value_rules,
     version_rules,
 )
 from crdkit.checkers.lint.crd_rules import CRDInInput
@@ -26,7 +25,7 @@ from crdkit.checkers.report.findings import Finding, Report, Severity, field_tex
 from crdkit.checkers.responses.crds import ValidCRD, check_crds
 
 _VERSION_RULES: Final = (*version_rules.RULES, *client_rules.RULES, *unsatisfiable.RULES)
-_NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
+_NODE_RULES: Final = (*cel_rules.RULES, *node_rules.RULES)
 RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.INPUT_RULES, *_VERSION_RULES, *_NODE_RULES)
 DEFAULT_RULES: Final = frozenset(rule.id for rule in RULES if rule.severity is not Severity.NOTE)
 _Target = TypeVar("_Target")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import enum
+import re
 from collections.abc import Iterator
 from typing import Final
 
@@ -9,9 +11,8 @@ from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apiextensions.schema.formats.recognized import is_recognized
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS
 from crdkit.apimachinery.meta.paths import ROOT
-from crdkit.checkers.lint import schema_paths
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.lint.rules import Rules, Violation, is_property, label, root, schema_path
-from crdkit.checkers.lint.schema_paths import Unresolved
 from crdkit.checkers.report.findings import Severity
 
 _COLUMNS: Final = ROOT / "additionalPrinterColumns"
@@ -23,6 +24,9 @@ _COLUMN_TYPES: Final = {
 }
 """The field types that each column type can display. A string column displays any type."""
 RULES: Final = Rules[CRDVersion]()
+_JSONPATH_STEP: Final = re.compile(r"\.?(?P<name>(?:\\.|[^.\[\]\\])+)|\[(?P<inside>[^\]]*+)\]?")
+_QUOTED: Final = re.compile(r"['\"](.*)['\"]\Z")
+_IMPLICIT_FIELDS: Final = ("apiVersion", "kind", "metadata")
 
 
 @RULES.rule(
@@ -48,7 +52,7 @@ def status_without_subresource(version: CRDVersion) -> Iterator[Violation]:
 def column_path(version: CRDVersion) -> Iterator[Violation]:
     """Report printer columns whose field is not in the schema."""
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
-        if schema_paths.find(version.schema, column.get("jsonPath", "")) is Unresolved.MISSING:
+        if schema_at(version.schema, column.get("jsonPath", "")) is Unresolved.MISSING:
             message = f"column {column.get('name')}: {column.get('jsonPath')} {Unresolved.MISSING.value}"
             yield Violation(_COLUMNS.index(index) / "jsonPath", message)
 
@@ -61,7 +65,7 @@ def column_path(version: CRDVersion) -> Iterator[Violation]:
 def column_type(version: CRDVersion) -> Iterator[Violation]:
     """Report printer columns that cannot display their field's type."""
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
-        node = schema_paths.find(version.schema, column.get("jsonPath", ""))
+        node = schema_at(version.schema, column.get("jsonPath", ""))
         expected = _COLUMN_TYPES.get(column.get("type", ""))
         if isinstance(node, Unresolved) or expected is None or not node.get("type") or node["type"] in expected:
             continue
@@ -87,7 +91,7 @@ def scale_path(version: CRDVersion) -> Iterator[Violation]:
         strict=True,
     )
     for name, path, expected in paths:
-        node = schema_paths.find(version.schema, path) if path else Unresolved.UNCONSTRAINED
+        node = schema_at(version.schema, path) if path else Unresolved.UNCONSTRAINED
         if node is Unresolved.MISSING:
             yield Violation(ROOT / "subresources" / "scale" / name, f"{path} {Unresolved.MISSING.value}")
         elif isinstance(node, dict) and node.get("type") not in (expected, None):
@@ -147,3 +151,56 @@ def unknown_format(version: CRDVersion) -> Iterator[Violation]:
         if name and name not in reported and not is_recognized(name, node.source.get("type", ""), version.crd.kube):
             reported.add(name)
             yield Violation(schema_path(node) / "format", f"the format {name!r} of {label(node)} is not checked")
+
+
+class Unresolved(enum.Enum):
+    """The reason why no schema was found for a JSONPath.
+
+    Either the field is not declared, or it is in a part of the object where the schema allows any content.
+    """
+
+    MISSING = "is not in the schema"
+    UNCONSTRAINED = "can have any value"
+
+
+def schema_at(root: JsonObject, path: str) -> JsonObject | Unresolved:
+    """Return the schema of the values selected by a JSONPath such as ``.status.conditions[0].status``.
+
+    JSONPath is Kubernetes' own syntax, with filters, slices and recursive descent that a `FieldPath` cannot express.
+    """
+    node: JsonObject = root
+    if ".." in path:
+        return Unresolved.UNCONSTRAINED
+    for position, step in enumerate(_JSONPATH_STEP.finditer(path.strip().removeprefix("$"))):
+        name = _step_name(step)
+        if position == 0 and name in _IMPLICIT_FIELDS:
+            return Unresolved.UNCONSTRAINED
+        child = _child(node, name)
+        if isinstance(child, Unresolved):
+            return child
+        node = child
+    return node
+
+
+def _step_name(step: re.Match[str]) -> str | None:
+    """Return the field name in one step of a JSONPath: ``a`` for ``.a`` or ``['a']``, and None for ``[0]``."""
+    if step["name"] is not None:
+        return re.sub(r"\\(.)", r"\1", step["name"])
+    quoted = _QUOTED.match(step["inside"])
+    return quoted[1] if quoted else None
+
+
+def _child(node: JsonObject, name: str | None) -> JsonObject | Unresolved:
+    declared, values = node.get("properties") or {}, node.get("additionalProperties")
+    if name is None:
+        child = node.get("items")
+        if child is None and isinstance(values, dict):
+            child = values
+    else:
+        child = declared.get(name, values if isinstance(values, dict) else None)
+    if child is not None:
+        return child or Unresolved.UNCONSTRAINED
+    is_open = (
+        node.get("x-kubernetes-preserve-unknown-fields") or node.get("x-kubernetes-embedded-resource") or values is True
+    )
+    return Unresolved.UNCONSTRAINED if is_open or name == "*" else Unresolved.MISSING

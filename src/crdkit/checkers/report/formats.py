@@ -8,11 +8,13 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from itertools import accumulate, groupby
+from pathlib import Path
 from typing import Final, NamedTuple
+from urllib.parse import quote
 from xml.etree import ElementTree as ET
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.report import escaping, sarif
+from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import VERSION_OPTION, Finding, Report, Severity, Subject
 from crdkit.checkers.report.unchecked import NOT_YAML, Unchecked
 
@@ -22,6 +24,7 @@ _MAX_MARKDOWN_BYTES: Final = 60_000
 """A comment on GitHub can have 65,536 characters. The rest is left for the text that a job adds."""
 WHOLE_IN_JSON: Final = ("file", "object", "field", "message", "covers", "example", "oldObject")
 """The keys whose values ``-o json`` never shortens: those that a baseline compares, and objects to apply."""
+_DEFAULT_SARIF_RULE: Final = "validation"
 
 
 class Output(enum.StrEnum):
@@ -288,10 +291,49 @@ def _case(
     return case
 
 
+def _sarif(report: Report) -> str:
+    """Format a report as SARIF 2.1.0 (https://docs.oasis-open.org/sarif/sarif/v2.1.0/), for code scanning services."""
+    rules = {finding.rule: _sarif_rule(finding) for finding in report.findings}
+    run = {
+        "tool": {"driver": {"name": "crdkit", "rules": list(rules.values())}},
+        "results": [_sarif_result(finding) for finding in report.grouped()],
+        "properties": {"checked": len(report.checked), "skipped": dict(report.skipped)},
+    }
+    schema = "https://json.schemastore.org/sarif-2.1.0.json"
+    return escaping.json({"$schema": schema, "version": "2.1.0", "runs": [run]}, whole=["message"])
+
+
+def _sarif_rule(finding: Finding) -> JsonObject:
+    return {
+        "id": finding.rule or _DEFAULT_SARIF_RULE,
+        "shortDescription": {"text": finding.rule or "Kubernetes API validation"},
+        "fullDescription": {"text": finding.why or "The API server would reject or warn about this manifest."},
+        "help": {"text": finding.fix or "Correct the manifest as the message describes."},
+    }
+
+
+def _sarif_result(finding: Finding) -> JsonObject:
+    location = {"artifactLocation": {"uri": _uri(finding.file)}, "region": {"startLine": finding.line}}
+    title = ": ".join(filter(None, (finding.subject.name, finding.text)))
+    return {
+        "ruleId": finding.rule or _DEFAULT_SARIF_RULE,
+        "level": finding.severity.value,
+        "message": {"text": escaping.sarif("\n".join([title, *finding.detail_lines]))},
+        "locations": [{"physicalLocation": location}],
+    }
+
+
+def _uri(file: str) -> str:
+    if file.startswith(("https://", "http://")):
+        return file
+    path = Path(file)
+    return path.as_uri() if path.is_absolute() else quote(os.fsencode(path.as_posix()))
+
+
 _RENDERERS: Final[dict[Output, Callable[[Report], str]]] = {
     Output.TEXT: _text,
     Output.MARKDOWN: _markdown,
     Output.JSON: _json,
     Output.GITHUB: _github,
-    Output.SARIF: sarif.render,
+    Output.SARIF: _sarif,
 }
