@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import asyncio
+import secrets
 from collections.abc import Sequence
+from importlib import resources
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError, bad_request, failure, unauthorized
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
-from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse
+from crdkit.apiserver.endpoints.messages import TEXT, Handler, HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.responses import error_response
 from crdkit.console.api_client import ApiClient
-from crdkit.console.assets import Assets
-from crdkit.console.browser_security import RESPONSE_HEADERS, check_host_and_origin
+from crdkit.console.browser_security import RESPONSE_HEADERS, check_host_and_origin, page_policy
 from crdkit.console.sessions import Sessions
 from crdkit.console.worker_pool import WorkerPool
 
@@ -23,6 +24,12 @@ _USE_TOOLS: Final[JsonObject] = {
     "resourceAttributes": {"verb": "list", "group": "apiextensions.k8s.io", "resource": "customresourcedefinitions"}
 }
 _READ_FILE_PROBLEMS: Final[JsonObject] = {"nonResourceAttributes": {"verb": "get", "path": "/console/files"}}
+_CONTENT_TYPES: Final = {
+    "css": "text/css; charset=utf-8",
+    "js": "text/javascript; charset=utf-8",
+    "svg": "image/svg+xml",
+    "woff2": "font/woff2",
+}
 
 
 class Gateway:
@@ -37,7 +44,7 @@ class Gateway:
     ) -> None:
         self._api, self._kube, self._workers, self._file_problems = api, kube, workers, file_problems
         self._files_revision = 0
-        self._assets = Assets()
+        self._assets = _Assets()
         self.sessions = Sessions()
 
     def files_reloaded(self, problems: Sequence[JsonObject]) -> None:
@@ -108,3 +115,28 @@ class Gateway:
         except TimeoutError:
             raise bad_request("timed out reading the request body") from None
         return await self._workers.run(body)
+
+
+class _Assets:
+    """Serves the web console's static files from memory, so that a crafted URL cannot read other files on disk.
+
+    The files hold no cluster data, so they need no authentication.
+    """
+
+    def __init__(self) -> None:
+        directory = resources.files("crdkit.console") / "static"
+        self._files = {f"/{file.name}": file.read_bytes() for file in directory.iterdir()}
+        self._page = self._files.pop("/index.html")
+
+    def get(self, path: str) -> HttpResponse | None:
+        """Return the response for a URL path, or None if there is no such file."""
+        if path == "/":
+            nonce = secrets.token_urlsafe(16)
+            return HttpResponse(
+                self._page.replace(b"STYLE_NONCE", nonce.encode()),
+                content_type="text/html; charset=utf-8",
+                headers=[("Content-Security-Policy", page_policy(nonce))],
+            )
+        if path in self._files:
+            return HttpResponse(self._files[path], content_type=_CONTENT_TYPES.get(path.rpartition(".")[2], TEXT))
+        return None

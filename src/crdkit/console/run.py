@@ -4,22 +4,24 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
 from typing import Final
 
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.endpoints import asgi
 from crdkit.apiserver.http import sockets
 from crdkit.apiserver.http.listener import Listener
 from crdkit.apiserver.run import Address, Server
 from crdkit.apiserver.settings import LOOPBACK
+from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.documents import Document, Input, NoInput, ScanResult
 from crdkit.checkers.report import escaping, formats
-from crdkit.checkers.report.findings import Report
+from crdkit.checkers.report.findings import Report, Subject
 from crdkit.checkers.validate.applier import Applier
-from crdkit.console import problems
 from crdkit.console.gateway import Gateway
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.console.worker_pool import WorkerPool
@@ -48,7 +50,7 @@ class Console:
         self.report, applied = await applier.apply(self._files.manifests.distinct() if self._files else ())
         workers = WorkerPool()
         gateway = Gateway(
-            server.application.handle, server.registry.kube, workers, problems.describe(self.report, applied)
+            server.application.handle, server.registry.kube, workers, _describe_problems(self.report, applied)
         )
         self._issue_code = partial(gateway.sessions.issue_code, address.token)
         listener = Listener(partial(asgi.serve, gateway.handle), self._socket, None)
@@ -85,10 +87,36 @@ async def _reload(files: WatchedFiles, applier: Applier, gateway: Gateway) -> No
             sys.stderr.write(f"Cannot reload the files: {escaping.terminal(str(error))}\n")
             continue
         report, applied = await applier.apply(files.manifests.distinct())
-        described = problems.describe(report, applied)
+        described = _describe_problems(report, applied)
         gateway.files_reloaded(described)
         lines = (
             formats.render(report, formats.Output.TEXT),
             f"Reloaded the files: {formats.counted(len(described), 'problem')}.",
         )
         sys.stderr.write("".join(f"{line}\n" for line in lines if line))
+
+
+def _describe_problems(report: Report, inputs: Sequence[Input]) -> list[JsonObject]:
+    """Return the problems in a report on ``inputs`` as JSON, with one entry per affected object.
+
+    The entry for a CRD includes its source text, so that the user can fix it in the web console's editor.
+    """
+    by_subject: dict[Subject, list[JsonObject]] = {}
+    for finding in report.ordered():
+        by_subject.setdefault(finding.subject, []).append(formats.finding_json(finding))
+    return [
+        {
+            "file": subject.file,
+            "object": subject.name,
+            "findings": findings,
+            "crd": _crd_source(inputs[subject.number].document),
+        }
+        for subject, findings in by_subject.items()
+    ]
+
+
+def _crd_source(document: ScanResult) -> str | None:
+    if not isinstance(document, Document) or not is_crd(document.value):
+        return None
+    is_verbatim = not (document.list_path or document.origin.label)
+    return (document.source.data if is_verbatim else yaml.encode(document.value)).decode(errors="replace")
