@@ -17,7 +17,7 @@ from crdkit.apiextensions.schema.patterns import compile_pattern
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, Structural
 from crdkit.apimachinery.gocompat import duration, json, rfc3339
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, FieldPath, Step
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, FieldPath, PathStep
 from crdkit.apimachinery.meta.quantity import Quantity, parse_quantity
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal, fingerprint, is_empty, mapping_at
@@ -110,9 +110,9 @@ def removed_fields(before: Json, after: Json) -> list[FieldPath]:
     return [difference.path for difference in compare(before, after) if difference.after is ABSENT]
 
 
-def _inner(pair: Difference, step: Step, before: Json, after: Json) -> Difference:
+def _inner(pair: Difference, step: PathStep, before: Json, after: Json) -> Difference:
     """Return the pair of values in a field or an item of another pair."""
-    declared: Step = ANY_KEY
+    declared: PathStep = ANY_KEY
     schema = pair.schema.values
     if isinstance(step, int):
         declared = ANY_ITEM

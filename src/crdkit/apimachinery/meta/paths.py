@@ -52,11 +52,11 @@ class Wildcard(enum.Enum):
 
 ANY_ITEM: Final = Wildcard.ANY_ITEM
 ANY_KEY: Final = Wildcard.ANY_KEY
-Step: TypeAlias = str | int | Key | Wildcard
+PathStep: TypeAlias = str | int | Key | Wildcard
 """The name of a field, the index of a list item, a `Key` or a `Wildcard`."""
 
 
-class FieldPath(tuple[Step, ...]):
+class FieldPath(tuple[PathStep, ...]):
     """The steps that lead to a field of an object or schema: names and keys as `str`, indexes as `int`, and wildcards.
 
     It is a tuple, so ``spec.ports[0]`` equals ``("spec", "ports", 0)``. Build one with ``FieldPath() / "spec"``.
@@ -64,7 +64,7 @@ class FieldPath(tuple[Step, ...]):
 
     __slots__ = ()
 
-    def __truediv__(self, step: Step) -> FieldPath:
+    def __truediv__(self, step: PathStep) -> FieldPath:
         return FieldPath((*self, step))
 
     @override
@@ -76,16 +76,16 @@ class FieldPath(tuple[Step, ...]):
         """Return this path with a map key appended, as in ``metadata.labels[app]``."""
         return FieldPath((*self, Key(key)))
 
-    def join(self, steps: Iterable[Step]) -> FieldPath:
+    def join(self, steps: Iterable[PathStep]) -> FieldPath:
         """Return this path with several steps appended."""
         return FieldPath((*self, *steps))
 
     @overload
-    def __getitem__(self, position: SupportsIndex, /) -> Step: ...
+    def __getitem__(self, position: SupportsIndex, /) -> PathStep: ...
     @overload
     def __getitem__(self, position: slice, /) -> FieldPath: ...
     @override
-    def __getitem__(self, position: SupportsIndex | slice, /) -> Step | FieldPath:
+    def __getitem__(self, position: SupportsIndex | slice, /) -> PathStep | FieldPath:
         if isinstance(position, slice):
             return FieldPath(tuple.__getitem__(self, position))
         return tuple.__getitem__(self, position)
@@ -95,7 +95,7 @@ class FieldPath(tuple[Step, ...]):
         """The path without its last step. The root is its own parent."""
         return self[:-1]
 
-    def is_within(self, other: tuple[Step, ...]) -> bool:
+    def is_within(self, other: tuple[PathStep, ...]) -> bool:
         """Return whether this is the path ``other``, or that of a field inside it."""
         return tuple.__getitem__(self, slice(len(other))) == other
 
@@ -138,7 +138,7 @@ class MalformedPath(ValueError):
     """A text is not the path of a field. The message says where it goes wrong."""
 
 
-def step_in_message(step: Step) -> str:
+def step_in_message(step: PathStep) -> str:
     """Return a step as kube-apiserver writes it, such as ``.ports`` or ``[0]``."""
     if isinstance(step, Wildcard):
         return step.value
@@ -150,7 +150,7 @@ def format_path(path: FieldPath) -> str:
     return "".join(map(_format_step, path)).removeprefix(".") or "."
 
 
-def _format_step(step: Step) -> str:
+def _format_step(step: PathStep) -> str:
     if not isinstance(step, str):
         return step_in_message(step)
     if step != "*":
@@ -196,7 +196,7 @@ def _malformed(text: str, rest: str) -> MalformedPath:
     return MalformedPath(f"invalid field path {text!r}: {problem}; expected a path such as {example}")
 
 
-def _parse_step(match: re.Match[str]) -> Step:
+def _parse_step(match: re.Match[str]) -> PathStep:
     if match["name"]:
         return ANY_KEY if match["name"] == "*" else match["name"]
     if match["json"]:
@@ -229,7 +229,7 @@ def matches(pattern: FieldPath, path: FieldPath) -> bool:
     return True
 
 
-def _step_matches(wanted: Step, step: Step) -> bool:
+def _step_matches(wanted: PathStep, step: PathStep) -> bool:
     if isinstance(wanted, str) and isinstance(step, str):
         return fnmatchcase(step, wanted.replace("[", "[[]").replace("?", "[?]"))
     return wanted in (ANY_ITEM, step)
@@ -248,7 +248,7 @@ def get(value: Json, path: FieldPath) -> Json:
     return value
 
 
-def _position(parent: Json, step: Step) -> str | int | None:
+def _position(parent: Json, step: PathStep) -> str | int | None:
     """Return the key or the index that a step selects in a value, or None if there is none."""
     if isinstance(parent, dict):
         if step is ANY_KEY:
@@ -282,7 +282,7 @@ def replace(value: Json, path: FieldPath, new: Json) -> Json:
     return copy
 
 
-def _added(parent: Json, step: Step, child: Json) -> Json:
+def _added(parent: Json, step: PathStep, child: Json) -> Json:
     if isinstance(step, int) or step is ANY_ITEM:
         return [*parent, child] if isinstance(parent, list) else [child]
     fields = parent if isinstance(parent, dict) else {}

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, Structural
-from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, Step
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, PathStep
 
 _ANY: Final = Structural(preserve_unknown_fields=True)
 
@@ -23,7 +23,7 @@ def find_pruned_fields(source: Structural, target: Structural, at: FieldPath = R
         yield from find_pruned_fields(_item_schema(source), _item_schema(target), at / ANY_ITEM)
         return
     implicit = sorted(RESOURCE_FIELDS) if source.embedded_resource else []
-    steps: list[Step] = [*implicit, *source.properties, *target.properties, ANY_KEY]
+    steps: list[PathStep] = [*implicit, *source.properties, *target.properties, ANY_KEY]
     for name in dict.fromkeys(steps):
         if (not at and name in RESOURCE_FIELDS) or (before := _field_schema(source, name)) is None:
             continue
@@ -33,7 +33,7 @@ def find_pruned_fields(source: Structural, target: Structural, at: FieldPath = R
             yield from find_pruned_fields(before, after, at / name)
 
 
-def _field_schema(schema: Structural, name: Step) -> Structural | None:
+def _field_schema(schema: Structural, name: PathStep) -> Structural | None:
     """Return the schema of the field ``name`` in an object's ``schema``, or None if pruning would remove that field."""
     if schema.embedded_resource and name in RESOURCE_FIELDS:
         return _ANY

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from crdkit.apimachinery.gocompat.yaml.scalars import resolve
-from crdkit.apimachinery.meta.paths import ANY_KEY, ITEM_NAMES, SPEC, FieldPath, Key, Step
+from crdkit.apimachinery.meta.paths import ANY_KEY, ITEM_NAMES, SPEC, FieldPath, Key, PathStep
 
 
 class _Position(NamedTuple):
@@ -35,7 +35,7 @@ def _start(node: Any) -> _Position:
     return _Position(int(node.start_mark.line), node)
 
 
-def _item(node: Any, step: Step) -> _Position | None:
+def _item(node: Any, step: PathStep) -> _Position | None:
     """Find the item of a YAML list that an index or a `Key` selects."""
     items = []
     if isinstance(step, int):
@@ -50,7 +50,7 @@ def _has_field(node: Any, name: str, value: str) -> bool:
     return field is not None and field.node.value == value
 
 
-def _field(node: Any, name: Step) -> _Position | None:
+def _field(node: Any, name: PathStep) -> _Position | None:
     """Find a field of a YAML mapping. If its key is repeated, the last one counts."""
     if node.id != "mapping":
         return None

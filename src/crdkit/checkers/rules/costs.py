@@ -13,7 +13,7 @@ from crdkit.apiextensions.crd.schemas import version_schema
 from crdkit.apiextensions.schema.rules.cost_report import ASSUMED_LENGTH, CostEstimate, Suggestion, estimate_rules
 from crdkit.apiextensions.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound
 from crdkit.apiextensions.schema.structural import NotStructural
-from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, Step, format_path
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, PathStep, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
@@ -26,7 +26,7 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.formats import counted
 
-_ELEMENTS: Final[dict[Step, Step]] = {"items": ANY_ITEM, "additionalProperties": ANY_KEY}
+_ELEMENTS: Final[dict[PathStep, PathStep]] = {"items": ANY_ITEM, "additionalProperties": ANY_KEY}
 _MAX_EXPRESSION_WIDTH: Final = 72
 
 

@@ -15,7 +15,7 @@ from typing import Final
 
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, TYPE_FIELDS
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, FieldPath, Step
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, FieldPath, PathStep
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.samples import scalars
@@ -244,7 +244,7 @@ class Generator:
                     pending.append(variant)
                 yield variant
 
-    def _with_child(self, node: Node, parent: Json, step: Step, child: Json) -> Json:
+    def _with_child(self, node: Node, parent: Json, step: PathStep, child: Json) -> Json:
         if step is ANY_ITEM:
             return self._resize_list(node, [child], max(len(parent), 1))
         fields = parent if isinstance(parent, dict) else {}

@@ -15,7 +15,7 @@ from crdkit.apiextensions.schema.rules.rule_set import SchemaRules
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, Structural
 from crdkit.apiextensions.schema.validation.validator import Validator
 from crdkit.apimachinery.meta.errors import ErrorKind
-from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, Step
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, PathStep
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
@@ -50,7 +50,7 @@ class Node:
         schema: Structural,
         kube: KubeVersion,
         parent: Node | None = None,
-        step: Step = "",
+        step: PathStep = "",
         source: JsonObject | None = None,
     ) -> None:
         self.schema: Final = with_resource_fields(schema) if schema.embedded_resource else schema
@@ -98,7 +98,7 @@ class Node:
         preserves = schema.preserve_unknown_fields and schema.additional_properties is None
         return Node(ANY, self.kube, self, ANY_KEY) if preserves and schema.type in ("object", "") else None
 
-    def child(self, step: Step) -> Node | None:
+    def child(self, step: PathStep) -> Node | None:
         """Return the schema one level down, or None if the server would prune a value there.
 
         ``step`` is a field name, an index or `ANY_ITEM` for a list's items, or `ANY_KEY` for a map's values.
@@ -115,16 +115,16 @@ class Node:
         return node
 
     @cached_property
-    def children(self) -> dict[Step, Node]:
+    def children(self) -> dict[PathStep, Node]:
         """The schemas directly below this one.
 
         The keys are property names, `ANY_ITEM` for a list's items, and `ANY_KEY` for a map's values.
         """
-        steps: list[Step] = [*self.properties, ANY_KEY if self.schema.values else ANY_ITEM]
+        steps: list[PathStep] = [*self.properties, ANY_KEY if self.schema.values else ANY_ITEM]
         return {step: child for step in steps if (child := self.child(step))}
 
     @cached_property
-    def subfields(self) -> dict[Step, Node]:
+    def subfields(self) -> dict[PathStep, Node]:
         """The `children`, apart from the apiVersion, kind and metadata of a resource."""
         if not self.schema.embedded_resource:
             return self.children

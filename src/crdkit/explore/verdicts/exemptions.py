@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.paths import FieldPath, Key, Step
+from crdkit.apimachinery.meta.paths import FieldPath, Key, PathStep
 from crdkit.apimachinery.meta.quantity import parse_quantity
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, value_at
@@ -142,7 +142,7 @@ def _is_list_order(difference: Difference, context: Context) -> bool:
 
 def _items(state: State, key: ObjectKey, path: FieldPath) -> Counter[frozenset[tuple[FieldPath, str]]]:
     """Return how often each item occurs in the list at a path. An item is represented by the set of its fields."""
-    items: dict[Step, set[tuple[FieldPath, str]]] = {}
+    items: dict[PathStep, set[tuple[FieldPath, str]]] = {}
     for fields in state.fields(key)[:1]:
         for other, value in fields.items():
             if other.is_within(path) and len(other) > len(path):

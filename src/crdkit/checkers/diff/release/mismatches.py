@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.paths import ANY_KEY, ROOT, FieldPath, Step, Wildcard
+from crdkit.apimachinery.meta.paths import ANY_KEY, ROOT, FieldPath, PathStep, Wildcard
 from crdkit.checkers.diff.changes import Aspect, Change, Proof, Verdict
 from crdkit.checkers.diff.proofs import release_proofs
 from crdkit.checkers.diff.release.versions import is_in_use, storage_sampler
@@ -216,7 +216,7 @@ def _differences(own: Node | None, stored: Node | None, path: FieldPath) -> Iter
     aspects = _differing_aspects(own, stored)
     yield from ((path, aspect) for aspect in aspects)
     if own and stored and own.schema is not ANY and Aspect.TYPE not in aspects:
-        steps: list[Step] = [*(stored.properties | own.properties), *Wildcard]
+        steps: list[PathStep] = [*(stored.properties | own.properties), *Wildcard]
         for step in steps:
             yield from _differences(own.child(step), stored.child(step), path / step)
 

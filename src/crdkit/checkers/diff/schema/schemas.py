@@ -18,7 +18,7 @@ from typing import Final
 
 from crdkit.apiextensions.schema.list_types import is_set_of_objects
 from crdkit.apiextensions.schema.structural import Structural
-from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, STATUS, FieldPath, Step, Wildcard
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, STATUS, FieldPath, PathStep, Wildcard
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import deep_equal
@@ -316,7 +316,7 @@ class _Comparison:
         elif new.schema.additional_properties is False and old.schema.additional_properties is None:
             yield Difference(self.path, Verdict.REVIEW, "unknown fields are now rejected instead of pruned")
 
-    def _descend(self, step: Step, old: Node, new: Node) -> Iterator[Difference]:
+    def _descend(self, step: PathStep, old: Node, new: Node) -> Iterator[Difference]:
         """Yield the differences of the child at ``step``, and add its altered fields to those of this field."""
         child = _Comparison(old, new, self.path / step, (*self.ancestors, self.new), (*self.old_ancestors, self.old))
         yield from child.differences()

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, Step
+from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, ROOT, FieldPath, PathStep
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.samples.nodes import Node
 
@@ -25,9 +25,9 @@ class Element(NamedTuple):
     is_optional: bool = False
     """Whether the parent does not require this element. List items and map values count as optional too."""
 
-    def child(self, key: Step) -> Element | None:
+    def child(self, key: PathStep) -> Element | None:
         """Return the element under a key or index, whose value may be `ABSENT`, or None if the schema prunes it."""
-        step: Step = ANY_ITEM
+        step: PathStep = ANY_ITEM
         if not isinstance(key, int):
             step = key if key in self.node.properties else ANY_KEY
         node = self.node.child(step)

@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeAlias
 
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Step
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, PathStep
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.comparison import CONVERTIBLE_METADATA
 from crdkit.checkers.samples.nodes import Node
@@ -106,7 +106,7 @@ class _Shrinker:
         if len(optional) == 1 and not any(inner.is_optional for inner in self._element(path.join(optional)).walk()):
             await self._remove(path, optional)
 
-    async def _remove(self, path: FieldPath, keys: list[Step]) -> None:
+    async def _remove(self, path: FieldPath, keys: list[PathStep]) -> None:
         """Remove some keys or indexes from the value at ``path``: all at once if possible, or else in halves."""
         value = self._element(path).value
         smaller: Json

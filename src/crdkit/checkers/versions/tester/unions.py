@@ -17,7 +17,7 @@ from random import Random
 from typing import NamedTuple
 
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath, Step
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath, PathStep
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.samples.nodes import Node, size_of
 from crdkit.checkers.versions.tester.elements import Element, all_elements
@@ -72,7 +72,7 @@ class Union(NamedTuple):
             return True
         return bool(self.missing(fields)) or (self.needs_selector and self.lacks_selector(fields))
 
-    def repair(self, fields: JsonObject, wanted: Step, random: Random) -> JsonObject:
+    def repair(self, fields: JsonObject, wanted: PathStep, random: Random) -> JsonObject:
         """Return a copy of an object without `unselected` members.
 
         If ``wanted`` is a member that the object sets, the selector is changed to select it. If the selector has no
