@@ -83,7 +83,7 @@ class Recorder(Controller):
         is_full = self._stored + len(self._pending) >= MAX_EVENTS * (1 if kind == "Normal" else 2)
         if count >= MAX_EVENTS_PER_OBJECT or is_full or key in self._pending or not self.cache.missing([key]):
             return
-        message = message[:_MAX_MESSAGE_LENGTH]
+        message = type(message)(message[:_MAX_MESSAGE_LENGTH])  # A `MissingRule` must remain one.
         event = new_event(obj, kind, name=name, component=source.component, reason=reason, message=message)
         if field_path:
             event["involvedObject"]["fieldPath"] = field_path

@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt, json, numeric
 from crdkit.apimachinery.meta import errors, time, uids
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, warning_about
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, ROOT
 from crdkit.apimachinery.meta.status import bad_request, conflict, invalid, unknown
@@ -184,11 +184,12 @@ def dedupe_owner_references(metadata: JsonObject, warnings: list[str], *, after_
     if duplicate_uids:
         metadata["ownerReferences"] = list(unique.values())
         when = " after mutating admission happens" if after_admission else ""
-        warnings.append(
+        text = (
             f".metadata.ownerReferences contains duplicate entries{when}; API server dedups owner references in 1.20+, "
             "and may reject such requests as early as 1.24; please fix your requests; "
             f"duplicate UID(s) observed: {', '.join(duplicate_uids)}"
         )
+        warnings.append(warning_about(METADATA, text))
 
 
 def with_null_creation_timestamp(obj: JsonObject, kube: KubeVersion) -> JsonObject:

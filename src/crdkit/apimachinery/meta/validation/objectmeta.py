@@ -10,7 +10,7 @@ from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import managers, names
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -238,13 +238,15 @@ def check_no_new_finalizers(new: list[str], old: list[str], path: FieldPath) -> 
 
 def finalizer_warnings(finalizers: list[str], old: list[str]) -> list[str]:
     """Return a warning for each newly added finalizer that is not domain-qualified."""
-    warnings, existing = [], set(old)
+    warnings: list[str] = []
+    existing = set(old)
     for finalizer in finalizers:
         if finalizer in existing or is_standard_finalizer(finalizer):
             continue
         hint = "including a path (/) " if "." in finalizer else ""
-        warnings.append(
-            f"metadata.finalizers: {fmt.quote(finalizer)}: prefer a domain-qualified finalizer name {hint}"
+        detail = (
+            f"{fmt.quote(finalizer)}: prefer a domain-qualified finalizer name {hint}"
             "to avoid accidental conflicts with other finalizer writers"
         )
+        warnings.append(errors.field_warning(METADATA / "finalizers", detail))
     return warnings
