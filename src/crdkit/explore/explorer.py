@@ -36,13 +36,25 @@ from crdkit.explore.verdicts.waiting import Waiting
 logger = logging.getLogger(__name__)
 
 REFERENCE_RUNS: Final = 3
+"""How many reference runs are made.
+
+Two are needed to see which values are random. With a third, two are left if a busy machine makes one fail.
+"""
 _WORKERS_PER_JOB: Final = 6
-"""The limit on all workers, including those that only wait for an operator to recover."""
+"""The limit on all busy workers, as a multiple of `Jobs.usual`.
+
+A worker that only waits for its operator to recover needs hardly any CPU time, but it still needs memory.
+"""
 _LOAD_SECONDS: Final = 2.0
+"""The pause between two checks of the CPU load, so that the job started last shows in the load."""
 _MAX_LOAD_PERCENT: Final = 80
+"""The CPU load from which no job starts beyond the usual number. A starved operator would look stuck."""
 _MIN_FREE_BYTES: Final = 1024**3
+"""With less free memory, no job starts while another is running, since each may need a new worker process."""
 _MAX_ATTEMPTS: Final = 2
+"""How often a history is tried at most. A warning is confirmed once two runs have shown it."""
 _MAX_ATTEMPTS_AT_CRASH: Final = 3
+"""The limit for a history with an unconfirmed crash. A crash may depend on a race, so it gets a further try."""
 _OVERTIME_SECONDS: Final = 10.0
 """How long the runs that are under way at the time limit may go on."""
 
@@ -161,7 +173,10 @@ class Explorer:
         return steps
 
     def _under_way(self) -> list[History]:
-        """Return the histories that are being tried, or are about to be."""
+        """Return the histories that are being tried, or are about to be.
+
+        A history that is under way needs no rerun yet, and keeps the exploration from ending.
+        """
         histories = [history for job in self._urgent for history in job.histories]
         for process in self._pool.busy:
             assert process.job is not None
@@ -224,6 +239,7 @@ class Explorer:
         return [result for result in due if _has_crash(result) or result.history.id not in in_jobs]
 
     def _differing_topics(self) -> set[object]:
+        """Return the topics of the histories that have differed, so that the backlog puts off similar histories."""
         histories = [result.history for result in self._results if result.confirmed or result.unconfirmed]
         return {history.topic for history in histories if isinstance(history, PlannedHistory)}
 

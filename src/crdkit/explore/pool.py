@@ -18,7 +18,9 @@ from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message
 
 _PRELOADED: Final = ["crdkit.explore.runs.worker", "crdkit.simulation.components", "crdkit.testing.simulation"]
+"""The modules that the fork server imports once, so that each new worker need not import them again."""
 _STOP_SECONDS: Final = 8.0
+"""How long the workers get to stop their clusters and operators. A worker that takes longer is killed."""
 
 
 class WorkerProcess:

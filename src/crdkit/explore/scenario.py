@@ -42,7 +42,12 @@ _STEP_OPTIONS: Final = {
 _CRD: Final = "CustomResourceDefinition"
 _WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
 _REFERABLE: Final = ("Secret", "ConfigMap", "ServiceAccount")
+"""The kinds that a sample commonly names, as in ``secretName``. A copy of the samples needs copies of these too."""
 _STARTING: Final = (*_WORKLOADS, "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration")
+"""The kinds that are applied in step 0, when the operator starts, and not with the rest of the setup.
+
+A webhook configuration that came earlier would block the setup, since nothing serves the webhook yet.
+"""
 _FIELD_START: Final = re.compile(r"\.?(?:metadata|spec|status|data)[.\[]")
 """The beginning of a ``wait`` for a field. A dot alone does not show that, since a condition's type may have dots."""
 _FIELD_AND_VALUE: Final = re.compile(r"""((?>\['[^']*+'|\["(?>[^"\\]|\\.)*+"|[^=])*+)=(.*)""", re.DOTALL)
@@ -230,7 +235,10 @@ class Scenario:
         return [obj for source in self.sources for obj in source]
 
     def given_values(self) -> list[Any]:
-        """Return the objects that the steps apply, and the patches that they send."""
+        """Return the objects that the steps apply, and the patches that they send.
+
+        The values in them are the user's own, so a difference in such a value is never excused as random.
+        """
         values: list[Any] = []
         for step in self.steps:
             values += step.applied

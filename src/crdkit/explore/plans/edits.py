@@ -31,11 +31,13 @@ from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import State
 
 _BATCH_SIZE: Final = 13
+"""The most edits that share a run. It only bounds the load on one operator: further edits get another run."""
 _MIN_BATCH_SIZE: Final = 4
+"""The fewest edits to which a high CPU time reduces a batch, since each batch costs two starts of the operator."""
 _BATCH_CPU_SECONDS: Final = 4.0
 """How much work the copies of the samples may give one operator at once. With more, its webhooks can time out."""
 _MAX_KEYS: Final = 4
-"""How many values of each Secret or ConfigMap are edited."""
+"""How many values of each Secret or ConfigMap are edited. This bounds the work, and later values are not tested."""
 _IMMUTABLE: Final = {
     "PersistentVolumeClaim": ("spec",),
     "Deployment": ("spec.selector",),

@@ -22,6 +22,10 @@ from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks
 
 _MAX_DISCOVERY_REPEATS: Final = 3
+"""How many repeats of one discovery request, such as ``GET /apis``, each get a fault.
+
+It only bounds the number of histories. Later repeats are not disturbed.
+"""
 _UPDATES: Final = ("update", "patch")
 
 

@@ -33,6 +33,7 @@ one of them then ends in a hyphen, which is invalid. The plain name shows which 
 _NOT_MADE_BY_USERS: Final = (keys.POD, keys.JOB, keys.REVISION, keys.VOLUME, keys.CRD)
 """The kinds for which a user is unlikely to have an object with the name of one of the operator's."""
 _LABEL: Final = "made-by"
+"""The label that marks a user's object if no field of it can be changed. Its loss shows an overwrite."""
 _ALLOCATED: Final = ("clusterIP", "clusterIPs", "volumeName")
 """The fields of a Service or a claim that the cluster fills in."""
 

@@ -34,6 +34,7 @@ _SHOWN_BY_ONE_RUN: Final = frozenset(
 )
 """The rules that need no comparison, so that a reference can have them as findings of its own."""
 _SEPARATOR: Final = ", after "
+"""What follows the scope in the message of an entry. `_SIGNATURE` follows the step."""
 _SIGNATURE: Final = " - "
 
 

@@ -16,8 +16,11 @@ from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.exemptions import EXEMPTIONS
 
 _MAX_TIMELINE: Final = 200
+"""How many writes of a step the page shows. Like the next two limits, it only keeps the page small."""
 _MAX_OUTPUT_LINES: Final = 300
+"""How many of a step's last lines of output the page shows."""
 _MAX_EXEMPTED: Final = 200
+"""How many exempted differences the page shows for a history. The JSON report is not cut in this way."""
 _LEGEND: Final = (
     '<p class="muted">Each line has the time in its run, the status of the response and the request. '
     "Writes that only one of the runs has in the same step are marked.</p>"

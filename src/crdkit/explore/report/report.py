@@ -26,7 +26,9 @@ from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.verdict import Observation
 
 _MAX_ACCEPTING_ENTRIES: Final = 4
+"""The most fields that a suggested ``--ignore`` lists. With more, it names the histories, to stay short."""
 _MAX_PATTERN_LENGTH: Final = 60
+"""How much of a log line a suggested ``--ignore`` quotes. A wildcard stands for the rest."""
 _WHY: Final = (
     "crdkit compares each history with a fresh install. Only the author knows whether a difference is intended."
 )

@@ -15,6 +15,7 @@ from crdkit.explore.report.report import ExplorationReport, FindingGroup, comman
 from crdkit.explore.traces.histories import History, InjectedFault
 
 _MAX_NAME_LENGTH: Final = 200
+"""Where a file name is cut, so that with its suffix it stays within the usual limit of 255 bytes."""
 
 
 def write(report: ExplorationReport, directory: Path) -> list[Path]:
@@ -89,6 +90,7 @@ def _selector(history: History) -> str:
 
 
 def _relative(setup: Json, directory: Path) -> Json:
+    """Return a ``setup`` with its paths relative to ``directory``, so that the test works in another checkout."""
     if isinstance(setup, list):
         return [_relative(entry, directory) for entry in setup]
     if isinstance(setup, str) and Path(setup).is_absolute():

@@ -27,6 +27,7 @@ from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.reference import Reference
 
 _SHOWN: Final = 8
+"""How many lines of a list are printed. This limit and those below only keep the terminal's report short."""
 _SHOWN_OBJECTS: Final = 40
 """The user has to check that the reference creates the right objects, and so must see all in most cases."""
 _SHOWN_FIELDS: Final = 4
@@ -231,6 +232,7 @@ def _statuses(report: ExplorationReport, check: str) -> Counter[Status]:
 
 
 def _is_mostly_unchecked(counts: Counter[Status]) -> bool:
+    """Return whether over half of a check's histories gave no result, which the last line must then admit."""
     return sum(counts[status] for status in UNCHECKED) > counts.total() / 2
 
 

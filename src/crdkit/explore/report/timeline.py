@@ -16,6 +16,7 @@ from crdkit.explore.verdicts.differences import FROM_LOG, Rule
 from crdkit.explore.verdicts.verdict import Observation
 
 _LAST_WRITES: Final = 8
+"""How many writes a finding quotes. This limit and the next two only keep a finding short."""
 _LAST_LINES: Final = 4
 _LAST_MESSAGES: Final = 2
 
@@ -114,7 +115,10 @@ def _writes_to(key: ObjectKey, steps: Sequence[StepTrace]) -> list[Request]:
 
 
 def _surplus(requests: Sequence[Request], others: Sequence[Request]) -> list[Request]:
-    """Return the requests beyond the number that ``others`` has with the same verb and subresource."""
+    """Return the requests beyond the number that ``others`` has with the same verb and subresource.
+
+    For example, with two creates in ``requests`` and one in ``others``, the result is the second create.
+    """
     allowed = Counter((request.target.verb, request.target.subresource) for request in others)
     surplus = []
     for request in requests:

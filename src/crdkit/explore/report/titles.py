@@ -66,6 +66,7 @@ _OCCASIONS: Final[dict[type, str]] = {
     histories.Upgrade: "After an upgrade",
 }
 _LISTED: Final = 3
+"""The most fields or objects that a title names, so that it stays short. `_listed` counts the rest."""
 
 
 def title_of(observations: Sequence[Observation]) -> str:

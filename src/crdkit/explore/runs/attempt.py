@@ -16,7 +16,12 @@ from crdkit.explore.traces.trace import Failure, Phase, Trace
 from crdkit.testing import Rejected
 
 _PAUSE_SECONDS: Final = 0.5
+"""The pause between two questions to the supervisor while a step waits."""
 _FIRST_UPDATE_SECONDS: Final = 2.0
+"""The first interval at which a trace is sent again although no object has changed.
+
+The interval doubles up to `_MAX_UPDATE_SECONDS`, since the main process evaluates each trace that it gets.
+"""
 _MAX_UPDATE_SECONDS: Final = 16.0
 _RETRY_SECONDS: Final = 15.0
 """How long to wait before a step that a webhook has denied is tried again."""

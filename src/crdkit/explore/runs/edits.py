@@ -123,6 +123,7 @@ class _EditAttempt(Attempt):
         return stored
 
     def _is_sample(self, obj: JsonObject) -> bool:
+        """Return whether a manifest is that of the object which the edit changes."""
         metadata = obj["metadata"]
         if group_kind(obj) != self.edit.sample.group_kind:
             return False

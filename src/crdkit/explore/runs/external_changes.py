@@ -24,6 +24,7 @@ from crdkit.testing import AdmissionRequest, Rejected
 
 _SIDECAR: Final = {"name": histories.Addition.name, "image": "example.com/proxy"}
 _FINALIZER: Final = "example.com/hold"
+"""The finalizer with which crdkit holds a child, so that a foreground deletion lasts `_HOLD_SECONDS`."""
 _HOLD_SECONDS: Final = 4.0
 """How long a foreground deletion lasts. On a real cluster, pods take at least as long to stop."""
 
@@ -116,6 +117,7 @@ def _add(attempt: SoleAttempt, history: histories.Addition) -> None:
 
 
 def _patch_that_adds(history: histories.Addition, stored: JsonObject) -> JsonObject | list[JsonObject]:
+    """Return the patch that adds the history's container, or its annotation, to an object and its pod template."""
     if history.added == "container":
         return [{"op": "add", "path": "/spec/template/spec/containers/-", "value": _SIDECAR}]
     annotated: JsonObject = {"metadata": {"annotations": {history.name: "yes"}}}
@@ -132,6 +134,7 @@ def _inject(attempt: SoleAttempt, history: histories.Injection) -> None:
 
 
 def _add_sidecar(request: AdmissionRequest) -> None:
+    """Add a container to a pod or a pod template that lacks it, as the webhook of a service mesh does."""
     spec = value_at(request.object, "spec", "template", "spec") or request.object["spec"]
     if all(container["name"] != _SIDECAR["name"] for container in spec["containers"]):
         spec["containers"].append(_SIDECAR)

@@ -21,7 +21,9 @@ _LAG_SECONDS: Final = 1.0
 _REWIND_LAG_SECONDS: Final = 3.0
 """For how long a rewound operator has only the outdated list. It must start its controllers within that time."""
 _CODES: Final = {"error": 500, "discovery": 503}
+"""The HTTP status for each type of fault that gets a response. The other faults at a write drop the connection."""
 _KILLING: Final = ("kill", "down", "stale")
+"""The types of fault that kill the operator when its request is dropped."""
 
 
 def inject(attempt: SoleAttempt, history: InjectedFault) -> None:

@@ -33,11 +33,20 @@ from crdkit.testing import Rejected
 from crdkit.testing.monitor import Monitor, MonitoredServer
 
 _MAX_LINE_LENGTH: Final = 2000
+"""Where a line or a message is cut. The limits here only bound the memory that a noisy operator can take."""
 _MAX_LINES: Final = 20_000
+"""How many of the last lines of output are kept. `last_lines` also keeps some earlier panics and exceptions."""
 _MAX_MESSAGES: Final = 2000
+"""How many different messages from statuses and Events are kept. Later ones are dropped."""
 _MAX_STACK_LINES: Final = 60
+"""How many earlier lines are searched again when output arrives, since a stack trace can come in pieces.
+
+It is also how many lines of a panic are searched for its origin.
+"""
 _MAX_PARTIAL_BYTES: Final = 64 * 1024
+"""How much of a line is kept while its line break has not arrived."""
 _COLOR: Final = re.compile(rb"\x1b\[[0-9;]*+m")
+"""A terminal's color code. It is removed, so that a colored ``ERROR`` is still recognized."""
 
 
 class Activity(NamedTuple):
@@ -276,7 +285,10 @@ class Journal:
 
 
 def _reduced(obj: JsonObject) -> JsonObject:
-    """Return an object without managedFields, a Secret decoded, and a CRD with a hash in place of each schema."""
+    """Return an object without managedFields, a Secret decoded, and a CRD with a hash in place of each schema.
+
+    This keeps traces small. A Secret is decoded so that its values can be compared word by word.
+    """
     obj["metadata"].pop("managedFields", None)
     if key_of(obj).group_kind == keys.CRD:
         for version in obj["spec"]["versions"]:
@@ -287,6 +299,7 @@ def _reduced(obj: JsonObject) -> JsonObject:
 
 
 def _names_of(obj: JsonObject) -> JsonObject:
+    """Return only the kind and the names of a deleted object, which is enough to count its deletions."""
     metadata = {name: value for name, value in obj["metadata"].items() if name in ("namespace", "name", "generateName")}
     return {"apiVersion": obj["apiVersion"], "kind": obj["kind"], "metadata": metadata}
 

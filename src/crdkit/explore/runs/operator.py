@@ -19,6 +19,7 @@ _START_SECONDS: Final = 120.0
 _LAUNCH_SECONDS: Final = 10.0
 """How long it may take until the operator has a process at all."""
 _MAX_RESTARTS: Final = 8
+"""How often the operator is restarted in one run. A further exit counts as a crash loop, and ends the run."""
 
 
 class Crashed(ExploreError):

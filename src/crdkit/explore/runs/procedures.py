@@ -22,12 +22,26 @@ from crdkit.simulation.recorder import MissingRule
 from crdkit.testing import Rejected
 
 _REVISIONS_APART: Final = 10
-"""The number of extra writes by which each reference run begins ahead of the previous reference run."""
+"""How many more Events each reference run writes before it starts than the previous reference run.
+
+Each write raises the cluster's resourceVersion. If the operator copies a resourceVersion into an annotation, the
+references then disagree on that annotation, and it is masked as random. The number is a margin, so that a few more
+writes of the operator in one run do not cancel the lead.
+"""
 _KEPT_BY_UPGRADES: Final = (keys.CRD, keys.NAMESPACE)
+"""The kinds that an upgrade does not delete, even if the new release no longer has the object.
+
+To delete a CRD or a Namespace would also delete the samples in it, and the operator would be blamed for that.
+"""
 
 
 class ReferenceAttempt(SoleAttempt):
-    """An attempt whose trace also has what is not simulated, and the CRDs from which edits are derived."""
+    """An attempt at a reference run. Its trace has three things that other traces lack.
+
+    - The *gaps*: what the operator relies on but crdkit does not simulate, such as a command that it runs in a pod.
+    - The CRDs of the samples, from which the edits are planned.
+    - The operator's CPU time, which decides how many edits share a run.
+    """
 
     crds: tuple[JsonObject, ...] = ()
     cpu_seconds = 0.0
@@ -36,7 +50,10 @@ class ReferenceAttempt(SoleAttempt):
     def trace(self) -> Trace:
         simulation = self.run.server.simulation
         gaps = simulation.gaps()
-        if not self.run.setup.previous:  # The rules for the previous release's programs would be listed as unused.
+        # The setup warnings name each rule that has matched no pod. With a previous release, some rules are for its
+        # images, which a reference never runs. They would be reported as unused by mistake, so the setup warnings are
+        # left out.
+        if not self.run.setup.previous:
             gaps += simulation.setup_warnings()
         return replace(
             super().trace(),
@@ -118,7 +135,8 @@ def _switch(run: Run) -> None:
     kept = set(map(object_key, release.manifests))
     removed = [obj for obj in run.cluster.release.manifests if object_key(obj) not in kept]
     run.cluster.delete([obj for obj in removed if group_kind(obj) not in _KEPT_BY_UPGRADES])
-    # The old webhooks may have to admit the new manifests, but only the new program is to convert the stored objects.
+    # Built-in objects are applied while the old operator still runs, since its webhooks may have to admit them. CRDs
+    # and custom resources wait until it has stopped, so that only the new program converts stored objects.
     prerequisites = release.prerequisites(run.setup.kube)
     for obj in sorted(prerequisites, key=lambda obj: group_kind(obj) != keys.NAMESPACE):
         if group_kind(obj) != keys.CRD and not needs_operator(obj, run.setup.kube):

@@ -22,7 +22,9 @@ from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import Failure, Phase, Snapshot, StepTrace
 
 _MAX_LINES: Final = 2000
+"""How many of a step's last lines of output a trace keeps. It only bounds the size of a trace."""
 _MAX_REQUESTS: Final = 5000
+"""How many requests of a step a trace keeps. Beyond that, the requests in the middle are dropped."""
 
 
 class Recorder:

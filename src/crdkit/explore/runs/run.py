@@ -18,7 +18,9 @@ from crdkit.simulation.supervision.command import Command
 _STEP_SECONDS: Final = 60.0
 """How long objects may keep changing after a step, unless the recovery timeout is longer."""
 _COMMAND_SECONDS: Final = 300.0
+"""How long the script of a ``run`` step may take, so that a script that hangs does not block its worker."""
 _POLL_SECONDS: Final = 0.125
+"""The usual pause between two looks at the operator. It is a quarter of the default quiet period."""
 _IDLE_CPU_SHARE: Final = 0.04
 """The share of a quiet period for which an idle operator may use the CPU, for example to renew its Lease."""
 
@@ -136,5 +138,6 @@ class Run:
                 while command.poll() is None and time.monotonic() < deadline:
                     self.poll(_POLL_SECONDS)
             if status := command.wait():
+                # The end of the output is enough to say why the script has failed.
                 output.seek(max(0, output.tell() - 1000))
                 raise ExploreError(f"exit status {status}: {output.read().decode(errors='replace').strip()}")

@@ -25,24 +25,28 @@ READY_STATUS: Final = (STATUS / "conditions").key("Ready") / "status"
 IDENTIFIER: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d{1,3}(?:\.\d{1,3}){3}\b")
 """A UID or an IPv4 address."""
 _BOOKKEEPING: Final = ("managedFields", "resourceVersion", "generation", "creationTimestamp", "uid")
+"""The fields of metadata that the server sets, and that differ between two correct runs."""
 _COUNTERS: Final = (
     METADATA / "annotations" / "deployment.kubernetes.io/revision",
     METADATA / "annotations" / "deprecated.daemonset.template.generation",
     STATUS / "kopf" / "dummy",
 )
+"""The fields that depend on an object's past by design, such as the number of a Deployment's rollouts."""
 ORDERED_LISTS: Final = ("args", "command", "initContainers")
 """The lists whose order has a meaning. In other lists of strings or of named items, the order is ignored."""
 _DATE: Final = re.compile(
     r"\b(\d{4})-?(\d\d)-?(\d\d)[T _-]?\d\d[:-]?\d\d(?:[:-]?\d\d)?(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?(?!\d)"
 )
+"""A date with a time of day, such as ``2027-01-15T10:30:00Z`` or ``20270115-1030``."""
 _UNIX_TIME: Final = re.compile(r"(?<![\d.])(\d{10})(?:\d{3}){0,3}(?:\.\d+)?(?!\d)")
+"""Ten digits of seconds since 1970, which milliseconds, microseconds or nanoseconds may follow."""
 _DAY: Final = 86400
 TIME: Final = "<time>"
 """The placeholder with which `without_times` replaces a time."""
 
 
 def without_bookkeeping(obj: JsonObject) -> JsonObject:
-    """Return an object without the metadata that the server changes with each write."""
+    """Return an object without the metadata that the server maintains, which differs between correct runs."""
     metadata = {name: value for name, value in obj["metadata"].items() if name not in _BOOKKEEPING}
     return obj | {"metadata": metadata}
 
@@ -66,12 +70,18 @@ def sorted_fields(fields: Iterable[tuple[ObjectKey, FieldPath]]) -> list[tuple[O
 
 
 def has_index(path: FieldPath) -> bool:
-    """Return whether a path leads through a list item that only its position identifies."""
+    """Return whether a path leads through a list item that only its position identifies.
+
+    Such a path may mean another item in another run, as ``subjects[0].name`` does once a subject is put first.
+    """
     return any(isinstance(step, int) for step in path)
 
 
 def without_items(path: FieldPath) -> FieldPath:
-    """Return a path from `flatten` without the steps to list items."""
+    """Return a path from `flatten` without the steps to list items.
+
+    For example, ``spec.ports[http].port`` becomes ``spec.ports.port``, which is the same for every item.
+    """
     return FieldPath(step for step in path if not isinstance(step, int | Key))
 
 

@@ -21,6 +21,7 @@ SERVICE: Final = GroupKind("", "Service")
 STATEFUL_SET: Final = GroupKind("apps", "StatefulSet")
 VOLUME: Final = GroupKind("", "PersistentVolume")
 WORKLOAD_GROUPS: Final = ("apps", "batch")
+"""The API groups of the built-in kinds that create pods, such as Deployment and Job."""
 JOB_NAME_LABEL: Final = "batch.kubernetes.io/job-name"
 MAX_GENERATED_PREFIX: Final = 58
 """How many characters of a generateName the server uses."""
@@ -28,7 +29,9 @@ _WITH_ROLLOUTS: Final = (GroupKind("apps", "Deployment"), GroupKind("apps", "Dae
 _EVENTS: Final = (GroupKind("", "Event"), GroupKind("events.k8s.io", "Event"))
 _LEASE: Final = GroupKind("coordination.k8s.io", "Lease")
 _MADE_BY_WORKLOADS: Final = (POD, REVISION, JOB, GroupKind("apps", "ReplicaSet"))
+"""The kinds that a built-in workload creates for itself, as a CronJob creates Jobs."""
 _DERIVED_MARKERS: Final = ("endpoints.kubernetes.io/managed-by", "pv.kubernetes.io/provisioned-by")
+"""The label of Endpoints that Kubernetes maintains, and the annotation of a volume provisioned for a claim."""
 
 
 def key_of(obj: JsonObject) -> ObjectKey:
@@ -80,7 +83,10 @@ def is_event(obj: JsonObject) -> bool:
 
 
 def is_lock(obj: JsonObject) -> bool:
-    """Return whether an object is a Lease, or the ConfigMap or Endpoints of an older leader election."""
+    """Return whether an object is a Lease, or the ConfigMap or Endpoints of an older leader election.
+
+    The operator renews its lock all the time, so those writes must not count as activity.
+    """
     return group_kind(obj) == _LEASE or LEADER_ANNOTATION in annotations_of(obj)
 
 

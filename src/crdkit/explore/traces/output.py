@@ -27,7 +27,9 @@ _WORD: Final = re.compile(r"\w++")
 _UUID: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _JSON_FIELD: Final = re.compile(r'"(level|msg|message|controller|error|err|panic)":\s?("(?>[^"\\]|\\.){0,2000}+")')
 _MAX_SUMMARY_LENGTH: Final = 400
+"""Where the summary of a line is cut, for reports. Lines that differ only later get the same signature."""
 _MAX_EARLIER_PANICS: Final = 100
+"""How many panics and exceptions are kept from the part of the output that is dropped. It only bounds memory."""
 
 
 def is_panic(text: str) -> bool:

@@ -10,9 +10,18 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
 
 REPEATS: Final = 3
-"""The number of different seconds in which something must fail to count as persistent."""
+"""How often something must happen to count as persistent, and not as a passing failure.
+
+One failure and one failed retry are normal, for example while a cache catches up. For a failed request or a logged
+error, the count is of different seconds, so that a quick series of retries counts once. The same number applies to the
+restarts of a container (`soundness`), and to the creates of one child while its owner is being deleted
+(``verdicts/external_changes.py``).
+"""
 STREAMS: Final = ("exec", "portforward", "proxy")
-"""The subresources that reach the application in a pod."""
+"""The subresources that reach the application in a pod.
+
+A simulated pod runs no application, so a single failure to reach it is not held against a fresh install.
+"""
 _HARMLESS_CODES: Final = (404, 409, 410, 429)
 """The codes that every operator meets in normal work: not found, a conflict, an expired watch and throttling."""
 
@@ -32,7 +41,10 @@ class Target(NamedTuple):
 
     @property
     def group_resource(self) -> tuple[str, str]:
-        """The API group and the plural name of the resource."""
+        """The API group and the plural name of the resource.
+
+        The plan of faults uses it to match a write with the operator's watches and lists of the same resource.
+        """
         return self.group, self.resource
 
     def __str__(self) -> str:
@@ -71,10 +83,11 @@ class Request(NamedTuple):
 
     @property
     def is_rejected(self) -> bool:
-        """Whether the request failed for a reason that a retry does not remove.
+        """Whether the request failed with a code that normal work does not explain, such as 403, 422 or 503.
 
-        Injected faults and discovery requests do not count. A 404 counts only for a create, where it means that the
-        namespace or the CRD is missing.
+        The `_HARMLESS_CODES`, injected faults and discovery requests do not count. A 404 does count for a create, where
+        it means that the namespace or the CRD is missing. A retry may still succeed, so `rejections` measures how long
+        a failure has lasted.
         """
         if self.code < 400 or self.fault or not self.target.resource:
             return False
@@ -82,12 +95,19 @@ class Request(NamedTuple):
 
     @property
     def is_invalid_or_forbidden(self) -> bool:
-        """Whether validation, admission or authorization has rejected the request."""
+        """Whether validation, admission or authorization has rejected the request.
+
+        The same request would fail again. So such a write gets the rule ``rejected``, which can be an error, while any
+        other failed request is at most a warning.
+        """
         return self.code in (400, 403, 422) and not self.fault
 
     @property
     def is_for_unknown_kind(self) -> bool:
-        """Whether the cluster has no such resource in any version. The key then has the resource's name as its kind."""
+        """Whether the cluster has no such resource in any version. The key then has the resource's name as its kind.
+
+        Reports use it to name a CRD that the setup lacks.
+        """
         return bool(self.target.resource) and self.key.group_kind.kind == self.target.resource
 
     def may_concern(self, key: ObjectKey) -> bool:

@@ -32,7 +32,12 @@ _LIBRARIES: Final = (
 )
 """Parts of the frames that are in a runtime or a framework, and so say little about where the operator's bug is."""
 _MAX_MESSAGE_LINES: Final = 10
+"""How many lines above a stack trace are searched for its exception and its heading.
+
+A message can span lines, but a line much further up probably belongs to something else.
+"""
 _MAX_LENGTH: Final = 400
+"""Where the text of an exception and of its origin is cut, to keep traces and reports small."""
 
 
 class LoggedException(NamedTuple):

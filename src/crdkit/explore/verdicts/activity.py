@@ -83,7 +83,10 @@ def restless_key(step: StepTrace) -> ObjectKey | None:
 
 
 def is_computing(step: StepTrace) -> bool:
-    """Return whether the operator has not come to rest, although it has stopped writing."""
+    """Return whether the operator has not come to rest, although it has stopped writing.
+
+    Such an operator may be about to write, for example after it has generated a key, so its run is not stalled.
+    """
     recent = [request for request in step.requests if request.seconds > step.ended - _HOT_LOOP_SECONDS]
     return not step.is_idle and not any(request.is_write for request in recent)
 
@@ -211,4 +214,5 @@ def _stack_trace_difference(line: Line) -> Difference:
 
 
 def _stable(key: ObjectKey, state: State) -> ObjectKey:
+    """Return a key with a pattern in place of a random name, so that a rerun shows the same difference."""
     return key._replace(name=state.masks.stable_name(key.name))

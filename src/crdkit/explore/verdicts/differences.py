@@ -24,8 +24,9 @@ from crdkit.explore.verdicts.state import State, words
 from crdkit.simulation.objects import uid_of
 
 _MAX_VALUE_LENGTH: Final = 120
+"""How much of a value a report quotes. Values are always compared whole."""
 _MIN_RANDOM_LENGTH: Final = 8
-"""Shorter values may be equal by chance."""
+"""The length from which a value or a word counts as generated. Shorter values, such as a port, repeat by chance."""
 _DELETION_TIMESTAMP: Final = METADATA / "deletionTimestamp"
 _MAPS: Final = ("labels", "annotations", "matchLabels", "nodeSelector", "resources")
 """The fields that operators usually copy as a whole, so that a wrong ``labels.a`` and ``labels.b`` are one symptom."""
@@ -99,6 +100,7 @@ An operator then usually does so for all its objects, so reports have one findin
 WITH_DATA: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE)
 """The kinds whose deletion loses data."""
 FROM_LOG: Final = (Rule.PANIC, Rule.EXCEPTION, Rule.REPEATED_ERROR)
+"""The rules that are found in the operator's output. They have no object, so reports group them by signature."""
 _IRREVERSIBLE: Final = (
     *FROM_LOG,
     Rule.CRASH,
@@ -179,7 +181,10 @@ class Difference(NamedTuple):
 
     @property
     def is_outdated(self) -> bool:
-        """Whether the field has an old generation, or the UID or address of an object that is gone."""
+        """Whether the field has an old generation, or the UID or address of an object that is gone.
+
+        Such a value is stale and not random, so the exemption ``random-value`` must not hide it.
+        """
         return OUTDATED in (self.actual or "") and OUTDATED not in (self.expected or "")
 
     @property

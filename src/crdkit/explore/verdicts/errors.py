@@ -23,7 +23,9 @@ _ALWAYS: Final = {
     Rule.ENDLESS_WRITES: Error.NO_REST,
     Rule.OVERLAPPING_SELECTOR: Error.OVERLAPPING_SELECTOR,
 }
+"""The rules that are errors whatever the history, each with its error."""
 _DELETIONS: Final = (Rule.RECREATED, Rule.MISSING, Rule.NOT_ORPHANED)
+"""The rules which show that an object has been deleted, provided that it existed before the step."""
 
 
 def error_of(difference: Difference, comparison: Comparison) -> Error | None:

@@ -264,7 +264,8 @@ class Evaluator:
         """
         difference = observation.difference
         sightings = self.sightings[observation.identity]
-        # No further run follows a broken reference, but the reference has itself waited for a failed request.
+        # If the reference is broken, no later run can wait for the recovery timeout. A failed request then counts as
+        # having lasted, since the reference run has already waited for a retry.
         is_settled_request = self.reference.is_broken and difference.rule in _FAILED_REQUESTS
         if observation.wait_key not in self.lasting and not is_settled_request:
             return Doubt.NO_WAIT

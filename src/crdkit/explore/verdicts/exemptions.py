@@ -27,10 +27,16 @@ from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.state import State, line_count, words
 
 _NODE_PORTS: Final = ("nodePort", "healthCheckNodePort")
+"""The fields of a Service in which the server allocates a port unless the client sets one."""
 _MIN_GIVEN_LENGTH: Final = 5
-"""A shorter value, such as a count, may equal one of the user's by chance."""
+"""The length, as JSON, from which a value that the user has set is recognized in a child.
+
+A shorter value, such as ``3`` or ``true``, may equal one of the user's by chance.
+"""
 _CHANGES: Final = (Phase.EDIT, Phase.UNDO, Phase.DELETION, Phase.EXTERNAL_CHANGE)
+"""The phases in which crdkit sends a change of its own making, which the server has every right to reject."""
 _OF_OBJECTS: Final = (Rule.MISSING, Rule.EXTRA, Rule.DIFFERENT)
+"""The rules that follow merely from an object's presence or content."""
 _REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
 _CAPACITIES: Final = (("status", "capacity", "storage"), ("spec", "capacity", "storage"))
 

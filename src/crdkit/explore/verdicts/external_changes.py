@@ -32,7 +32,10 @@ from crdkit.explore.verdicts.state import TraceStates, words
 from crdkit.simulation.objects import annotations_of, is_deleted, name_of, namespace_of, uid_of
 
 _SLOW_LOOP_RATE: Final = 0.5
-"""The writes of one object per second that count as a loop, if the operator is idle in a fresh install."""
+"""The writes of one object per second that count as a loop, if the operator is idle in a fresh install.
+
+It is lower than the usual rate in `activity`, since the idle fresh install shows that no fast timer is at work.
+"""
 
 
 class ExternalChangeComparison(Comparison):

@@ -18,9 +18,17 @@ from crdkit.explore.verdicts.differences import WITH_DATA, Difference, Rule, rec
 from crdkit.explore.verdicts.state import TraceStates
 
 _FREQUENT: Final = 5
-"""The number of times that an error must be logged to count as repeated."""
+"""The number of times that an error must be logged to count as repeated.
+
+A correct operator logs a few errors too, such as "the Secret is not there yet" with one or two retries. The number is a
+guess that lies above that. An error that is logged less often is never reported as repeated.
+"""
 _REST_SECONDS: Final = 1.0
-"""For how long after the last change of an object an error may still be part of the work in progress."""
+"""For how long after the last change of an object an error may still be part of the work in progress.
+
+For example, a Deployment becomes ready, and a reconcile that began just before still logs "not ready". An error is
+reported only if it is logged again later than this.
+"""
 
 
 def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Difference]:
@@ -59,7 +67,11 @@ def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Diff
 
 
 def may_repeat_error(step: StepTrace, ignore: Ignore) -> bool:
-    """Return whether a frequent error has been logged again since the objects last changed, and may never stop."""
+    """Return whether a frequent error has been logged again since the objects last changed, and may never stop.
+
+    This is no verdict. It tells `waiting` to keep the step open, so that `_repeated_errors` can see whether the error
+    goes on.
+    """
     for lines in logged_errors(step.output).values():
         if len(lines) >= _FREQUENT and lines[-1].seconds >= step.last_change and not ignore.matches_line(lines[-1]):
             return True

@@ -29,6 +29,7 @@ from crdkit.simulation.objects import is_deleted, labels_of, name_of, namespace_
 
 _DISRUPTION_BUDGET: Final = GroupKind("policy", "PodDisruptionBudget")
 _ALL_KEYS: Final = ""
+"""Stands for every key of a ConfigMap or a Secret, as a container reads them with ``envFrom``."""
 _COMMON_NAMES: Final = ("cluster", "default")
 """The usual names of a singleton. Shared objects have them too, as in ``cluster-reader``."""
 
@@ -99,7 +100,8 @@ def _leftovers(steps: Sequence[StepTrace], states: Sequence[State]) -> Iterator[
         is_for_remaining = any(is_named_after(obj, sample) for sample in remaining.values())
         if not remaining or (namesakes and not is_for_remaining):
             sample = key_of((namesakes or deleted)[0])
-            # A symptom has no object name, since that varies with the sample's. A fixed name does tell leftovers apart.
+            # A symptom leaves out the object's name, since "blog-config" is "shop-config" for another sample. But a
+            # fixed name, such as "shared-config", tells two leftovers apart, and so goes into the signature.
             signature = "" if any(is_clearly_for(obj, other) for other in namesakes) else key.name
             detail = f"still exists after the deletion of {describe(sample)}"
             yield Difference(Rule.LEFTOVER, key, detail, signature=signature)

@@ -32,16 +32,26 @@ from crdkit.simulation.objects import annotations_of, controller_of, uid_of
 CURRENT_GENERATION: Final = "<current generation>"
 OLD_GENERATION: Final = f"{OUTDATED}generation>"
 _WITH_CONTROLLER: Final = (GroupKind("", "Node"), keys.CRD, GroupKind("policy", "PodDisruptionBudget"))
-"""The kinds, besides workloads, whose status Kubernetes itself writes."""
+"""The kinds, besides workloads, whose status is not compared unless the operator has written it.
+
+A built-in controller writes that status, so it shows timing and not the operator's work. An example is the
+``currentHealthy`` of a PodDisruptionBudget, which follows the pods.
+"""
 _TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
 """The volume with a random name that admission adds to a pod for its ServiceAccount's token."""
 _SEPARATOR: Final = re.compile(r'\\[nt"]|[\s,;&@"]')
-"""What separates the words in a JSON string: white space, also if it is escaped, quotes, and ``,;&@``."""
+"""What separates the words in a JSON string: white space, also if it is escaped, quotes, and ``,;&@``.
+
+These split a configuration file or a URL so that a random part is a word of its own. In ``user=app&password=x7k2``,
+only the second word is random, and a change of the first is still found. ``=``, ``/`` and ``+`` do not separate, since
+they occur in base64.
+"""
 _PEM_CONTENT: Final = re.compile(r"(-----BEGIN [A-Z0-9 ]{1,40}+-----)([0-9A-Za-z+/\\ ]++[=\\nr ]*+)(?=-----END)")
 """The first line of a PEM block, and its base64 content, which may be indented or have escaped line breaks."""
 _KOPF_PROGRESS: Final = ('"success":', '"failure":')
 """The keys of the record that kopf keeps about each handler of an object until all have finished."""
 _YEAR: Final = re.compile(r"(?<=[-.])20\d\d")
+"""A year in a name, as in ``backup-2027-01-15``. `_shared_prefix` takes the name as random from there on."""
 _GENERATED_LENGTH: Final = 5
 """The number of random characters that the server appends to a generateName."""
 
@@ -135,7 +145,10 @@ class State:
         return [obj for key, objects in self.objects.items() if key.group_kind == kind for obj in objects]
 
     def counts(self) -> Counter[GroupKind]:
-        """Return the number of compared objects of each kind."""
+        """Return the number of compared objects of each kind.
+
+        If a history renames the samples, its objects cannot be matched by name, so only these numbers are compared.
+        """
         return Counter(key.group_kind for key in self.keys for _ in self.objects[key])
 
     def first(self, key: ObjectKey | None) -> JsonObject:
@@ -166,7 +179,10 @@ class State:
         return self.fields(key)[0].get(path)
 
     def original(self, key: ObjectKey) -> list[Fields]:
-        """Return the fields of an object of the setup as they were before this run wrote it, if it did."""
+        """Return the fields of an object of the setup as they were before this run wrote it, if it did.
+
+        Another run may have left that object alone, and so lack it in its snapshot. These fields then stand in for it.
+        """
         return [flatten(self._content(obj)) for obj in self.snapshot.originals if key_of(obj) == key]
 
     def created_by(self, steps: Iterable[StepTrace]) -> set[ObjectKey]:
@@ -210,7 +226,11 @@ class State:
         return handlers
 
     def workloads_without_pods(self) -> list[ObjectKey]:
-        """Return the workloads that have not been able to create all their pods."""
+        """Return the workloads that have not been able to create all their pods.
+
+        This reveals a pod that the server rejects, for example for a label value that a long name has made invalid. The
+        workload's controller sends that create, so the operator's requests do not show the failure.
+        """
         found = []
         for key in sorted(self.keys):
             workload = self.first(key)
@@ -269,7 +289,10 @@ def words(value: str) -> frozenset[str]:
 
 
 def line_count(value: str) -> int:
-    """Return the number of line breaks in the value of a field, apart from those within a PEM block."""
+    """Return the number of line breaks in the value of a field, apart from those within a PEM block.
+
+    The exemption ``random-value`` requires equal counts, so that a line added to a file with a password still shows.
+    """
     return _with_joined_pem(value).count("\\n")
 
 

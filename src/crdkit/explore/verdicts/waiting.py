@@ -23,7 +23,10 @@ from crdkit.explore.verdicts.state import Masks, State
 from crdkit.explore.verdicts.verdict import Verdict
 
 _GRACE_SECONDS: Final = 3.0
-"""How long the objects must have stayed the same before a run gives up on them."""
+"""How long the objects must have stayed the same before a run gives up on them.
+
+This leaves time for a quick retry. It is also how long a step waits for a rejected write to be repeated.
+"""
 
 
 class Waiting:
