@@ -42,8 +42,13 @@ from crdkit.checkers.versions.migration.probes import Prober, Source
 from crdkit.checkers.versions.migration.sources import Observations, OldFields
 
 UNDETERMINED: Final = "cannot determine the field managers"
+"""The beginning of each message about an object whose new field managers could not be worked out."""
 _ATTEMPTS: Final = 5
-"""How often the dry runs for an object are started again if other clients change it in the meantime."""
+"""How often the dry runs for an object are started again if other clients change it in the meantime.
+
+It only bounds the work for an object that a controller changes all the time. After the last attempt, the object gets a
+problem, so that it is not migrated unless the user forces that.
+"""
 
 
 class Conversion(NamedTuple):
@@ -55,7 +60,10 @@ class Conversion(NamedTuple):
 
 
 def uses_webhook(crd: JsonObject) -> bool:
-    """Return whether a CRD has a conversion webhook."""
+    """Return whether a CRD has a conversion webhook.
+
+    Only a webhook can move a field to another path. Without one, a conversion changes just the ``apiVersion``.
+    """
     return bool(value_at(crd, "spec", "conversion", "strategy") == "Webhook")
 
 
@@ -83,13 +91,20 @@ class EntryConverter:
         return {name: type_converter.from_structural(schema, DEFAULT) for name, schema in self._schemas.items()}
 
     def lacks_defaults(self, obj: JsonObject) -> bool:
-        """Return whether an object lacks defaults of the new version, as it can if it is stored in another version."""
+        """Return whether an object lacks defaults of the new version, as it can if it is stored in another version.
+
+        The migration then stores the object with an empty server-side apply before it patches it. Otherwise the patch
+        would add those defaults, and become their field manager.
+        """
         if self._crd["spec"].get("preserveUnknownFields"):  # Such a CRD has no defaults.
             return False
         return with_defaults(obj, self._schemas[self._api_version]) != obj
 
     def names_removed_version(self, obj: JsonObject) -> bool:
-        """Return whether an object's managedFields name a version that the CRD lacks, so that it cannot be applied."""
+        """Return whether an object's managedFields name a version that the CRD lacks, so that it cannot be applied.
+
+        The server rejects every server-side apply to such an object, which rules out the dry runs of `probes`.
+        """
         return any(entry.api_version not in self._versions for entry in read_entries(obj).values())
 
     def convert(self, path: str, obj: JsonObject) -> Conversion:
@@ -138,9 +153,13 @@ class EntryConverter:
     def _keeps_paths(self, entry: VersionedSet, obj: JsonObject) -> bool:
         """Return whether an entry appears to mean the same in the new version, without asking the server.
 
-        It does not if the object lacks some of the entry's fields and a webhook may have moved them, or if a list or a
-        map is merged differently. If the entry's version was removed, its schema is unknown, so both are guessed from
-        the values in the object that no manager owns.
+        It does not in two cases: the object lacks some of the entry's fields and a webhook may have moved them, or a
+        list or a map is merged differently.
+
+        If the entry's version was removed, its schema is unknown, and its webhook may be gone too. Both cases are then
+        guessed from the values that no manager owns. A client's write gives each value a manager, so a value without
+        one has probably been moved. For example, the entry has ``spec.size``, but the object has only an unowned
+        ``spec.replicas``. Or the entry has ``spec.ports`` as a whole and the items are unowned, so the list was atomic.
         """
         present = present_fields(entry.fields, obj)
         if uses_webhook(self._crd) and present != entry.fields:

@@ -30,6 +30,7 @@ _EFFECTS: Final = {
     Outcome.AMBIGUOUS: "may change its meaning",
 }
 _MAX_DETAIL_LENGTH: Final = 300
+"""Where the old and new values in a message are cut, to keep it readable. They are compared whole."""
 
 
 class Problem(NamedTuple):

@@ -49,7 +49,10 @@ def replace_entries(obj: JsonObject, converted: Mapping[ManagerId, FieldSet]) ->
 
 
 def present_fields(fields: FieldSet, value: Json) -> FieldSet:
-    """Return the fields of a FieldsV1 set that exist in ``value``."""
+    """Return the fields of a FieldsV1 set that exist in ``value``.
+
+    An entry keeps only these in the new version, since a manager cannot own a field that the object lacks there.
+    """
     kept: FieldSet = {}
     for key, children in fields.items():
         if key == sets.SELF:

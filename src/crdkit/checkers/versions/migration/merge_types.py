@@ -42,8 +42,9 @@ def fits_merge_types(entry: FieldSet, fields: Sequence[Field], owned: FieldSet) 
     """Return whether an ``entry`` of a removed version with an unknown schema fits the new version's merge types.
 
     ``fields`` are the fields of the object in the new version, and each path of the entry must be one of them. The
-    entry also does not fit if it owns a list or a map but nothing inside it, although there is a value inside that is
-    no default and that no manager has in ``owned``. That list or map was probably atomic in the removed version.
+    entry also does not fit if a list or a map was probably atomic in the removed version. For example, the entry owns
+    ``spec.ports`` but nothing inside it, and the object has a port that is no default and is not in ``owned``. The
+    manager then probably owned that port as part of the whole list.
     """
     paths = set(sets.paths(entry))
     if not paths <= {path for field in fields for path in (field.path, *field.keys)}:

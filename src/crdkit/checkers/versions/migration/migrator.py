@@ -38,8 +38,12 @@ T = TypeVar("T")
 
 _CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _THREADS: Final = 8
+"""How many objects are handled at a time. It bounds the load on the API server and on the webhook."""
 _ATTEMPTS: Final = 5
-"""How often an object is read and written if the write keeps conflicting with other clients."""
+"""How often an object is read and written if the write keeps conflicting with other clients.
+
+It only bounds the work. After the last conflict, the object counts as failed, and ``storedVersions`` stays as it is.
+"""
 
 
 @record(frozen=False)
@@ -98,7 +102,11 @@ def _names_unserved_version(client: Client, crd: JsonObject) -> bool:
 
 
 def has_stale_entries(crd: JsonObject, objects: Sequence[ObjectReference]) -> bool:
-    """Return whether the managedFields of any object name a version that the CRD does not serve."""
+    """Return whether the managedFields of any object name a version that the CRD does not serve.
+
+    Such a CRD needs a migration even if ``storedVersions`` is already trimmed: server-side apply fails for those
+    objects once the version is removed.
+    """
     served = _served_versions(crd)
     return any(reference.other_versions.difference(served) for reference in objects)
 
@@ -112,7 +120,9 @@ def predict_losses(crd: JsonObject) -> list[str]:
     if uses_webhook(crd):
         unserved = set(_stored_versions(crd)) - set(_served_versions(crd))
         if set(_stored_versions(crd)) <= {storage_version(crd), _write_version(crd)}:
-            unserved.discard(storage_version(crd))  # The dry run then converts in the same way as the write.
+            # Each object is stored in one of these two versions, so a dry run in the write version covers its
+            # conversion.
+            unserved.discard(storage_version(crd))
         return [
             f"cannot check which values the webhook would lose, because {version} is not served;"
             " serve it until the migration has finished"
@@ -210,8 +220,8 @@ class Migration:
         """Yield the values of an object that saving it would change, as dry runs show them.
 
         The API does not say in which version an object is stored, so there is a dry run in each version that is
-        possible. A version is ruled out if the object lacks its defaults there, since the server adds the stored
-        version's defaults.
+        possible. The server adds the defaults of the stored version on every read. So if the object, read in v1, lacks
+        a default of v1, it is not stored in v1, and that dry run is skipped.
         """
         readable = [version for version in _served_versions(self.crd) if version in _stored_versions(self.crd)]
         dry_runs = {}

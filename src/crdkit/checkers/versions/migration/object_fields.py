@@ -127,7 +127,10 @@ def _list_item(parent: Field, index: int, list_: ListType) -> Field:
 
 
 def unmanaged_values(fields: Sequence[Field], owned: FieldSet) -> list[Field]:
-    """Return the fields that are not in ``owned``, and have a value that is neither empty nor their default."""
+    """Return the fields that are not in ``owned``, and have a value that is neither empty nor their default.
+
+    A client's write gives each value a manager. So such a value is a sign that a conversion has moved it there.
+    """
     values = [field for field in fields if not field.is_granular and field.value]
     return [field for field in values if field.value != field.schema.default and not sets.has(owned, field.path)]
 
@@ -161,7 +164,10 @@ def contains(outer: Path, inner: Path) -> bool:
 
 
 def is_item_or_key(path: Path) -> bool:
-    """Return whether ``path`` leads to an item in a list of type ``map``, or to one of the item's key fields."""
+    """Return whether ``path`` leads to an item in a list of type ``map``, or to one of the item's key fields.
+
+    Such a path only says that the item exists, so it needs no counterpart once the item's content has one.
+    """
     item = enclosing_item(path)
     if not item or not item[-1].startswith("k:"):
         return False

@@ -3,6 +3,11 @@
 The *sources* of a field are the owned fields of old versions that it is converted from (see `sources`). A migration is
 unsafe if an old field has no *counterpart*, which is a new field with it as a source. It is also unsafe if one new
 field combines the old fields of different managers.
+
+For example, the manager ``helm`` owns ``spec.size`` and ``spec.zone`` in v1, and the object has ``spec.replicas`` in
+v2. A dry run that changes ``spec.replicas`` conflicts with ``spec.size``. So ``spec.size`` is the source of
+``spec.replicas``, and ``helm`` gets ``spec.replicas``. No dry run affects ``spec.zone``. It has no counterpart, and is
+reported, unless it is known to be empty. A new field that ends up without a manager is called *unowned*.
 """
 
 from __future__ import annotations
@@ -85,8 +90,10 @@ def _without_counterpart(
     unobserved = [field.path for field in unowned if observed.effects[field.path] is None]
     found: set[Source] = set()
     for path, path_sources in sources.items():
-        # If no dry run could observe an unowned field inside an item, its old field may be among the item's sources by
-        # mistake. Those sources then do not count as having a counterpart.
+        # Removing an item affects all old fields inside it. Those that no field of the item explains are taken for
+        # sources of the item itself. That is wrong if the dry runs for one of its fields have failed. For example,
+        # every change to ports[0].number is rejected, so the old ports[0].port looks like a source of the item. Its
+        # manager would then not own the number. Such an item's sources therefore do not count as found.
         if not any(contains(path, inner) for inner in unobserved):
             found |= path_sources
     missing = {source for source in old.managers.keys() - found if not _is_implied(source, found)}
@@ -100,6 +107,8 @@ def _is_implied(source: Source, found: set[Source]) -> bool:
     """Return whether an old field needs no counterpart of its own, because a ``found`` source stands for it.
 
     That is so if the field contains a found source, or is a key of a list item that is or contains a found source.
+
+    For example, once ``ports[name=http].port`` is found, neither the item nor its ``name`` is reported as missing.
     """
     path = enclosing_item(source.path) if is_item_or_key(source.path) else source.path
     return any(other.path == path or contains(path, other.path) for other in found)
@@ -108,8 +117,14 @@ def _is_implied(source: Source, found: set[Source]) -> bool:
 def _may_have_moved(empty: Source, target: Field, old: OldFields) -> bool:
     """Return whether an ``empty`` old field may have become ``target``, a new field that has no manager.
 
-    Both must be in the same top-level section, such as ``spec``. Servers add defaults, so a default shows no move. Go
-    webhooks add zero values of all types, so a zero shows a move only if the old field has the same scalar type.
+    An empty old field without a counterpart is normally harmless, since Go omits it. But if ``paused: false`` has
+    become an unowned ``suspend: false``, its manager would lose the field. The rules for suspecting that are:
+
+    - Both fields are in the same top-level section, since a webhook rarely moves a field from ``spec`` to ``status``.
+    - The target does not have its default, which the server would have added anyway, and is not in the metadata.
+    - Any other value that is not zero or empty may have come from the old field.
+    - A zero must have the old field's scalar type, since Go webhooks add zeros of all types. An old Boolean may have
+      become ``suspend: false``, but hardly ``replicas: 0``.
     """
     if empty.path[0] != target.path[0] or target.value == target.schema.default:
         return False

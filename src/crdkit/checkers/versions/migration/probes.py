@@ -29,7 +29,10 @@ from crdkit.checkers.versions.migration.object_fields import Field
 
 FIELD_MANAGER: Final = "crdkit-migrate-storage"
 _MAX_VALUES: Final = 200
-"""The number of values to try for one atomic list or object."""
+"""The number of values to try for one atomic list or object.
+
+Each costs a request, so this bounds the work. An old field that only a later value would affect is not seen.
+"""
 _REJECTED_CONTENT: Final = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.UNPROCESSABLE_ENTITY)
 """The responses of validation and admission, which run only if an apply has no conflict."""
 

@@ -115,8 +115,9 @@ def _sources_of_values(values: Mapping[Path, Effects | None], observed: Observat
         outside_metadata = {source for source in found if source.path[0] != "f:metadata"}
         sources[path] = outside_metadata or found
 
-    # A change to one field can affect the conversion of other fields, as the type of a union does. An old field that is
-    # the only source of some new field is therefore dropped from the sources of fields that have more.
+    # A change to one field can affect the conversion of other fields, as the type of a union does. For example,
+    # changing the new "type" also removes the old "git.url", but the old "git.url" is already the only source of the
+    # new "url". Such a sole source is dropped from every field that has others.
     sole_sources = set().union(*(found for found in sources.values() if len(found) == 1))
     sources = {path: (found - sole_sources) or found for path, found in sources.items()}
 
@@ -159,7 +160,8 @@ def _sources_of_item(path: Path, known: SourcesByPath, observed: Observations, o
     if apart_from_content or sets.has(observed.owned, path):
         return apart_from_content
     # The old version has no such item, as when its list is atomic. The item then exists because its content does, so
-    # its sources are the affected old fields that lie in fewer lists than the item does.
+    # its sources are the affected old fields that lie in fewer lists than the item does. For the item ports[name=http],
+    # that is the old atomic list "ports".
     return {source for source in affected if _item_depth(source.path) < _item_depth(path)}
 
 

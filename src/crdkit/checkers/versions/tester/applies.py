@@ -24,8 +24,12 @@ from crdkit.checkers.versions.tester.round_trips import RoundTrip
 from crdkit.checkers.versions.tester.shrinking import shrink
 
 _TIME: Final = "2025-01-01T00:00:00Z"
+"""The time in the managedFields of every apply. It is fixed, so that the same seed gives the same requests."""
 _MAX_EXAMPLE_SIZE: Final = 300
-"""The largest `size_of` an example that is copied from a failed call. A JSON report prints each example in full."""
+"""The largest `size_of` an example that is copied from a failed call. A JSON report prints each example in full.
+
+A larger object is replaced by the small object from which the test began, without its metadata.
+"""
 
 
 class Applies:

@@ -95,7 +95,8 @@ class Prover:
         """
         proof = await self.smallest(problem, obj)
         if move := await self._moves.explain(proof.problem, proof.example):
-            # A value may move in the smallest object and yet be lost in another, as when only its first item moves.
+            # A value may move in the smallest object and yet be lost in the original. For example, only the first item
+            # of a list moves, and shrinking has removed the others. The loss is then shrunk again, without moves.
             is_source = await self._moves.destination(proof.example, move.path) is not None
             if not is_source or await self._moves.destination(obj, problem.path):
                 return proof._replace(problem=move)
@@ -178,6 +179,16 @@ class _Moves:
     """Finds the values that a round trip returns in another field, as with an old and a new name for one setting.
 
     For example, ``spec.timeout`` comes back as ``spec.timeouts.total``. The value is not lost, so that is a warning.
+
+    Take a conversion that reads both fields into one field of v2, and writes only ``timeouts.total`` back:
+
+    - The object ``timeout: 5`` comes back as ``timeouts: {total: 5}``. ``timeout`` is the *source* of a possible move,
+      and ``timeouts.total`` is its *destination*.
+    - The variant ``timeout: 7`` comes back as ``total: 7``. So the 5 was no coincidence (`_trace`).
+    - The result ``total: 5`` is sent again, and gives the same object in v2 as ``timeout: 5`` did. So the two fields
+      are *one setting*, and the conversion has not mixed up two different fields (`_is_one_setting`).
+    - An object with ``timeout: 5`` and ``total: 9`` may come back with ``total: 5``. The move explains that change too
+      (`_overwrites`).
     """
 
     def __init__(self, round_trip: RoundTrip, generator: ObjectGenerator) -> None:
@@ -210,8 +221,10 @@ class _Moves:
     async def destination(self, obj: JsonObject, path: FieldPath) -> FieldPath | None:
         """Return the path to which the value at ``path`` moves, or None if it does not move.
 
-        A conversion may move the value only while the destination is not set. If ``obj`` shows no move, the value is
-        therefore also sent alone. That move counts only if ``obj`` sets the destination, which explains the difference.
+        Some conversions move a value only if the destination is empty. For example, ``timeout: 5`` alone comes back as
+        ``total: 5``, but beside ``total: 9`` it is just dropped. So if ``obj`` shows no move, the value is also sent
+        alone. If it moves then, and ``obj`` sets the destination, the occupied destination explains the loss. If
+        ``obj`` does not set the destination, something else has lost the value, and the result is None.
         """
         if destination := await self._trace(obj, path):
             return destination
@@ -235,8 +248,11 @@ class _Moves:
         """Return the path in another field at which the whole value at ``path`` comes back, or None.
 
         An equal value elsewhere may be a coincidence, such as a default. So a variant with other values at ``path`` is
-        sent too, and only the places in which the two results differ count. The source must also be deprecated, or be
-        one setting with its destination.
+        sent too, and only the places in which the two results differ count.
+
+        A value can also land in another field through a bug, as when ``min`` comes back as ``max``. So a move counts
+        only if the schema calls the old field deprecated, or if `_is_one_setting` shows that the two fields mean the
+        same.
         """
         source = root_element(self._generator.root, obj).find(path)
         scalars = [value for _, value in paths.scalars(source.value) if value is not ABSENT]
@@ -285,8 +301,11 @@ class _Moves:
     async def _overwrites(self, obj: JsonObject, source: Element, destination: FieldPath, path: FieldPath) -> bool:
         """Return whether the move of ``source`` to ``destination`` is what changes the value at ``path``.
 
-        ``path`` must be in the destination, and must survive if ``source`` is removed. If ``source`` is deprecated, the
-        whole section around the destination counts, since an old field may replace the section that has succeeded it.
+        ``path`` must be in the destination, and must survive if ``source`` is removed.
+
+        If ``source`` is deprecated, the destination is widened to the largest section around it that does not contain
+        ``source``. For example, a conversion builds a new ``spec.timeouts`` from the deprecated ``spec.timeout``. That
+        sets ``timeouts.total``, but also drops ``timeouts.idle``, and the one move explains both.
         """
         section = _whole_value(root_element(self._generator.root, obj), source.path, destination)
         while is_deprecated(self._round_trip.source.version, source.field) and not source.path.is_within(

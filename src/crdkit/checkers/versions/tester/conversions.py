@@ -23,9 +23,16 @@ from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.versions.tester.problems import Proof, Step, intermittent_failure
 
 REPETITIONS: Final = 12
-"""How often a request is repeated to see whether its result varies."""
+"""How often a request is repeated to see whether its result varies.
+
+A result that varies in every second call is missed about once in 4,000 times. A rarer variation is missed more often,
+which is why the order of lists is tested with several objects.
+"""
 _HANGING_SECONDS: Final = 5
-"""If the time limit ends a webhook call that has taken longer than this, the call counts as a failed conversion."""
+"""If the time limit ends a webhook call that has taken longer than this, the call counts as a failed conversion.
+
+A shorter call may just have begun too late, and is no evidence against the webhook.
+"""
 _RECOVERED_PANIC: Final = "internal error occurred during conversion"
 """The error with which controller-runtime responds after a panic."""
 _BUGS: Final = (ArithmeticError, AttributeError, LookupError, NameError, RecursionError, TypeError)

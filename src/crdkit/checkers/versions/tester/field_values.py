@@ -29,7 +29,10 @@ from crdkit.checkers.versions.tester.elements import Element, all_elements, root
 SEVERAL: Final = 2
 """The smallest number of items that counts as several. All longer lists and maps test the same thing."""
 _MAX_SAMPLE_VALUES: Final = 10
-"""How many of the values that the samples have in one field are also used in generated objects."""
+"""How many of the values that the samples have in one field are also used in generated objects.
+
+It bounds the work, since each gets an object of its own. Further values are tested only in their samples.
+"""
 UNDECLARED: Final = "undeclared"
 """The name of the field that is added to objects which preserve unknown fields, to see whether it survives."""
 
@@ -50,7 +53,10 @@ def value_class(node: Node, value: Json) -> str:
 
 
 def undeclared_path(element: Element) -> FieldPath:
-    """Return the path of the `UNDECLARED` field in an element, or an empty path if the element has no such field."""
+    """Return the path of the `UNDECLARED` field in an element, or an empty path if the element has no such field.
+
+    The test has made that field up, so its loss, or a failure that it causes, is only a warning.
+    """
     if isinstance(element.value, dict) and UNDECLARED in element.value.keys() - element.node.properties.keys():
         return element.path / UNDECLARED
     return ROOT
@@ -197,7 +203,10 @@ class FieldValues:
         return self.not_avoided(node, values.ordinary) or self.not_avoided(node, values.boundary)
 
     def ordinary_value(self, element: Element) -> Json:
-        """Return an element's value, or an ordinary value in place of a generated boundary or unusual value."""
+        """Return an element's value, or an ordinary value in place of a generated boundary or unusual value.
+
+        Shrinking tries the result, so that an example keeps an odd value only if the problem needs it.
+        """
         if element.node.subfields or self.is_from_sample(element):
             return element.value
         values = self.values(element.node)

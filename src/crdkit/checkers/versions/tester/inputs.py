@@ -40,6 +40,7 @@ from crdkit.checkers.versions.webhooks import GuardedCaller
 
 _TIME_LIMIT: Final = Unchecked(Reason.INCONCLUSIVE, "the time limit ended the test")
 _LISTED_FIELDS: Final = 10
+"""How many fields the hint about unexercised fields names, to keep it short."""
 _READING_SECONDS: Final = 5.0
 """How long after the time limit the input may still be validated, so that a short limit gives a report."""
 

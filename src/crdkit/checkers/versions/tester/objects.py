@@ -23,10 +23,14 @@ from crdkit.checkers.versions.tester.field_values import SEVERAL, UNDECLARED, Fi
 from crdkit.checkers.versions.tester.unions import Unions
 
 _LONGEST: Final = 3
-"""The largest number of items that is chosen for a list or a map."""
+"""The largest number of items that is chosen for a list or a map.
+
+Three items give a list a first, a middle and a last item. More would only make objects larger.
+"""
 _MAP_KEYS: Final = {1: "example.com/Key2"}
 """The second key of a map has a dot, a slash and a capital, as the key of a label can. The others are plain words."""
 _METADATA: Final = {"labels": {"example.com/label": "kept"}, "annotations": {"example.com/annotation": "kept"}}
+"""The label and the annotation of a random object, which show whether the conversion keeps metadata."""
 
 
 class Style(NamedTuple):
@@ -49,7 +53,9 @@ class Style(NamedTuple):
 
 
 FULL: Final = Style(density=1.0)
+"""The style that sets every optional field."""
 _SHALLOW: Final = Style(density=1.0, several=0.0, depth=0)
+"""The style that sets the scalars of one object, but no optional object, list or map in it."""
 
 
 class _RandomChoices(Choices):

@@ -21,7 +21,11 @@ from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip
 
 MAX_ELEMENTS: Final = 60
-"""The most values that a shrunk object may have for its cause to be searched, and the most repairs of one object."""
+"""The most values that a shrunk object may have for its cause to be searched, and the most repairs of one object.
+
+It only bounds the work, since each value costs several calls. A failure of a larger object is still reported, but
+without the field that causes it.
+"""
 
 
 class Repair(NamedTuple):
@@ -87,7 +91,8 @@ class RepairSearch:
             other = await self._round_trip.failure(repaired)
             if other is None:
                 return [repair]
-            # If a second value gives the same error, that error is about something else.
+            # The error may have changed only because it quotes the value. If a second new value gives the same new
+            # error, the first cause is really gone, and that error is about something else.
             if failure and other != failure and await self._round_trip.failure(repair.apply(obj, -1)) == other:
                 promising.append(repair)
         return await self._repair_together(obj, elements) or promising[:1]
@@ -188,7 +193,10 @@ def absent_fields(parents: list[Element]) -> Iterator[Element]:
 
 
 def single_items(element: Element) -> list[Json]:
-    """Return ``[[a], [b]]`` for the list ``[a, b]``, and likewise for a map. With fewer items, the result is empty."""
+    """Return ``[[a], [b]]`` for the list ``[a, b]``, and likewise for a map. With fewer items, the result is empty.
+
+    They show whether a failure needs several items, or only one bad item.
+    """
     if element.node.properties or len(element.children()) <= 1:
         return []
     if isinstance(element.value, list):

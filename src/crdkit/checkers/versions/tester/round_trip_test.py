@@ -38,12 +38,17 @@ _STYLES: Final = (
     # A conversion that keeps a field in an annotation must first create the map, which is nil in Go.
     *[Style(density, has_metadata=False) for density in (1.0, 0.7)] * 3,
 )
-"""The styles of the random objects in the first stage, one for each object."""
+"""The styles of the random objects in the first stage, one for each object.
+
+Full objects come first, since they exercise the most fields in one call. The sparser ones find the bugs that need an
+absent field. The counts only bound the work: `cases` adds an object for each case that they have missed.
+"""
 _UNUSUAL_STYLES: Final = (
     *[Style(density=1.0, unusual=0.5, several=0.0)] * 8,
     *[Style(density=1.0, several=0.0, repeated=0.5)] * 4,
     Style(density=1.0, several=0.0, repeated=1.0),
 )
+"""The styles of the objects with unusual values, such as very long strings, or with a repeated list item."""
 _REPEATED_STYLES: Final = (Style(density=1.0, several=1.0),) * 4
 """The objects that are sent repeatedly, to find a list whose order varies because it is built from a Go map. There are
 several, since Go returns the two keys of a map in the other order only once in eight times."""
@@ -52,10 +57,17 @@ _EDITED_STYLES: Final = (
     Style(density=1.0, several=1.0),
     *[Style(density=0.7, boundary=0.2, several=0.0)] * 4,
 )
+"""The styles of the objects that `edits` changes: with single items, with several items, and with fields missing."""
 _MAX_REPEATED_FAILURES: Final = 3
-"""After this many failures without a new cause, the test goes on to its next object."""
+"""After this many failures without a new cause, the test goes on to its next object.
+
+It only bounds the work. Such failures repeat a problem that is already reported.
+"""
 _MAX_FAILURES_WITHOUT_RESULT: Final = 30
-"""After this many failures without a new cause, the test gives up on a round trip from which nothing has come back."""
+"""After this many failures without a new cause, the test gives up on a round trip from which nothing has come back.
+
+It saves the time for the other round trips. The report then has the error that no object came back.
+"""
 
 _Item = TypeVar("_Item")
 

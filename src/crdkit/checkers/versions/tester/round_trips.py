@@ -38,6 +38,7 @@ _TYPES: Final[dict[str, type | tuple[type, ...]]] = {
     "array": list,
     "object": dict,
 }
+"""The Python types for each ``type`` of a schema, by which a converted value of the wrong type is recognized."""
 
 
 class Failure(NamedTuple):
@@ -222,9 +223,9 @@ def _rule_for_rejection(element: Element, original: Element, arbitrary: list[Jso
 
     - The conversion is to blame (``result-rejected``) for a value of the wrong type, and for a scalar that it has made
       itself or copied from an enum without mapping it.
-    - The schemas are to blame (``stricter-schema``) for a copied value, unless the original has the same schema in that
-      place. They are also to blame if the original is valid with the same empty value, section or absence in that
-      place.
+    - The schemas are to blame (``stricter-schema``) for a copied value, such as a name that only v2 limits in length.
+      That does not hold if the original has the same schema in that place. They are also to blame for an absent or
+      empty value, or a section, that is the same in the valid original, such as a field that only v2 requires.
     - Otherwise the test cannot say what is to blame (``invalid-result``).
     """
     if element.path.is_within(METADATA):  # A schema can constrain only the name, which no conversion may change.

@@ -35,9 +35,15 @@ from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest, count
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, write_errors
 
 _GRACE_SECONDS: Final = 1.0
-"""How long after the time limit a step of the test may run before it is interrupted."""
+"""How long after the time limit a step of the test may run before it is interrupted.
+
+The test checks the time between calls, and this lets it end by itself. Only a step that hangs is interrupted.
+"""
 _GROUPING_SECONDS: Final = 5.0
-"""How long after the time limit the findings may be grouped."""
+"""How long after the time limit the findings may be grouped.
+
+It bounds the work for a huge number of findings. Beyond it, only `_MAX_UNGROUPED` are reported, with an error.
+"""
 _MAX_UNGROUPED: Final = 10
 """How many findings are reported if grouping them takes too long."""
 _SAMPLE_METADATA: Final = ("name", "namespace", "labels", "annotations")

@@ -34,7 +34,11 @@ _WORD: Final = re.compile(r"[A-Za-z][\w-]*")
 _MIN_ABBREVIATION: Final = 2
 """The fewest letters with which a value can name a field. A single letter would match by chance."""
 _MAX_OTHER_VALUES: Final = 3
-"""How many values of a selector are tried to see whether the conversion drops a field."""
+"""How many values of a selector are tried to see whether the conversion drops a field.
+
+A member is dropped with nearly every value that does not select it, so a few are enough. The limit saves calls for a
+large enum.
+"""
 
 _Selects: TypeAlias = dict[str, list[str]]
 """The fields that each value of a selector names."""
@@ -163,8 +167,9 @@ class UnionSearch:
         values = await self._keeping(node, selector, member, own) or await self._guess(node, selector, member)
         if values:
             return values + await self._keeping(node, selector, member, unassigned)
-        # No spelling of the name works, but a value from a sample may select the section. If the section also comes
-        # back with a value that names a field, though, it is common to several branches and is no member.
+        # No spelling of the name works, but a value from a sample may select the section. But the section may also come
+        # back with a value that names a field, as "credentials" might with "type: Git". It is then common to several
+        # branches, and is no member.
         from_samples = self._sample_values(selector)
         naming_a_field = [value for value in (*named, *from_samples) if _named_by(value, _optional_fields(node))]
         if not node.properties[member].properties or await self._keeping(node, selector, member, naming_a_field):

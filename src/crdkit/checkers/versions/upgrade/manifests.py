@@ -27,6 +27,7 @@ _LIST_UNDER_KEY = re.compile(r"^( *)[^\s#-][^\n]*:[ \t]*\n((?: *#[^\n]*\n)*)( *)
 _FOLD_COLUMN: Final = 80
 """Generators fold long strings at the first space after this column."""
 _NO_FOLDING: Final = 1 << 20
+"""A line width that no real line reaches, so that ruamel.yaml folds nothing."""
 
 
 class NotUpgradable(ValueError):

@@ -73,6 +73,7 @@ def _merge_int_or_string(node: Any) -> None:
 
 
 def _only_type(branch: Any) -> Any:
+    """Return the type of a branch such as ``{type: string}``, or None if it has other keywords, which must be kept."""
     return branch.get("type") if isinstance(branch, dict) and set(branch) == {"type"} else None
 
 

@@ -1,4 +1,4 @@
-"""Reads and edits YAML that ruamel.yaml has parsed, without losing the user's comments.
+"""Reads and edits YAML that ruamel.yaml has parsed, and keeps the user's comments where it can.
 
 The YAML has not been validated, so a value of the wrong type is skipped here, and reported by the later validation.
 ruamel.yaml keeps the comments of a mapping or a list in its attribute ``ca``, as nested lists of tokens by key.
@@ -38,7 +38,10 @@ def rename(mapping: Any, old: str, new: str) -> None:
 
 
 def remove(mapping: Any, name: str) -> None:
-    """Remove a key from a YAML mapping if it is there, and move its comments to an adjacent key."""
+    """Remove a key from a YAML mapping if it is there, and move its comments to an adjacent key.
+
+    If it is the mapping's only key, there is no adjacent key, and its comments are dropped.
+    """
     if name not in mapping:
         return
     names = list(mapping)
@@ -58,7 +61,10 @@ def remove(mapping: Any, name: str) -> None:
 
 
 def shift(value: Any, columns: int) -> None:
-    """Move all comments inside a parsed YAML mapping or list to the right by ``columns`` spaces."""
+    """Move all comments inside a parsed YAML mapping or list to the right by ``columns`` spaces.
+
+    A value that moves deeper into the document needs that, since ruamel.yaml keeps each comment in its old column.
+    """
     distinct = {id(token): token for token in _tokens(value)}  # Two nodes can hold the same comment.
     for token in distinct.values():
         token.start_mark.column += columns
