@@ -80,9 +80,14 @@ def _is_certain(
 ) -> bool:
     """Return whether an error is real whatever the truth about an assumption is, although no alternative shows it.
 
-    No error is certain in an object that is probably not deployed, or is approximate. If only values are missing, an
-    unknown field is certain, and so is an error in ``caused_by_change``, which the object has as an update but not as a
-    create. Without an alternative, an error is also certain if its invalid value is one of the known Helm values.
+    No error is certain in an object that is probably not deployed, or is approximate. Otherwise, three sorts of error
+    are certain:
+
+    - An unknown field, if only values are missing. No value would correct ``replcas``.
+    - An error in ``caused_by_change``, if only values are missing and there is no alternative. The object has such an
+      error as an update but not as a create, as with a changed selector.
+    - An error whose invalid value is one of the known Helm values, if there is no alternative. The user has written
+      that value.
     """
     reason = assumption.cause.reason
     if reason is Reason.NOT_DEPLOYED or assumption.uses_placeholders:
@@ -114,8 +119,9 @@ def _have_same_unknowns(new: Document, old: Document) -> bool:
 def without_placeholder_errors(document: Document, result: ValidationResult) -> ValidationResult:
     """Return the response to an approximate object, without warnings and the errors that placeholders may cause.
 
-    A placeholder is empty or 1, so errors about those values are dropped. It may also be part of a string, as in the
-    name ``-web``, so an error about a string is kept only if it is about its type or an enumeration.
+    A placeholder is empty or 1, so errors about those values are dropped. An empty placeholder may also be part of a
+    string, as in the name ``-web``. So an error about a string is kept only if it is about its type or an enumeration,
+    or names no field.
     """
     errors = []
     for error in result.errors:
@@ -132,7 +138,8 @@ def without_placeholder_errors(document: Document, result: ValidationResult) -> 
 def relation_finding(step: Step, path: FieldPath, message: str, others: Sequence[Document] = ()) -> Finding:
     """Return an error about how an object relates to ``others``, or a warning if the error is uncertain.
 
-    It is uncertain if one of the objects rests on an assumption that has no alternative, or one with another spec.
+    It is uncertain if an assumption may have changed the spec of one of the objects. That is so unless the assumption
+    has an alternative, which is the object rendered with another guess, and the alternative has the same spec.
     """
     for document in (step.document, *others):
         for cause, alternative, _ in document.assumptions:

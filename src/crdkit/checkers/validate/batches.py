@@ -17,7 +17,10 @@ from crdkit.checkers.validate.overlays import Contents
 from crdkit.checkers.validate.plan import Role, Stage, Step, grouped, in_order
 
 _MIN_BATCH: Final = 200
-"""The number of objects that is worth starting a process and a cluster for."""
+"""The number of objects that is worth starting a process and a cluster for.
+
+The three numbers here are rough, and affect only the speed. The findings do not depend on the batches.
+"""
 _BATCHES_PER_JOB: Final = 3
 """With several batches for each process, a process that finishes early can take another one."""
 _CRD_WEIGHT: Final = 40

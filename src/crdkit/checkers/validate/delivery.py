@@ -29,12 +29,14 @@ _FIELD_MANAGERS: Final = {
     Tool.HELM_CONTROLLER: "helm-controller",
     Tool.ARGO_CD: "argocd-controller",
 }
+"""The field manager with which each deploy tool writes. Objects of other tools are sent as ``--method`` says."""
 _SENT_AS_WRITTEN_BY_FLUX: Final = ("APIService", "ClusterRole", "CustomResourceDefinition", "Role")
 """The built-in kinds that kustomize-controller does not convert to their Go types and back."""
 _NO_NAMESPACE: Final = {
     Tool.KUSTOMIZE_CONTROLLER: "Flux has no default namespace; set one here, or targetNamespace in the Kustomization",
     Tool.ARGO_CD: "Argo CD has no default namespace; set one here, or in the destination of the Application",
 }
+"""The tools that do not fall back on the namespace ``default``, each with its advice for an object without one."""
 
 
 class Delivery(NamedTuple):
@@ -98,7 +100,10 @@ def _method(document: Document) -> Method:
 
 
 def is_method_unknown(document: Document, chosen: Deployer) -> bool:
-    """Return whether neither ``--method`` nor the repository says how an object is sent, so it may be client-side."""
+    """Return whether neither ``--method`` nor the repository says how an object is sent, so it may be client-side.
+
+    An object that is too large for client-side apply then gets a warning.
+    """
     has_sync_option = updates.sync_options(document) & {"serversideapply=true", "replace=true"}
     return chosen.method is Method.CREATE_OR_UPDATE and document.origin.tool is Tool.UNKNOWN and not has_sync_option
 

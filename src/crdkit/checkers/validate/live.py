@@ -28,6 +28,7 @@ _CLUSTER_CONTEXT: Final = {
     "scheduling.k8s.io/v1": ("PriorityClass",),
     "storage.k8s.io/v1": ("StorageClass",),
 }
+"""The cluster-scoped kinds that admission reads. All their objects are fetched, since any of them may apply."""
 
 
 def read_existing(source: str, inputs: Sequence[Input]) -> list[Input]:

@@ -28,7 +28,13 @@ from crdkit.checkers.validate import updates, workloads
 from crdkit.checkers.validate.plan import Role, Stage, Step, grouped
 
 _PERMISSIVE_KINDS: Final = ("CustomResourceDefinition", "PriorityClass", "RuntimeClass")
+"""The kinds that every cluster borrows from other overlays, since their absence would cause false results.
+
+For example, a pod is rejected if its PriorityClass is missing. A policy is not among them: a borrowed policy would
+reject objects for which it was never meant.
+"""
 _KINDS_WITH_PODS: Final = (GroupKind("", "Pod"), *workloads.CONTROLLERS)
+"""The kinds to which the Pod Security level of a Namespace matters."""
 
 
 class Contents(NamedTuple):
@@ -91,8 +97,10 @@ def _successor(overlay: Overlay, old: Collection[Overlay], new: set[Overlay]) ->
     """Return the overlay of the input with which the objects of an ``old`` overlay are compared.
 
     That is the same overlay if it still exists. If it was moved, as from ``envs/prod`` to ``clusters/prod``, it is the
-    added overlay whose path has the longest ending in common with the old path. If there is no such overlay, the old
-    one is returned and so applies to no cluster, or `NO_OVERLAY`, whose objects exist in every cluster.
+    added overlay whose path has the longest ending in common with the old path.
+
+    Otherwise the old overlay is returned, which matches no cluster, so its objects are not compared. But if it is the
+    only old overlay, the result is usually `NO_OVERLAY`, whose objects exist in every cluster.
     """
     if overlay in new:
         return overlay

@@ -167,6 +167,7 @@ def _hints(options: Options, manifests: Manifests) -> Iterator[str]:
     names = {name.lower(): name for kind in sorted(kinds) for name in (kind.kind, str(kind))}
     for ignored in options.settings.ignore_kinds:
         if not any(ignored in (kind.kind, str(kind)) for kind in kinds):
+            # The cutoff 0.8 lets through a slip of a letter or two, such as "Isuer", but hardly another kind.
             similar = get_close_matches(ignored.lower(), names, 1, 0.8)
             suggestion = f"; did you mean {names[similar[0]]}?" if similar else ""
             yield f"--ignore-kind {ignored} matches no object{suggestion}"

@@ -71,6 +71,7 @@ _STAGES: Final = {
     GroupKind("scheduling.k8s.io", "PriorityClass"): Stage.PLUGIN_CONFIGURATION,
     GroupKind("storage.k8s.io", "StorageClass"): Stage.PLUGIN_CONFIGURATION,
 }
+"""The stage of each kind that affects other objects. Any other kind is a dry run, unless a policy reads it."""
 
 
 class Role(enum.Enum):
@@ -201,7 +202,8 @@ class Plan:
     def _step(self, document: Document, role: Role, file: str, number: int) -> Step:
         """Return the step for a manifest. If a known tool deploys it, a cluster-scoped object loses its namespace.
 
-        An object with placeholders is never stored, nor is a LimitRange with a variable such as ``max: ${LIMIT}``.
+        An object that was rendered with placeholders gets the stage of a dry run, so that it affects no other object.
+        So does a LimitRange with a variable such as ``max: ${LIMIT}``.
         """
         kind = group_kind(document.value)
         if document.origin.tool is not Tool.UNKNOWN and not self._namespaced.get(kind, True):
@@ -221,6 +223,8 @@ def missing_identity_field(manifest: JsonObject) -> FieldPath | None:
     """Return the first of ``apiVersion``, ``kind`` and ``metadata.name`` that a manifest lacks, or None.
 
     A manifest with ``generateName`` and a file of ``crdkit test`` are not expected to identify an object.
+
+    An existing object that lacks such a field cannot be matched with a manifest, so it is ignored with a warning.
     """
     if is_test_file(manifest) or string_at(manifest, "metadata", "generateName"):
         return None

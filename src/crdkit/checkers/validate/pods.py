@@ -27,6 +27,7 @@ from crdkit.checkers.validate.plan import Stage, Step
 from crdkit.checkers.validate.unknown_values import guesses
 
 _TOKEN_VOLUME: Final = "kube-api-access-xxxxx"  # noqa: S105 (the name of a volume)
+"""The name of the volume for the ServiceAccount's token. Its suffix is random on a real server."""
 _SET_BY_OTHER_OBJECTS: Final = {
     "serviceAccountName": ("imagePullSecrets",),
     "priorityClassName": ("priority", "preemptionPolicy"),

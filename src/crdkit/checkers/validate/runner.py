@@ -68,6 +68,7 @@ class Runner:
         """Apply all steps, calling ``advance`` after each one that is checked."""
         for index, step in enumerate(self._steps):
             await self._run_step(step)
+            # A step need not yield to the event loop. Yielding now and then is enough, and the interval is arbitrary.
             if index % 16 == 0:
                 await asyncio.sleep(0)  # Lets Ctrl-C cancel the run.
             if step.role is Role.CHECKED:

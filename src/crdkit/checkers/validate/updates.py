@@ -29,8 +29,13 @@ _SYNC_OPTIONS: Final = "argocd.argoproj.io/sync-options"
 _JQ_STEP: Final = re.compile(r'\.([A-Za-z_]\w*+)|\.?\["([^"]*+)"\]|\."([^"]*+)"|\.?\[([0-9]*+)\]')
 """One step of a jq path: ``.name``, ``["name"]``, ``."name"``, ``[0]`` or ``[]``."""
 _MAX_TTL_SECONDS: Final = 7 * 24 * 60 * 60
-"""A Job with at most this ``ttlSecondsAfterFinished``, a week, is assumed to be gone by the next deployment."""
+"""A Job with at most this ``ttlSecondsAfterFinished``, a week, is assumed to be gone by the next deployment.
+
+The week is a guess at the time between two changes to a Job. With a longer TTL, the manifest is validated as an update,
+so a change to the immutable template is an error.
+"""
 _HOOKS: Final = ("helm.sh/hook", "argocd.argoproj.io/hook")
+"""The annotations that make an object a hook of Helm or Argo CD."""
 _NOT_UPDATED: Final = {
     _SYNC_OPTIONS: ("force=true",),
     "kapp.k14s.io/update-strategy": ("always-replace", "fallback-on-replace", "skip"),
@@ -205,7 +210,10 @@ def _lacks_values(document: Document) -> bool:
 
 
 def _post_rendering(document: Document) -> list[Json]:
-    """Return the settings with which an object's HelmRelease changes the output of Helm."""
+    """Return the settings with which an object's HelmRelease changes the output of Helm.
+
+    If they have changed, the object may differ from its old version although the release has not changed.
+    """
     owner = document.owner.value if document.owner else {}
     return [value_at(owner, "spec", name) for name in ("postRenderers", "commonMetadata")]
 
@@ -225,6 +233,10 @@ def _likeness(new: Step, old: Step) -> tuple[int, bool, bool]:
 
 
 def common_ending(left: str, right: str) -> int:
-    """Return the number of final parts that two paths have in common."""
+    """Return the number of final parts that two paths have in common.
+
+    For ``old/prod/web.yaml`` and ``new/prod/web.yaml``, that is 2. It is used to pair a moved file with its old
+    version.
+    """
     pairs = zip(reversed(PurePath(left).parts), reversed(PurePath(right).parts), strict=False)
     return len(list(takewhile(lambda pair: pair[0] == pair[1], pairs)))

@@ -26,13 +26,18 @@ CONTROLLERS: Final = {
 USUAL_HASH: Final = "5d4f8b7c96"
 """A stand-in for the hash of a template, which has ten characters in three cases out of four."""
 SHORT_HASH: Final = USUAL_HASH[:8]
-"""Only one hash in 400 is shorter than this."""
+"""Only one hash in 400 is shorter than this.
+
+`pods` tries a rejected pod again with it. If that helps, the rejection depends on chance and is only a warning.
+"""
 
 # Fixed values take the place of random ones, so that messages are the same in every run.
 _UID: Final = "00000000-0000-4000-8000-000000000000"
 _NAME_SUFFIX: Final = "xxxxx"
 _SCHEDULED_MINUTE: Final = 30_000_000
+"""The minutes since 1970 that a CronJob appends to the name of a Job. Only its eight digits matter."""
 _MAX_PREFIX_LENGTH: Final = 58
+"""How many characters of a generateName the server uses."""
 _MAX_NAME_LENGTH: Final = 253
 _JOB_CONTROLLER: Final = "kubernetes.io/job-controller"
 _JOB_INDEX: Final = "batch.kubernetes.io/job-completion-index"
@@ -45,6 +50,7 @@ _DAEMON_TOLERATIONS: Final = {
     "pid-pressure": "NoSchedule",
     "unschedulable": "NoSchedule",
 }
+"""The tolerations that the DaemonSet controller adds to every pod, which a policy may reject."""
 
 
 def template_path(kind: str) -> FieldPath:
@@ -55,7 +61,10 @@ def template_path(kind: str) -> FieldPath:
 
 
 def is_idle(workload: JsonObject) -> bool:
-    """Return whether a workload asks for no pods at present, or ``managedBy`` gives it to another controller."""
+    """Return whether a workload asks for no pods at present, or ``managedBy`` gives it to another controller.
+
+    A rejected pod is then only a warning, since nothing would create that pod now.
+    """
     spec = workload["spec"]
     if spec.get("suspend") or spec.get("paused") or spec.get("managedBy", _JOB_CONTROLLER) != _JOB_CONTROLLER:
         return True

@@ -16,7 +16,9 @@ from crdkit.checkers.manifests.identity import GroupKind, defined_kind
 from crdkit.checkers.validate.crd_sources import crd_cache, json_schemas
 
 _PLACEHOLDER: Final = re.compile(r"\{\{ *\.(\w+) *\}\}|\{(\w+)\}")
+"""A placeholder in a template: ``{kind}``, or ``{{.ResourceKind}}`` as kubeconform writes it."""
 _SAFE_NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]{0,252}")
+"""A group or a kind that may be put into a path. It has no slash, and at most the 253 characters of a DNS name."""
 
 
 def is_template(source: str) -> bool:

@@ -21,7 +21,11 @@ from crdkit.checkers.manifests.cache import Rendered
 from crdkit.checkers.manifests.documents import Document, Input, Source
 
 _MIN_BYTES: Final = 2048
-"""Smaller CRDs are not worth a file."""
+"""The size of content below which the cache is not used.
+
+A CRD of a few dozen lines is quick to validate, so a file for it would save next to nothing. The number is rough, and
+affects only the speed.
+"""
 _BASE64: Final = re.compile(r"[A-Za-z0-9+/]+={0,2}")
 
 
@@ -45,7 +49,9 @@ def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], 
         return validate()
     key = f"{kube.release} {sorted(kube.flipped_gates)} {Path.cwd()} {name}".encode(errors="replace")
     result = cache.of_working_directory().rendering([cache.installation(), key, content], render)
-    if result.has_failed:  # The cache has only valid CRDs, so the errors must come from the content itself.
+    # The content has an invalid CRD or a syntax error. What `render` returns lists only the valid CRDs, so the full
+    # result, with the faulty documents to report, is taken from `validate`.
+    if result.has_failed:
         return validate()
     entries = json.decode(result.output)
     return [Input(file, Document(file, crd, Source(b"", line), is_stored=True)) for file, line, crd in entries]

@@ -14,9 +14,11 @@ from crdkit.apimachinery.meta.values import string_at, without
 from crdkit.checkers.manifests.identity import GroupKind
 
 _MARKER: Final = "crdkit/source"
+"""The annotation by which `is_converted` recognizes a CRD that was made from a JSON Schema."""
 _INT_OR_STRING: Final = "x-kubernetes-int-or-string"
 _PRESERVE: Final = "x-kubernetes-preserve-unknown-fields"
 _ANNOTATIONS: Final = frozenset({"$schema", "$id", "description", "title", "x-kubernetes-group-version-kind"})
+"""The keywords that restrict no value. They are dropped, since a CRD does not allow some, such as ``$schema``."""
 
 
 def to_crd(kind: GroupKind, schemas: Mapping[str, JsonObject]) -> JsonObject:
@@ -47,7 +49,10 @@ def to_crd(kind: GroupKind, schemas: Mapping[str, JsonObject]) -> JsonObject:
 
 
 def is_converted(crd: JsonObject) -> bool:
-    """Return whether a CRD comes from `to_crd`."""
+    """Return whether a CRD comes from `to_crd`.
+
+    The scope of its kind is then unknown, and its objects count as checked only in part.
+    """
     return bool(string_at(crd, "metadata", "annotations", _MARKER))
 
 

@@ -25,6 +25,7 @@ CATALOG_HINT: Final = (
 _FIELD: Final = re.compile(rb"""(kind|group)["']?\s*+:\s*+["']?([\w.-]++)""")
 """Finds each ``kind:`` and ``group:`` in the text of a YAML or JSON document, at any depth."""
 _MARKERS: Final = (KIND.encode(), crossplane.KIND.encode())
+"""A file that has neither of these kinds in its text cannot define a CRD, and is not searched."""
 
 
 class _Part(NamedTuple):
@@ -191,6 +192,7 @@ def _collect(location: str, options: ReadOptions) -> list[_Collection]:
 
 
 def _needs_rendering(location: str) -> bool:
+    """Return whether a location has a kustomization or a chart, whose CRDs may differ from those in its files."""
     return any(path.name in MARKER_FILES for path in files.Listing([location]).found)
 
 

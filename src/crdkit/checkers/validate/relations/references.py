@@ -27,12 +27,17 @@ from crdkit.checkers.validate.plan import Step, grouped
 _FLUX: Final = ".toolkit.fluxcd.io"
 _ARGO: Final = "argoproj.io"
 _MIN_SIMILARITY: Final = 0.85
-"""The ratio of `difflib` from which a name counts as a misspelling. ``flux-sytem`` has 0.95 with ``flux-system``."""
+"""The ratio of `difflib` from which a name counts as a misspelling. ``flux-sytem`` has 0.95 with ``flux-system``.
+
+The threshold is a guess, which lies above related names: ``infra-base`` has 0.8 with ``infra-apps``. A name below it
+gets no suggestion.
+"""
 _SOURCE_FIELDS: Final = {
     "Kustomization": (SPEC / "sourceRef",),
     "HelmRelease": (SPEC / "chart" / "spec" / "sourceRef", SPEC / "chartRef"),
     "HelmChart": (SPEC / "sourceRef",),
 }
+"""The fields in which each of Flux's kinds names its source."""
 
 
 class _Target(NamedTuple):
@@ -75,9 +80,12 @@ def findings(steps: Sequence[Step]) -> Iterator[Finding]:
 def _missing_targets(referrers: Sequence[Step], steps: Sequence[Step]) -> Iterator[Finding]:
     """Yield a warning for each reference in ``referrers`` whose target is not among ``steps``.
 
-    If the input has no other object of the target's kind, all such objects may be only in the cluster. If one has a
-    variable in its name, it may be the target. In both cases there is a warning only for a likely misspelling: of an
-    object in the input, or of a target to which more references lead.
+    Two cases are too uncertain for that warning. The input may have no other object of the target's kind, so that all
+    GitRepositories, say, may exist only in the cluster. Or an object of that kind may have a variable in its name, and
+    so may be the target.
+
+    A likely misspelling is reported even then. The intended name is that of an object in the input, or one that more
+    references use, as when five name ``flux-system`` and one ``flux-sytem``.
     """
     defined = grouped(dict.fromkeys(target for step in steps for target in _defines(step)), lambda target: target.kind)
     uses = Counter(target for step in referrers for _, target in _references(step))

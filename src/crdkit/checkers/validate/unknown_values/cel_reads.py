@@ -43,7 +43,10 @@ _MACROS: Final = {macro.key: macro for macro in (*macros.STANDARD, *macros.OPTIO
 _PASS_THROUGH: Final = ("dyn", "of", "optional.of", "or", "orValue", "value")
 """The functions that return one of their operands without looking into it."""
 _MAX_REFERENCES: Final = 64
-"""Beyond this number, references count as read and are not followed. Each variable of a policy can double them."""
+"""Beyond this number, references count as read and are not followed. Each variable of a policy can double them.
+
+It only bounds the work. To count more fields as read can drop a real error, but never adds a false one.
+"""
 
 
 class Reads:

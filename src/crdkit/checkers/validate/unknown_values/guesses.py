@@ -26,6 +26,7 @@ from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, ch
 from crdkit.checkers.manifests import variables
 
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
+"""A value that SOPS has encrypted."""
 _TEXTS: Final = ("a", "0", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")
 """Guesses that suit common strings: a name, numbers, a duration, an IP address, ``{}`` in base64, and JSON."""
 _DATA_TEXTS: Final = ("e30=", "10.0.0.1", "1s", "1000", "1", "0", "a")
@@ -39,9 +40,21 @@ _KEY: Final = "unknown-key"
 _GAP: Final = "\udc00"
 """Marks the unknown parts of a string. No decoded string has this character, a lone surrogate."""
 _MAX_SEARCHED: Final = 40
-"""Bounds the requests: it limits the unknown values that get more than one guess, and the guesses for each."""
+"""Bounds the requests for one object, in three ways. The number itself is arbitrary.
+
+- Only the first 40 unknown values are searched. Later ones keep their first guess, and errors about them are still
+  dropped.
+- Only the first 40 related values, such as those of sibling fields, become guesses for a field.
+- The values that errors name are added only while a field has fewer than twice as many guesses, which is 80.
+
+If no guess fits, the server may stop before some of its checks, so that a real error is missed.
+"""
 _FIRST_UNIQUE_NUMBER: Final = 30_000
-"""Each field gets a guess of its own from here on, since ports must differ. These are valid as node ports too."""
+"""The start of a series that gives each unknown value one guess which no other value has.
+
+The first unknown value gets 30000, the second 30001, and so on. For example, a Service with ``port: ${HTTP}`` and
+``port: ${HTTPS}`` is rejected if both are guessed as 1. These numbers are valid as ports and as node ports.
+"""
 
 
 class _Progress(enum.IntEnum):
@@ -69,7 +82,11 @@ class _Attempt(NamedTuple):
 
     @property
     def progress(self) -> _Progress:
-        """How far the server got."""
+        """How far the server got.
+
+        A value of the wrong type stops the server before validation. A create or an update of a built-in kind then gets
+        400, and a server-side apply gets 500. Both count as not decoded.
+        """
         if self.result.code in (400, 500):
             return _Progress.NOT_DECODED
         if any(says_rules_were_skipped(error) for error in self.result.errors):
@@ -86,7 +103,8 @@ class _Attempt(NamedTuple):
     def signature(self) -> tuple[object, ...]:
         """A summary that is equal for two attempts in which the server has presumably run the same checks.
 
-        Only then does an error that one attempt lacks depend on a guess. Otherwise its check may just not have run.
+        If an error is in one such attempt and not in the other, it depends on a guess. Between other attempts, its
+        absence proves nothing: an invalid guess may have stopped the server before the CEL rule that gives the error.
         """
         nulls = [guess is None for guess in self.guesses.values()]
         return self.progress, set(self.caused), len(self.other_errors), nulls
@@ -130,7 +148,10 @@ class Search:
     async def run(self) -> ValidationResult:
         """Return the response to the best guesses, with only the errors that do not depend on them.
 
-        If the object cannot be decoded even without the values that may have any type, that response is returned whole.
+        The first guess is usually a string, so the server may be unable to decode a field such as ``replicas``. The
+        search then starts again with null for each unknown value, since null fits any type. Only texts with spaces
+        stay, which are strings in any case. If the server still cannot decode the object, a known value is to blame,
+        and that response is returned with all its errors.
         """
         existing = dict(scalars(self._target.existing))
         candidates = {path: self._candidates(path, existing) for path in self._unknown}
@@ -143,7 +164,9 @@ class Search:
         # With another name or namespace than the existing object has, the request would no longer be an update.
         fixed = existing.keys() & {("metadata", "name"), ("metadata", "namespace")}
         searched = [path for path in candidates if path[-1] not in _CLASS_FIELDS and path not in fixed][:_MAX_SEARCHED]
-        for path in searched * 2:  # Twice, because the best guess can depend on later fields.
+        # There are two passes, because the best guess can depend on a later field. For example, a guess for
+        # "minReplicas" can be judged only once "maxReplicas" has a valid number.
+        for path in searched * 2:
             best = await self._improved(best, path, candidates[path])
         best = await self._without_unguessable(best)
         self.guessed = self._filled(best.guesses)
@@ -284,8 +307,15 @@ def _has_spaces(guess: Json) -> bool:
 def _is_about(error: ValidationError, path: FieldPath, guess: Json = None) -> bool:
     """Return whether an error is about the value at ``path``, for which ``guess`` was sent.
 
-    It is if it names that field, or a field below it that was left out with it, or an enclosing field with the guess as
-    the invalid value, as errors in labels do. The server reports a Secret's ``stringData`` as ``data``.
+    There are three cases:
+
+    - The error names that field, such as ``spec.replicas``.
+    - The field was left out (``guess`` is None), and the error names a field inside it. For example, ``spec.tls`` was
+      left out, and ``spec.tls.host`` is required.
+    - The error names an enclosing field, and quotes the guess as the invalid value. For example, the server reports a
+      bad value of one label at ``metadata.labels``.
+
+    The server reports a Secret's ``stringData`` as ``data``.
     """
     if error.value == path[-1] and isinstance(error.value, str) and guess != error.value:
         return False  # The map's key is invalid, not its value.

@@ -38,8 +38,9 @@ def is_encrypted(manifest: JsonObject) -> bool:
 async def check(document: Document, target: guesses.Target) -> Outcome:
     """Validate an object, and return the response without the errors that its unknown values may cause.
 
-    The object is first sent as it is written. If it is accepted and no substitution was run on it, ``${NAME}`` is taken
-    to be literal text. Otherwise its variables get their defaults, and those without a default get guesses.
+    An encrypted object gets guesses at once. Any other object is first sent as it is written. If it is accepted and no
+    substitution was run on it, ``${NAME}`` is taken to be literal text. Otherwise its variables get their defaults, and
+    those without a default get guesses.
     """
     if is_encrypted(document.value):
         return await _check_encrypted(variables.substitute(document, {}), target)
