@@ -88,7 +88,10 @@ class Change:
 
     @property
     def affected_version(self) -> str | None:
-        """The version whose schema or settings changed, or None for a change to the CRD as a whole."""
+        """The version whose schema or settings changed, or None for a change to the CRD as a whole.
+
+        ``--ignore-version`` matches it, so that it also covers a setting such as ``spec.versions[v1].subresources``.
+        """
         if not self.version and self.path.parent.is_within(_VERSIONS):
             return str(self.path[len(_VERSIONS)])
         return self.version
@@ -126,7 +129,8 @@ class Probe:
 
     The search tries values built to violate the CEL ``rules``, then ``values``, a value of length ``size``, and values
     generated from ``hints``, making at most ``attempts`` tries. Set ``transition`` to try updates too, for CEL rules
-    that use ``oldSelf``.
+    that use ``oldSelf``. The default of ``attempts`` only bounds the time. If it ends the search, the change keeps its
+    verdict.
     """
 
     path: FieldPath

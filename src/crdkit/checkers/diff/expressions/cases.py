@@ -79,8 +79,12 @@ class Case:
     """One case in a proof about CEL rules: a set of ``assumptions``, such as "``self.a`` is set and equals 3".
 
     ``root`` is the schema of ``self`` and ``oldSelf``. ``literals`` are the integer and string constants in the rules,
-    from which representatives are chosen. ``stand_ins`` maps a loop to another loop whose result it shares, unless that
-    result is an error. ``always_holds`` returns whether the schema alone proves a condition.
+    from which representatives are chosen. ``always_holds`` returns whether the schema alone proves a condition.
+
+    A loop over a list is usually opaque, so nothing would link a loop in the new rule to a reworded loop in an old
+    rule. ``stand_ins`` makes that link. For example, it maps the new ``self.exists(x, has(x.a) && x.a > 0)`` to the old
+    ``self.exists(x, x.a > 0)``. If the old loop is true or false in this case, the new loop gets the same result. If
+    the old loop is an error, the new loop is evaluated by itself.
     """
 
     root: Node

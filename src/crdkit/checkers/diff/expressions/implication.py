@@ -34,7 +34,10 @@ from crdkit.checkers.diff.expressions.cases import Case, Undecided, for_any_item
 from crdkit.checkers.samples.nodes import Node
 
 _MAX_CASES: Final = 4000
-"""The number of cases after which a proof gives up. Each independent condition can double or triple the cases."""
+"""The number of cases after which a proof gives up. Each independent condition can double or triple the cases.
+
+It only bounds the work. The rule then counts as not implied, so the change needs review unless it is proven breaking.
+"""
 
 
 def is_implied(rule: Term, premises: Sequence[Term], node: Node) -> bool:

@@ -21,16 +21,22 @@ from typing import Any, Final, NamedTuple
 
 _PARSER: Final = importlib.import_module("re._parser")  # has no type stubs
 _MAX_STATES: Final = 5000
+"""The most states in one machine. It bounds the work for nested repeats, as in ``([a-z]{1,63}-){1,127}``."""
 _MAX_STEPS: Final = 200_000
-"""Beyond this many steps in one search, or `_MAX_STATES` states in one machine, nothing is proven."""
+"""Beyond this many steps in one search, or `_MAX_STATES` states in one machine, nothing is proven.
+
+The new pattern then counts as possibly stricter, so the change needs review unless it is proven breaking.
+"""
 _ALPHABET: Final = tuple(dict.fromkeys(string.ascii_letters + string.printable + "é" + "".join(map(chr, range(128)))))
 """The characters of counterexamples, readable ones first. Patterns are ASCII, so ``é`` represents all non-ASCII."""
 _ALL: Final = frozenset(_ALPHABET)
 _CATEGORIES: Final = {"DIGIT": string.digits, "SPACE": "\t\n\f\r ", "WORD": string.ascii_letters + string.digits + "_"}
+"""The characters of RE2's classes for digits, white space and words. They are ASCII only, unlike Python's."""
 _DIFFERS_IN_RE2: Final = re.compile(r"\[:\^?[a-z]{4,6}:\]|\{,|[{,]0\d|\(\?[^:P]|\\\d")
 """Syntax that Python and RE2 may read differently: ``[[:alpha:]]``, ``a{,3}``, ``a{01}``, ``(?i)`` and ``\\1``."""
 _ANCHORS: Final = {"AT_BEGINNING": "^", "AT_BEGINNING_STRING": "^", "AT_END": "$"}
 _MATCH: Final = 0
+"""The number of the state in which a machine has found a match."""
 
 
 class Inclusion(NamedTuple):

@@ -25,6 +25,7 @@ from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
 
 _MAX_VALUES: Final = 5
+"""How many values `update_through` tries in a field. It only bounds the work: without a proof, a person reviews."""
 _MANAGER: Final = "example"
 _TIME: Final = "2000-01-01T00:00:00Z"
 
@@ -118,6 +119,8 @@ def defaults_that_set(path: FieldPath, root: Node) -> list[FieldPath]:
     """Return the paths of the defaults that give the field at ``path`` a value.
 
     For ``spec.tls.mode``, that can be the field's own default, or the default ``{mode: strict}`` of ``spec.tls``.
+
+    Such a default puts the field into objects whose clients never set it, so `apply_again` is tried for each.
     """
     defaults = []
     for depth in range(1, len(path) + 1):

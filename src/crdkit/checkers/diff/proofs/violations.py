@@ -23,10 +23,15 @@ from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import Node
 
 _MAX_CANDIDATES: Final = 12
+"""How many values are yielded for a rule, and how many list items are built for a loop."""
 _MAX_STEPS: Final = 500
+"""How many conditions are visited for a rule. Each ``||`` or ``?:`` multiplies the ways to make it false."""
 _MAX_VARIANTS: Final = 20
+"""How many values are tried to find one that differs from a given value."""
 _MAX_ITEMS: Final = 100
+"""The most items that are added to a list. A rule that allows 1000 matching items is not violated in this way."""
 _REPAIR_ATTEMPTS: Final = 100
+"""How many small changes are tried to make the parent of an edited field valid again."""
 
 _Values: TypeAlias = dict[Term, Json]
 """The value of each variable of a rule: ``self``, ``oldSelf`` and those of loops."""

@@ -22,8 +22,11 @@ from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
 
 _MAX_TRANSITION_VALUES: Final = 25
+"""How many valid values are paired as old and new value for a rule with ``oldSelf``. That gives 625 updates."""
 _MAX_REPAIRS: Final = 3
+"""How many invalid values `_repaired` tries to make valid, with up to 100 small changes each."""
 _MAX_WRITES: Final = 6
+"""How many promising values are put into whole objects and written, which is the slow part of the search."""
 
 
 def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:

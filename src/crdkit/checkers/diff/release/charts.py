@@ -28,6 +28,7 @@ from crdkit.checkers.manifests.renderers.helm.installed_crds import HOOK, MANAGE
 
 _RESOURCE_POLICY: Final = "helm.sh/resource-policy"
 _DIRECTORIES: Final = ("crds", "templates")
+"""The directories of a chart from which Helm installs CRDs. An upgrade treats the two differently."""
 
 
 @record
@@ -179,7 +180,10 @@ def _owning_release(document: Document) -> str:
 
 
 def _lacks_ownership(document: Document) -> bool:
-    """Return whether a chart installs a CRD without the metadata that lets a release adopt it."""
+    """Return whether a chart installs a CRD without the metadata that lets a release adopt it.
+
+    If such a CRD moves into the templates, the upgrade fails, since Helm refuses to take over a foreign object.
+    """
     if _is_in_release(document) or not chart_directory(document):
         return False
     is_labeled = string_at(document.value, "metadata", "labels", MANAGED_BY) == "Helm"

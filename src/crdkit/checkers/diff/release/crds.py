@@ -38,6 +38,7 @@ _SCALE_FIELDS: Final = {
     "statusReplicasPath": "the field for observed replicas",
     "labelSelectorPath": "the label selector for autoscalers",
 }
+"""The three paths of the scale subresource, in the order of `CRDVersion.scale`, each with its name in messages."""
 
 
 def diff_crds(
@@ -78,7 +79,8 @@ def diff_crds(
 def diff_versions(crd: InternalCRD, old: str, new: str) -> list[Change]:
     """Compare two API versions of one CRD, as seen by a client that changes nothing but its ``apiVersion``.
 
-    Raises `ValueError` if the CRD lacks one of the versions.
+    ``crdkit diff`` does not use this. The console does, to show how two versions differ. Raises `ValueError` if the CRD
+    lacks one of the versions.
     """
     return list(VersionComparison(Sampler(crd, old), Sampler(crd, new), may_be_stored=False).changes())
 

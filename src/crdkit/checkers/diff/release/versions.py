@@ -29,7 +29,10 @@ _INVALID_REPLICAS: Final = (-1, 2**31, "example")
 
 
 def is_in_use(crd: InternalCRD, name: str) -> bool:
-    """Return whether a CRD serves or stores the version ``name``."""
+    """Return whether a CRD serves or stores the version ``name``.
+
+    Clients or stored objects then depend on that version's schema, so it has to fit the other versions.
+    """
     return name in crd.versions or name == crd.stored.storage_version.name
 
 
@@ -87,7 +90,9 @@ class VersionComparison:
                 change = self._classify(
                     Difference(difference.path, Verdict.REVIEW, message, probe, aspect=difference.aspect)
                 )
-                # Only the webhook could convert the objects that are still stored in an unserved version.
+                # No example can be written in an unserved version, but objects may still be stored in it. The old
+                # webhook could move their spec.a to a field of the storage version. Without the webhook, spec.a is
+                # pruned. `_classify` has called the change breaking if such objects may exist.
                 was_converted = had_webhook and change.verdict is Verdict.BREAKING
                 if change.proof or (is_lost and (self._is_served or was_converted)):
                     yield change
@@ -96,7 +101,8 @@ class VersionComparison:
         """Return the change for a schema difference, with its final verdict.
 
         The change is breaking if an example proves that, or if stored objects lose a field. Otherwise it keeps the
-        difference's verdict. A review counts as undecided, unless it is due to an effect on storage, such as a default.
+        difference's verdict, except that a field added to a legacy CRD, which prunes nothing, always needs review. A
+        review counts as undecided, unless it is due to an effect on storage, such as a default.
         """
         proof = self._prove(difference)
         verdict = Verdict.BREAKING if proof or self._loses_stored_field(difference) else difference.verdict
@@ -143,7 +149,10 @@ class VersionComparison:
         return is_only_stored and difference.aspect is Aspect.REMOVAL and not self._may_be_forbidden(difference.path)
 
     def _may_be_forbidden(self, path: FieldPath) -> bool:
-        """Return whether a constraint of a parent, such as ``!has(self.a)``, may have kept a field from being set."""
+        """Return whether a constraint of a parent, such as ``!has(self.a)``, may have kept a field from being set.
+
+        If no object could set the field, its removal loses nothing, so it is not called breaking without an example.
+        """
         mentioned: set[str] = set()
         for depth, step in enumerate(path):
             parent = self.old.root.find(path[:depth])

@@ -34,7 +34,9 @@ from crdkit.checkers.report.formats import (
 )
 
 _MAX_EXAMPLE_LENGTH: Final = 1500
+"""The longest example, in characters, that text and Markdown show whole. Of a longer one they show 500."""
 _LABELS: Final = ("breaking", "review", "undecided", "compatible")
+"""The verdicts as reports name them, in the order in which they are listed."""
 _SEVERAL_CRDS: Final = "Several CRDs"
 """A heading that sorts before the names of CRDs, which are in lower case."""
 

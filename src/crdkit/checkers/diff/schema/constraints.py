@@ -35,6 +35,7 @@ _SIZES: Final = {
     "min_properties": ("minProperties", "object"),
     "max_properties": ("maxProperties", "object"),
 }
+"""The limits on a size, each with its keyword and the only type to which it applies."""
 _JUNCTORS: Final = {"all_of": "allOf", "any_of": "anyOf", "one_of": "oneOf", "not_": "not"}
 _UNRESTRICTED_FORMATS: Final = ("int64", "double", "password")
 """The formats that reject no value of their type."""
@@ -46,6 +47,7 @@ _FORMAT_LENGTHS: Final = {
 }
 """The least and the greatest length of a valid string in each format. A UUID may omit its four hyphens."""
 _MAX_SHOWN_LENGTH: Final = 120
+"""Where a value in a message is cut, to keep it readable. A `_digest` stands for the rest."""
 
 
 def describe(keyword: str, old: Json, new: Json) -> str:

@@ -57,9 +57,11 @@ def compare_rules(
 ) -> Iterator[Difference]:
     """Yield the CEL rules of a field that the new schema adds, replaces, removes, or gives different error details.
 
-    ``altered`` has the names of the fields at or below ``path`` in which a rule may see another value or type than with
-    the old schema, for example because of a new default. ``was_immutable`` returns whether a parent's old rule kept the
-    field from changing.
+    ``altered`` names the fields, at or below ``path``, whose value or type can differ under the new schema although a
+    client sends the same object. For example, ``a`` is altered if it gets a default: a rule then sees a value where it
+    saw none. A proof from the old schema says nothing about such a field.
+
+    ``was_immutable`` returns whether a parent's old rule kept the field from changing.
     """
     if old.schema.validations == new.schema.validations:
         return
@@ -80,7 +82,10 @@ def compare_rules(
         probe = None
         if unproven:
             probe = _probe(old, new, path, {rule: after[rule] for rule in unproven})
-        elif edit.added:  # The rules are implied. A short search guards against a mistake in that analysis.
+        elif edit.added:
+            # The rules are implied, so no search should find a proof. A short one still runs, in case that analysis is
+            # wrong: a proof would make the change breaking. It gets only a tenth of the usual 500 attempts, since a
+            # search that finds nothing is the slowest.
             probe = replace(_probe(old, new, path, {rule: after[rule] for rule in edit.added}), attempts=50)
         yield Difference(path, compatible_if(not unproven), message, probe)
 

@@ -160,9 +160,11 @@ class _Comparison:
         For example, a field's new default can violate a CEL rule or ``oneOf`` of its parent. Returns None if no
         validation reads the fields.
 
-        A value of the parent qualifies if it fails only the parent's own rules, junctors or property counts
-        (``relaxed`` has none of them). It must also fail because ``keyword`` changed at ``path``: undoing only that
-        change removes an error (``undone``), or making only that change to the old schema causes an error (``alone``).
+        A value of the parent must meet two conditions. First, only the parent's own rules, junctors or property counts
+        reject it, so ``relaxed``, which lacks those, accepts it. Second, the change of ``keyword`` at ``path`` is to
+        blame, and not another change. Two schemas test that, and either is enough. ``undone`` is the new schema with
+        the old keyword, such as the old default, and must give fewer errors. ``alone`` is the old schema with the new
+        keyword, and must reject the value.
         """
         depth = self._reader_depth(names)
         if depth is None:
