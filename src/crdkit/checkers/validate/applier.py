@@ -22,7 +22,11 @@ from crdkit.checkers.validate.settings import Settings
 
 
 class Applier:
-    """Applies manifests as ``kubectl apply`` does, at start-up and whenever they have been read again.
+    """Applies manifests to a running server, and remembers which of them it has applied.
+
+    ``crdkit ui`` calls `apply` again whenever a file is saved. ``crdkit run --exec`` calls it first for the operator,
+    and then for all manifests, once the operator is ready. Unlike ``kubectl apply``, it creates missing namespaces and
+    does not write the last-applied annotation.
 
     With ``webhooks``, admission webhook configurations are applied too, after everything else.
     """
@@ -34,10 +38,12 @@ class Applier:
         self._applied: set[bytes] = set()
 
     async def apply(self, inputs: Sequence[Input]) -> tuple[Report, list[Input]]:
-        """Apply the manifests that are new, have changed or had findings. Return the report, and those manifests.
+        """Apply the manifests that are new, have changed or had findings. Return the report and the inputs it covers.
 
-        Other objects keep what operators have done to them, unless their CRD has changed. CRDs are always applied,
-        because the plan needs to know their kinds, and applying a CRD again changes nothing.
+        An unchanged manifest is not sent again, so that the changes which clients have made to its object survive. The
+        exception is a custom resource whose CRD has changed. CRDs are always applied, because the plan needs to know
+        their kinds, and applying a CRD again changes nothing. The ``number`` of a finding's subject is an index into
+        the returned inputs.
         """
         changed = [item.value for item in objects(inputs) if json.encode(item.value) not in self._applied]
         changed_kinds = {defined_kind(manifest) for manifest in changed if is_crd(manifest)}
@@ -77,7 +83,7 @@ def _contents(inputs: Sequence[Input]) -> set[bytes]:
 
 
 def _without_owners(document: ScanResult) -> ScanResult:
-    """Return a manifest without its ownerReferences.
+    """Return a manifest without its ownerReferences, or the same object if it has none.
 
     Their UIDs come from another cluster, so the garbage collector would find no owner and delete the object.
     """
