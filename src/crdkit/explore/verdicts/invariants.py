@@ -74,7 +74,7 @@ def samples_in(state: State, steps: Sequence[StepTrace], start: State) -> dict[O
     """Return the custom resources that the user has created in some steps, after the operator's ``start``."""
     installed = start.keys | set(map(key_of, state.snapshot.originals))
     custom = filter(keys.is_custom, state.keys - installed - state.created_by(steps))
-    return {key: state.first(key) for key in custom if not state.owners(state.first(key))}
+    return {key: state.first(key) for key in sorted(custom) if not state.owners(state.first(key))}
 
 
 def _leftovers(steps: Sequence[StepTrace], states: Sequence[State]) -> Iterator[Difference]:
