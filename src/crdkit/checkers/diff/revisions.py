@@ -199,7 +199,8 @@ def compared_names(old: Revision, new: Revision) -> list[str]:
 def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: bool = False) -> list[Change]:
     """Return the changes to one CRD, which may have been added or removed. Raises `NoInput` if the CRD is invalid.
 
-    ``checks_objects`` says that the caller also checks the objects of the old revision's cluster.
+    ``checks_objects`` says that the caller also checks the objects of the old revision's cluster. The removal of a
+    version that is neither served nor stored can then be compatible, since the caller finds managedFields that name it.
     """
     if new.may_hide(name, old):
         return [Change(name, None, ROOT, Verdict.REVIEW, _MAYBE_REMOVED)]
@@ -263,8 +264,8 @@ def _spec_changes(old: Revision, new: Revision, name: str, *, checks_objects: bo
 def _chart_changes(old: Revision, new: Revision, name: str, *, is_changed: bool) -> list[Change]:
     """Return a change for each chart whose upgrade deletes the CRD ``name``, skips it or fails because of it.
 
-    ``is_changed`` says whether the CRD's spec has changed. After the rendered charts, the loop has a turn for None: the
-    manifests that were read as plain files, which may still lie in the directory of a chart.
+    ``is_changed`` says whether the CRD's spec has changed. The chart None stands for the manifests that were read as
+    plain files. They are examined too, since they may lie in the directory of a chart that was not rendered.
     """
     if not (old.documents or old.is_cluster or old.manifests.charts):  # A first release has no installations.
         return []

@@ -52,7 +52,8 @@ def assign(steps: Sequence[Step]) -> list[Step]:
     """Return the steps, each with the overlay in which it is checked.
 
     A directory of plain manifests becomes an overlay if another directory defines the same context differently. An
-    existing object gets the overlay of the input that has succeeded its old overlay.
+    existing object joins the overlay with which it is to be compared. That is usually its own, but an object of
+    ``envs/prod`` joins ``clusters/prod`` if the change has moved the directory there.
     """
     checked = [step for step in steps if step.role is Role.CHECKED]
     directories = _conflicting_directories(checked)

@@ -33,8 +33,8 @@ def plan(reference: Reference) -> list[InjectedFault]:
     """Return the faults: first a failed request for each write, then the other types in turn.
 
     Within a type, creates and deletes come before updates, since they are harder to repeat safely. The writes at the
-    operator's start come last. The very first write after the start is the first to fail in any case: it often adds a
-    finalizer, and its failure can keep the operator from all other writes.
+    operator's start come last. The list begins with the operator's first write for a sample, even if that is an update.
+    That write often adds a finalizer, and its failure can keep the operator from all other writes.
     """
     traces = reference.traces
     writes = _writes_to_disturb(reference)

@@ -121,7 +121,7 @@ class ExplorationReport:
     def as_report(self) -> Report:
         """Return the report for the formats and the exit status that all commands share.
 
-        Each history is a subject. One that shows something has a finding at the line of its step in the scenario.
+        Each history is a subject. If it has a difference, the finding is at the line of that step in the scenario file.
         """
         report = self._coverage()
         for group in self.findings:
@@ -130,7 +130,11 @@ class ExplorationReport:
         return report
 
     def exemption_uses(self) -> dict[str, dict[str, Difference]]:
-        """Return the first difference that each exemption has removed from each history, by name and ID."""
+        """Return the differences that were treated as noise, so that the report can disclose them.
+
+        An exemption is a named rule for such noise. The result maps its name to the IDs of the histories in which it
+        has applied, each with the first difference that it has removed there.
+        """
         uses: dict[str, dict[str, Difference]] = {}
         for result in self.results:
             for name, difference in (entry for verdict in result.verdicts for entry in verdict.exempted):

@@ -93,7 +93,7 @@ def is_lock(obj: JsonObject) -> bool:
 def is_derived(obj: JsonObject) -> bool:
     """Return whether a built-in controller makes an object from another, as it makes a ReplicaSet from a Deployment.
 
-    Such an object is not compared, since it would only repeat the differences of its source.
+    Such an object would only repeat the differences of its source, so it is compared only if the operator writes it.
     """
     kind = group_kind(obj)
     owner = controller_of(obj)
@@ -111,7 +111,10 @@ def is_derived(obj: JsonObject) -> bool:
 
 
 def has_name(text: str, name: str) -> bool:
-    """Return whether a text contains a name as a whole word: ``web`` is in ``web-config``, but not in ``webhook``."""
+    """Return whether a text contains a name as a whole word: ``web`` is in ``web-config``, but not in ``webhook``.
+
+    That is the evidence that an object or a line of the log refers to another object.
+    """
     start = text.find(name)
     while name and start >= 0:
         end = start + len(name)

@@ -42,8 +42,8 @@ _MATCH: Final = 0
 class Inclusion(NamedTuple):
     """The result of checking that a new pattern matches every string that an old one matches.
 
-    ``counterexample`` is a shortest string that only the old pattern matches. If the patterns are too complex to
-    compare, it is None and ``proven`` is False.
+    ``counterexample`` is a shortest string that only the old pattern matches, or with ``negate``, that both match. If
+    the patterns are too complex to compare, it is None and ``proven`` is False.
     """
 
     proven: bool
@@ -58,7 +58,8 @@ class _Unsupported(Exception):
 def check_inclusion(old: str, new: str, *, negate: bool = False, min_length: int = 0) -> Inclusion:
     """Check whether the regex ``new`` matches every string that ``old`` matches, or else find a counterexample.
 
-    With ``negate``, check instead that ``new`` matches none of those strings. Strings that are shorter than
+    With ``negate``, check instead that ``new`` matches none of those strings. That proves that a CEL test such as
+    ``self.startsWith('x')`` is always false for a field with the pattern ``old``. Strings that are shorter than
     ``min_length`` are left out. As in a schema, a pattern without anchors may match anywhere in a string.
     """
     try:

@@ -132,7 +132,10 @@ class ChartUpgrade:
 
 
 def is_created_by_install(document: Document) -> bool:
-    """Return whether installing a manifest's chart or file creates the CRD. Only a hook, such as a test, may not."""
+    """Return whether installing a manifest's chart or file creates the CRD.
+
+    It does, unless the manifest is a hook for other events only, such as ``helm.sh/hook: test``.
+    """
     events = _hook_events(document)
     return not events or bool(events & {"pre-install", "post-install"})
 
@@ -175,7 +178,7 @@ def _is_in_release(document: Document) -> bool:
 
 
 def _owning_release(document: Document) -> str:
-    """Return the Helm release that the annotations of a CRD outside any chart name, as in a cluster, or else ""."""
+    """Return the Helm release in the annotations of a CRD, such as one from a cluster. A CRD in a chart gives ""."""
     return "" if chart_directory(document) else string_at(_annotations(document), RELEASE_NAME)
 
 

@@ -26,8 +26,10 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
     seen: dict[object, Step] = {}
     for step in steps:
         document = step.document
+        # The user cannot correct a duplicate in the base revision. An ordinary object that already exists, or that Helm
+        # never upgrades, is not applied together with the input, so it overwrites nothing.
         if document.is_in_base or (not step.is_context and (step.role is Role.EXISTING or document.is_kept)):
-            continue  # The base cannot be corrected, and an old or kept version is not applied beside the new one.
+            continue
         overlay = NO_OVERLAY if is_one_cluster else step.overlay
         unit = "" if step.is_context else document.origin.label or _applied_with(document.file)
         scope = step.key, step.role, overlay, unit

@@ -51,7 +51,7 @@ class _Target(NamedTuple):
         return f"{self.kind} {self.namespace}/{self.name}" if self.namespace else f"{self.kind} {self.name}"
 
     def matches(self, other: _Target) -> bool:
-        """Return whether two targets may be the same object."""
+        """Return whether two targets may have the same namespace and name. Their kinds are not compared."""
         is_same_namespace = self.namespace == other.namespace or not (self.namespace and other.namespace)
         return is_same_namespace and self.name == other.name
 
@@ -64,7 +64,7 @@ class _Target(NamedTuple):
 
 
 def findings(steps: Sequence[Step]) -> Iterator[Finding]:
-    """Yield a warning for each reference that leads to none of ``steps``, and an error for each cycle."""
+    """Yield an error for each cycle, and the warnings of `_missing_targets` for references that lead nowhere."""
     referrers = [step for step in steps if _is_gitops(step) and not step.document.is_unused]
     yield from _missing_targets(referrers, steps)
     # A cycle counts only within one cluster: an overlay with the plain manifests that deploy it, or a plain directory.

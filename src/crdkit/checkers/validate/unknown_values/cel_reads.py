@@ -165,7 +165,7 @@ class _Analysis:
         return frozenset(children)
 
     def _read_size(self, references: _References) -> None:
-        """Record that a string is read, or which items or keys a list or map has, but not their values."""
+        """Record what ``size()`` depends on: a string itself, but only the presence of the items of a list or map."""
         self._children(references, ANY_KEY)
 
     def _call(self, node: ast.Call, scope: _Scope) -> _References:

@@ -119,8 +119,8 @@ class Prober:
     def _change(self, field: Field, original: Json) -> Effects | None:
         """Apply other values than ``original`` to a field, and return the effects, or None if every request has failed.
 
-        For a scalar, the first value with an effect is enough. An atomic list or object that has moved needs all
-        values.
+        For a scalar, the first value with an effect is enough. If an atomic list or object has moved, all values are
+        tried, since each value changes only one part, and the parts may come from different old fields.
         """
         found: Effects | None = None
         is_scalar = not isinstance(original, dict | list)

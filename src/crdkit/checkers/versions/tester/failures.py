@@ -234,7 +234,8 @@ class Diagnosis:
         node = element.node
         if not isinstance(element.value, str | dict | list) or not self._generator.is_made_up(element):
             return False
-        if node.schema.format or node.schema.has_default:  # The conversion also fails with what the schema names.
+        # A format or a default says what the field may hold, so a failure on such a field is not excused as a guess.
+        if node.schema.format or node.schema.has_default:
             return False
         return await self._depends_on_value(obj, element, failure)
 

@@ -114,7 +114,7 @@ class FieldValues:
         """The optional fields that random objects no longer have, because a failure was traced to them. Unless such a
         field is also excluded, it is still tested in small objects of its own."""
         self.uses: Final[Counter[Node]] = Counter()
-        """The position of the last ordinary value that each field got."""
+        """For each field, a counter that selects the next of its usable values, so that objects get different ones."""
         self._generator = self.sampler.generator_with(_ConvertibleChoices(self))
         """Builds the smallest values. It caches them, so it is replaced whenever the usable values change."""
         self.sample_values: dict[Node, list[Json]] = defaultdict(list)
@@ -215,13 +215,16 @@ class FieldValues:
         return self.minimal(element.node)
 
     def other_value(self, element: Element) -> Json:
-        """Return another usable value for a field without subfields, or the same value if there is none."""
+        """Return another usable value for a field without subfields, or the same value if there is none.
+
+        A variant of an object with that value shows whether a problem depends on the value, and where the value moves.
+        """
         if element.node.subfields or element.node not in self.paths:
             return element.value
         return next((value for value in self.usable(element.node) if value != element.value), element.value)
 
     def is_from_sample(self, element: Element) -> bool:
-        """Return whether one of the user's objects has an element's value in the same field."""
+        """Return whether an element's value is among the ``sample_values`` of its field."""
         return element.value in self.sample_values[element.node]
 
     def is_made_up(self, element: Element) -> bool:

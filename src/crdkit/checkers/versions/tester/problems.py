@@ -16,7 +16,7 @@ from crdkit.checkers.report.findings import Severity
 
 
 class Rule(enum.Enum):
-    """A class of problems, with its severity, its effect on a cluster and the usual fix. Reports have this order."""
+    """A class of problems, with its severity, its effect on a cluster and the usual fix."""
 
     def __init__(self, severity: Severity, why: str, fix: str) -> None:
         self.severity = severity
