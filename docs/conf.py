@@ -62,10 +62,11 @@ def _drop_tuple_placeholder(*arguments: list[str]) -> None:
     lines[:] = [line for line in lines if not line.startswith("Alias for field number")]
 
 
-def _hide_constructors(_app: Sphinx, kind: str, name: str, *_: object) -> tuple[str, None] | None:
+def _hide_constructors(_app: Sphinx, kind: str, name: str, *details: object) -> tuple[str, None] | None:
     """Omit the internal parameters of the classes whose instances only crdkit creates."""
+    _, _, signature, _ = details
     is_public = name in ("crdkit.testing.Server", "crdkit.testing.User")
-    return ("()", None) if kind in ("class", "exception") and not is_public else None
+    return ("()", None) if kind in ("class", "exception") and signature and not is_public else None
 
 
 def _hide_readme(_app: Sphinx, name: str, source: list[str]) -> None:

@@ -72,7 +72,7 @@ class Client:
         *,
         namespace: str = "default",
         strict: bool = True,
-        options: Mapping[str, object] | None = None,
+        options: Mapping[str, Any] | None = None,
     ) -> builtins.list[JsonObject]:
         """Create or update objects like ``kubectl apply``, and return them as stored, in the order applied.
 

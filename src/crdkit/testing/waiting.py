@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterable, Iterator
-from typing import Final, TypeAlias
+from typing import Any, Final, TypeAlias
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
 
-Condition: TypeAlias = Callable[[JsonObject], object] | str
+Condition: TypeAlias = Callable[[JsonObject], Any] | str
 POLL_SECONDS: Final = 0.02
 
 
