@@ -35,7 +35,7 @@ def test_a_failed_build_without_crds_is_named_and_hides_no_change() -> None:
     result = crdkit("diff", "old:.", "old:.")
     assert (result.exit_code, result.stdout.splitlines()[1:]) == (0, ["2 CRDs compared: no changes; 1 not checked"])
     for output in Output:
-        result = crdkit("diff", "old:.", "old:.", "--fail-on", "review", "-o", output)
+        result = crdkit("diff", "old:.", "old:.", "--fail-on", "warning", "-o", output)
         assert (output, result.exit_code, "gone.yaml" in result.stdout) == (output, 0, True)
     assert crdkit("diff", "old:.", "old:.", "--fail-on", "unchecked").exit_code == 1
     write({"widgets.yaml": ""})
