@@ -206,7 +206,7 @@ def test_nothing_of_a_pod_runs_without_exec(tmp_path: Path) -> None:
 def test_only_the_command_line_names_programs() -> None:
     Path(".crdkit.yaml").write_text("run: {exec: ['*=touch ran']}")
     result = run("--simulate", write("in.yaml", pod(shell("touch ran"))), script="true")
-    assert (result.returncode, "unknown option 'exec'" in result.stderr) == (2, True)
+    assert (result.returncode, "unknown key 'run'" in result.stderr) == (2, True)
     serve = subprocess.run([*CRDKIT, "serve", SHELL], capture_output=True, text=True, check=False)
     assert "No such option" in serve.stderr
 

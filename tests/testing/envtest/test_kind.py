@@ -12,7 +12,6 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.apiserver.http.certificates import issue_client_certificate
 from tests.support.programs import needs_kubectl
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(os.name != "posix", reason="crdkit run needs Linux or macOS")]
@@ -108,21 +107,15 @@ def test_other_kubeconfigs_are_merged_but_the_users_own_is_not_touched() -> None
 @needs_kubectl
 def test_the_administrator_has_a_client_certificate() -> None:
     whoami = "kubectl auth whoami -o jsonpath='{.status.userInfo.username} {.status.userInfo.groups}{\"\\n\"}'"
-    other = issue_client_certificate("ann", "team")
-    for name, content in other._asdict().items():
-        Path(name).write_bytes(content)
     output, _ = run(
         whoami,
         "kind create cluster --name e2e --kubeconfig own",
         f"{whoami} --kubeconfig own",
-        "kubectl config set-credentials ann --client-certificate certificate --client-key key > /dev/null",
-        f"{whoami} --user ann",
         "kubectl --kubeconfig own auth can-i -A '*' '*'",
         "kubectl --kubeconfig own get --raw /crdkit/clock | grep -o now",
-        options=["--client-ca-file", "ca"],
     )
     admin = 'kubernetes-admin ["kubeadm:cluster-admins","system:authenticated"]'
-    assert output == [admin, admin, 'ann ["team","system:authenticated"]', "yes", "now"]
+    assert output == [admin, admin, "yes", "now"]
     config = json.loads(Path("own").read_bytes())
     assert config["contexts"] == [{"name": "kind-e2e", "context": {"cluster": "kind-e2e", "user": "kind-e2e"}}]
     (user,) = config["users"]

@@ -25,8 +25,7 @@ class StandIn:
     def __init__(self, settings: Settings) -> None:
         self._directory = settings.directory / "kind"
         self._credentials = issue_client_certificate("kubernetes-admin", KUBEADM_ADMINS)
-        other_cas = settings.client_ca_file.read_bytes() if settings.client_ca_file else b""
-        write_private(self._directory / "client-ca.crt", self._credentials.ca + other_cas)
+        write_private(self._directory / "client-ca.crt", self._credentials.ca)
         self.settings = replace(settings, client_ca_file=self._directory / "client-ca.crt")
 
     async def install(self, kubeconfig: Path) -> None:
