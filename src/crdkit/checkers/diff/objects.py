@@ -127,7 +127,7 @@ def _check(document: Document, old: InternalCRD, new: InternalCRD | None) -> Aff
     """Return how the new CRD affects an existing object, or None if it does not. ``new`` is None for a removed CRD.
 
     The object is first pruned and defaulted with the old CRD, as a cluster would have stored it. Of its metadata, only
-    the name and the namespace are kept, because a create may not have fields such as resourceVersion.
+    name, generateName and namespace are kept, because a create may not have fields such as resourceVersion.
     """
     metadata = document.value.get("metadata")
     if not isinstance(metadata, dict):

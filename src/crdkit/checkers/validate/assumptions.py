@@ -119,7 +119,8 @@ def _have_same_unknowns(new: Document, old: Document) -> bool:
 def without_placeholder_errors(document: Document, result: ValidationResult) -> ValidationResult:
     """Return the response to an approximate object, without warnings and the errors that placeholders may cause.
 
-    A placeholder is empty or 1, so errors about those values are dropped. An empty placeholder may also be part of a
+    A placeholder is empty or 1, so errors about those values, 0 and false are dropped. So are errors about a list or an
+    object, which may contain a placeholder. Real errors can be among them. An empty placeholder may also be part of a
     string, as in the name ``-web``. So an error about a string is kept only if it is about its type or an enumeration,
     or names no field.
     """

@@ -281,7 +281,7 @@ class _Comparison:
             yield from self._default(name)
 
     def _default(self, name: str) -> Iterator[Difference]:
-        """Yield a change to the default of the field ``name``. It needs review, unless the field was required.
+        """Yield a change to the default of the field ``name``. It needs review, unless clients had to set the field.
 
         For example, Flux's source-controller 1.1 made a required field of GitRepository optional with a default. That
         is compatible, since every existing object has its own value.
