@@ -248,7 +248,7 @@ def _agree(steps: Sequence[Step]) -> bool:
 def unapplied(all_contents: Sequence[Contents]) -> list[str]:
     """Return the files with a policy binding or a Pod Security level that has not reached some other cluster.
 
-    The user is told, because the overlays may share a real cluster. A Namespace's level matters only to a cluster with
+    The report says so, since the overlays may share a real cluster. A Namespace's level matters only to a cluster with
     pods or workloads in that namespace.
     """
     restrictions = [step for contents in all_contents for step in contents.checked if _is_restriction(step)]

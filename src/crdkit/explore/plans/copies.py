@@ -22,7 +22,7 @@ _REFERENCE_ENDINGS: Final = ("name", "ref", "secret", "configmap")
 _PREFIX_ENDINGS: Final = ("prefix", "nameoverride")
 """The endings of the fields in which a user chooses how the names of the children begin."""
 _PORT_OFFSET: Final = 37
-"""What a copy adds to each node port. It is not 1, since a sample may use several consecutive ports."""
+"""The offset of each node port in a copy. It is not 1, since a sample may use several consecutive ports."""
 
 Manifests = list[list[JsonObject]]
 """The objects to apply in each step."""

@@ -8,7 +8,7 @@ from typing import Final
 from crdkit.explore.traces.trace import Exploration
 
 _POD_FILES: Final = ("kubernetes.io/serviceaccount", "kubernetes.default.svc")
-"""What a client's error mentions if it has looked for the credentials or the API server's address of a pod."""
+"""The texts in a client's error which show that it has looked for a pod's in-cluster configuration."""
 _ABSENT_VALUES: Final = ("KeyError", "NoneType", "read properties of", "nil pointer", "NullPointer", "NullReference")
 """How Python, Node.js, Go, Java and .NET report the use of a value that is not there."""
 _NETWORK_ERRORS: Final = (

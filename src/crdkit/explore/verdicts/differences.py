@@ -125,7 +125,7 @@ class Difference(NamedTuple):
     rule: Rule
     key: ObjectKey | None
     detail: str
-    """What was seen, for the report. It may vary between runs that differ in the same way."""
+    """The observed values, for the report. They may vary between runs that differ in the same way."""
     path: FieldPath = ROOT
     expected: str | None = None
     actual: str | None = None

@@ -257,10 +257,13 @@ class Evaluator:
     def _doubt(self, observation: Observation) -> Doubt | None:
         """Return why an observation is not confirmed, or None if it is.
 
-        Every difference must have lasted: this run, or another with the same wait key, has waited for it in vain. That
-        is enough for an error, except that a crash must be seen twice. A warning about a fresh install must be in every
-        reference run. Any other warning must be seen twice and, if it could go away, a timeout reference must have had
-        the chance to show that the operator does the same without the history.
+        Every difference must have lasted. That means that this run, or another run with the same wait key, has waited
+        for the whole recovery timeout, and the difference was still there. The further conditions are these:
+
+        - An error needs nothing more, except that a crash must be seen twice.
+        - A warning about a fresh install must be in every reference run.
+        - Any other warning must be seen twice. If it could go away, a timeout reference must also have run, since that
+          shows whether the operator does the same without the history.
         """
         difference = observation.difference
         sightings = self.sightings[observation.identity]

@@ -69,7 +69,7 @@ def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Diff
 def may_repeat_error(step: StepTrace, ignore: Ignore) -> bool:
     """Return whether a frequent error has been logged again since the objects last changed, and may never stop.
 
-    This is no verdict. It tells `waiting` to keep the step open, so that `_repeated_errors` can see whether the error
+    This is no verdict. It makes `waiting` keep the step open, so that `_repeated_errors` can see whether the error
     goes on.
     """
     for lines in logged_errors(step.output).values():

@@ -40,7 +40,7 @@ A built-in controller writes that status, so it shows timing and not the operato
 _TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
 """The volume with a random name that admission adds to a pod for its ServiceAccount's token."""
 _SEPARATOR: Final = re.compile(r'\\[nt"]|[\s,;&@"]')
-"""What separates the words in a JSON string: white space, also if it is escaped, quotes, and ``,;&@``.
+"""The separators of words in a JSON string: white space, also if it is escaped, quotes, and ``,;&@``.
 
 These split a configuration file or a URL so that a random part is a word of its own. In ``user=app&password=x7k2``,
 only the second word is random, and a change of the first is still found. ``=``, ``/`` and ``+`` do not separate, since

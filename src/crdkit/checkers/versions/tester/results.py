@@ -33,14 +33,14 @@ class ConversionFinding:
     field: str
     """The path of the field as text, such as ``"spec.ports[*].name"``, or ``""`` for the whole object."""
     message: str
-    """What goes wrong, such as ``"lost in v1 -> v2 -> v1"``."""
+    """A description of the problem, such as ``"lost in v1 -> v2 -> v1"``."""
     example: JsonObject
     """A custom resource that has the problem, made as small as the time limit allowed. It is ``{}`` if the finding only
     says that the test is incomplete."""
     steps: tuple[Step, ...]
     """The actions with which a client reproduces the problem on a cluster, in order."""
     result: str
-    """What the ``steps`` lead to: the value that comes back, or the error of the conversion or the server."""
+    """The outcome of the ``steps``: the value that comes back, or the error of the conversion or the server."""
     path: FieldPath = ROOT
     """The ``field`` as a `FieldPath`, which is empty for the whole object."""
     file: str | None = None
