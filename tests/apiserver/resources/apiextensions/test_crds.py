@@ -22,7 +22,6 @@ from tests.support.apiserver.registry import CRDS, GROUP, JSON_PATCH, MERGE, Api
 APPLY = "application/apply-patch+yaml"
 STRATEGIC = "application/strategic-merge-patch+json"
 NAME = f"kilns.{GROUP}"
-STRATEGIC = "application/strategic-merge-patch+json"
 
 
 async def test_crd_is_served_when_create_returns(api: Api) -> None:
@@ -71,8 +70,9 @@ async def test_each_establishment_step_is_a_revision(api: Api, registry: Registr
         ["NoConflicts", "InitialNamesAccepted"],
     ]
     assert [stored["status"]["acceptedNames"]["kind"] for _, stored in events] == ["", "Kiln", "Kiln"]
-    managers = [[entry["manager"] for entry in stored["metadata"]["managedFields"]] for _, stored in events]
-    assert managers[1:] == [["kube-apiserver", *managers[0]]] * 2
+    # The order of managedFields depends on whether the writes fall into the same second.
+    managers = [sorted(entry["manager"] for entry in stored["metadata"]["managedFields"]) for _, stored in events]
+    assert managers == [["unknown"], ["kube-apiserver", "unknown"], ["kube-apiserver", "unknown"]]
     assert {stored["metadata"]["generation"] for _, stored in events} == {1}
 
 
