@@ -232,6 +232,7 @@ def test_policy_with_a_misspelled_field_gets_a_warning() -> None:
     assert messages(validate(inputs(policy, make_crd()), Settings())) == [
         ("warning", "spec.validations[1].expression: type checking: undefined field 'replica'")
     ]
+    assert messages(validate(inputs(policy, make_crd()), Settings(ignore_kinds=("ValidatingAdmissionPolicy",)))) == []
 
 
 def test_ordinary_objects_do_not_affect_each_other() -> None:

@@ -112,6 +112,9 @@ class Runner:
         uncertain = await assumptions.uncertain_errors(prepared, outcome.result, self._sender, self._settings)
         self._add_findings(prepared, outcome, uncertain, report)
         self._add_advice(prepared, outcome.result, report)
+        if old:
+            for expression in updates.unevaluated_expressions(step.document, old.value):
+                report.add_partial(step.subject, Unchecked(Reason.UNSUPPORTED, f"the jq expression {expression}"))
         if report is self._report and not (self._settings.store or step.document.is_approximate):
             self._gate_hints.add(prepared, outcome.result)
 
@@ -189,7 +192,8 @@ class Runner:
             report.add_partial(step.subject, cause)
         if result.object is not None and self._settings.keep_objects:
             report.objects[step.subject] = result.object
-        if result.object is not None and step.role is Role.CHECKED and step.key.group_kind == _VALIDATING_POLICY:
+        is_reported = step.role is Role.CHECKED and not self._settings.ignores(step.key.group_kind)
+        if result.object is not None and is_reported and step.key.group_kind == _VALIDATING_POLICY:
             self._policies.append((step, result.object))
 
     def _add_advice(self, step: Step, result: ValidationResult, report: Report) -> None:

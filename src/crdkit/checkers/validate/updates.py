@@ -8,7 +8,7 @@ create if its tool would not update the old object (`is_created`), or if the old
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import takewhile
@@ -114,17 +114,37 @@ def with_ignored_fields(document: Document, old: JsonObject) -> Document:
     """Return a manifest with the ``old`` values in the fields that its Application's ``ignoreDifferences`` lists.
 
     Argo CD sends this if the sync option ``RespectIgnoreDifferences=true`` is set. A jq expression is not evaluated:
-    only the path at its start counts, so ``.spec.ports[] | select(...)`` ignores all ports.
+    only the path at its start counts, so ``.spec.ports[] | select(...)`` ignores all ports. `unevaluated_expressions`
+    says when that matters.
     """
-    if not document.owner or "respectignoredifferences=true" not in sync_options(document):
-        return document
     value = document.value
-    for entry in items_at(document.owner.value, "spec", "ignoreDifferences"):
-        if _is_selected(document.value, entry):
-            pointers = [split_pointer(str(pointer)) for pointer in items_at(entry, "jsonPointers")]
-            for path in (*pointers, *(_jq_path(str(text)) for text in items_at(entry, "jqPathExpressions"))):
-                value = _with_old_value(value, old, path) if path else value
-    return replace(document, value=value)
+    for entry in _ignored_differences(document):
+        paths = [split_pointer(str(pointer)) for pointer in items_at(entry, "jsonPointers")]
+        paths += [_split_jq(str(expression))[0] for expression in items_at(entry, "jqPathExpressions")]
+        for path in filter(None, paths):
+            value = _with_old_value(value, old, path)
+    return document if value is document.value else replace(document, value=value)
+
+
+def unevaluated_expressions(document: Document, old: JsonObject) -> Iterator[str]:
+    """Yield each jq expression in ``ignoreDifferences`` that is more than a path, and may select a changed field.
+
+    For example, ``.spec.containers[] | select(.name == "proxy")`` is yielded if any container differs from ``old``.
+    Only jq could tell whether Argo CD sends that change.
+    """
+    for entry in _ignored_differences(document):
+        for expression in map(str, items_at(entry, "jqPathExpressions")):
+            path, rest = _split_jq(expression)
+            if rest and _with_old_value(document.value, old, path) != document.value:
+                yield expression
+
+
+def _ignored_differences(document: Document) -> list[Json]:
+    """Return the entries of an Application's ``ignoreDifferences`` that Argo CD respects when it syncs a manifest."""
+    if not document.owner or "respectignoredifferences=true" not in sync_options(document):
+        return []
+    entries = items_at(document.owner.value, "spec", "ignoreDifferences")
+    return [entry for entry in entries if _is_selected(document.value, entry)]
 
 
 def _is_selected(manifest: JsonObject, entry: Json) -> bool:
@@ -135,10 +155,11 @@ def _is_selected(manifest: JsonObject, entry: Json) -> bool:
     return all(pattern in ("*", text) for pattern, text in types) and all(names)
 
 
-def _jq_path(expression: str) -> list[str]:
-    """Return the keys and indexes with which a jq expression begins. An empty string stands for all items.
+def _split_jq(expression: str) -> tuple[list[str], str]:
+    """Return the keys and indexes with which a jq expression begins, and the rest of the expression.
 
-    For example, ``.spec.volumeClaimTemplates[]?.kind`` gives ``["spec", "volumeClaimTemplates", "", "kind"]``.
+    An empty key stands for all items. For example, ``.spec.ports[]? | select(.port == 80)`` gives the path
+    ``["spec", "ports", ""]`` and the rest ``| select(.port == 80)``.
     """
     text = expression.strip().replace("?", "")
     path = []
@@ -146,7 +167,7 @@ def _jq_path(expression: str) -> list[str]:
     while step := _JQ_STEP.match(text, position):
         path.append(next(group for group in step.groups() if group is not None))
         position = step.end()
-    return path
+    return path, text[position:].strip()
 
 
 def _with_old_value(new: Json, old: Json, path: Sequence[str]) -> Json:

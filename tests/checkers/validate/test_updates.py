@@ -1,0 +1,58 @@
+"""Updates of the objects whose Argo CD Application ignores some of their fields."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from tests.support.checkers.charts import application
+from tests.support.checkers.repository import commit, obj, write
+from tests.support.cli.commands import validate
+
+SIDECAR = '.spec.template.spec.containers[] | select(.name == "sidecar") | .image'
+
+
+def job(image: str) -> dict[str, Any]:
+    pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": image}]}
+    return obj("Job", "migrate", "batch/v1", spec={"template": {"spec": pod}})
+
+
+def update(expression: str, image: str) -> dict[str, Any]:
+    """Return the report on a Job whose image, which is immutable, changes from ``old`` to ``image``."""
+    owner = application("jobs")
+    owner["spec"]["project"] = "default"
+    owner["spec"]["destination"]["server"] = "https://kubernetes.default.svc"
+    owner["spec"]["syncPolicy"] = {"syncOptions": ["RespectIgnoreDifferences=true"]}
+    owner["spec"]["ignoreDifferences"] = [{"group": "batch", "kind": "Job", "jqPathExpressions": [expression]}]
+    write({"application.yaml": owner, "jobs/job.yaml": job("old")})
+    commit()
+    write({"jobs/job.yaml": job(image)})
+    return validate(".", "--against=old", "--ignore-kind=Application")
+
+
+@pytest.mark.parametrize(
+    ("expression", "errors"),
+    [
+        (".spec.template.spec.containers[].image", []),
+        ('.spec["template"]."spec".containers[0]?.image', []),
+        (".spec.template.spec.containers[1].image", ["jobs/job.yaml"]),
+        (".spec.suspend", ["jobs/job.yaml"]),
+        ('.spec.template.spec.volumes[] | select(.name == "cache")', ["jobs/job.yaml"]),
+    ],
+)
+def test_a_path_decides_whether_a_change_is_sent(expression: str, errors: list[str]) -> None:
+    report = update(expression, "new")
+    assert report["errors"] == errors
+    assert "jobs/job.yaml" not in report["reasons"]
+
+
+@pytest.mark.parametrize("expression", [SIDECAR, 'select(.metadata.name == "migrate").spec.template'])
+def test_a_change_that_only_jq_could_select_is_checked_in_part(expression: str) -> None:
+    assert update(expression, "new")["reasons"]["jobs/job.yaml"] == f"not supported: the jq expression {expression}"
+
+
+def test_an_unchanged_object_needs_no_jq() -> None:
+    report = update(SIDECAR, "old")
+    assert report["errors"] == []
+    assert "jobs/job.yaml" not in report["reasons"]
