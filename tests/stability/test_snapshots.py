@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import sys
+
 import pytest
 
 from scripts import public_api
@@ -24,6 +26,11 @@ def test_a_baseline_of_the_first_release_still_works(command: str, monkeypatch: 
     arguments = command.split()
     assert crdkit(*arguments).exit_code == 1
     assert crdkit(*arguments, f"--baseline=../baselines/{arguments[0]}-0.1.json").exit_code == 0
+
+
+def test_run_reads_the_rules_of_the_first_release_and_exits_as_its_command_does() -> None:
+    rules = public_api.DIRECTORY / "inputs/simulation-rules-0.1.yaml"
+    assert crdkit("run", "--simulation-rules", rules, "--", sys.executable, "-c", "raise SystemExit(7)").exit_code == 7
 
 
 @pytest.mark.parametrize("command", ["explore", "versions test", "lint", "validate"])
