@@ -78,7 +78,9 @@ def _assumptions(document: Document) -> list[Assumption]:
 def _is_certain(
     document: Document, error: ValidationError, assumption: Assumption, caused_by_change: Collection[ValidationError]
 ) -> bool:
-    """Return whether an error is real whatever the truth about an assumption is, although no alternative shows it.
+    """Return whether an object would have an error even if an assumption were wrong.
+
+    The caller has already found that the assumption has no alternative, or that the alternative lacks the error.
 
     No error is certain in an object that is probably not deployed, or is approximate. Otherwise, three sorts of error
     are certain:

@@ -63,8 +63,12 @@ def _parts(steps: list[Step], size: int) -> Iterator[list[Step]]:
 def _needed(part: list[Step], contents: Contents) -> Iterator[Step]:
     """Yield the context that must be stored for the objects in ``part``, and is not in ``part`` itself.
 
-    The cluster's own context wins over borrowed context, which replaces an existing object. CRDs are slow to create, so
-    a CRD is left out unless ``part`` uses its kind, has a CRD of its group, or has a policy that mentions its group.
+    A context object, such as a Namespace, can have three sources. If the cluster's own manifests define the object,
+    that manifest is used, as an update of the existing object. If only another overlay or a plain manifest defines the
+    object, that definition is stored in place of the existing object. Otherwise the existing object is stored.
+
+    CRDs are slow to create, so a CRD is left out unless ``part`` uses its kind, has a CRD of its group, or has a policy
+    that mentions its group.
     """
     numbers = {step.subject.number for step in part}
     own = {step.key: step for step in contents.checked if step.is_context}

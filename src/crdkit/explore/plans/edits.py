@@ -33,7 +33,7 @@ from crdkit.explore.verdicts.state import State
 _BATCH_SIZE: Final = 13
 """The most edits that share a run. It only bounds the load on one operator: further edits get another run."""
 _MIN_BATCH_SIZE: Final = 4
-"""The fewest edits to which a high CPU time reduces a batch, since each batch costs two starts of the operator."""
+"""The lower limit of the batch size for an operator that uses much CPU time. Each batch starts the operator twice."""
 _BATCH_CPU_SECONDS: Final = 4.0
 """How much work the copies of the samples may give one operator at once. With more, its webhooks can time out."""
 _MAX_KEYS: Final = 4
@@ -54,10 +54,12 @@ _MIN_NAME_LENGTH: Final = 8
 
 
 class EditPlan(NamedTuple):
-    """The edits of each sample in turn, and the fields that none of them changes, by kind."""
+    """The edits to try, and the fields that they leave untested."""
 
     edits: list[Edit]
+    """The first edit of every sample, then the second edit of every sample, and so on."""
     unedited: dict[str, list[str]]
+    """For each kind, the fields that no edit changes."""
 
 
 def plan(samples: Samples, reference: Reference, kube: KubeVersion) -> EditPlan:

@@ -55,8 +55,8 @@ def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
 def _selected(planned: Sequence[PlannedHistory], only: Sequence[str]) -> list[PlannedHistory]:
     """Return the histories that ``--only`` selects.
 
-    An unusual name for a sample also selects the plain name for it. If the plain name fails too, the report does not
-    blame the unusual name.
+    If a selected history gives a sample an unusual name, such as one with a dot, the history that gives the sample an
+    ordinary new name is selected too. If both histories fail, the report does not blame the unusual name.
     """
     chosen = {history.id for history in planned if any(selects(selector, history.id) for selector in only)}
     renamed = {history.sample for history in planned if isinstance(history, Renaming) and history.id in chosen}

@@ -1,7 +1,8 @@
 """The procedure of edits: one run creates each edited sample, and another creates, edits and restores the original.
 
 The run that creates the edited sample directly is called ``fresh``, and the run with the edit is called ``updated``.
-They use different clusters, so that the namespaces, and any hashes of them, are the same.
+Each run has a cluster of its own, so both can use the same namespace. That makes their results comparable even if the
+operator puts the namespace, or a hash of it, into the objects that it creates.
 
 Several edits can share a pair of runs, each with a *copy* of the samples in a namespace of its own. That works only
 while everything that the operator does can be attributed to one copy. Otherwise the batch raises `Inseparable`, and the

@@ -83,9 +83,9 @@ def compare_rules(
         if unproven:
             probe = _probe(old, new, path, {rule: after[rule] for rule in unproven})
         elif edit.added:
-            # The rules are implied, so no search should find a proof. A short one still runs, in case that analysis is
-            # wrong: a proof would make the change breaking. It gets only a tenth of the usual 500 attempts, since a
-            # search that finds nothing is the slowest.
+            # The analysis says that every object that was valid also passes the added rules. In case the analysis is
+            # wrong, a short search still looks for an object that they reject, which would make the change breaking.
+            # The search gets only a tenth of the usual 500 attempts, since a search that finds nothing is the slowest.
             probe = replace(_probe(old, new, path, {rule: after[rule] for rule in edit.added}), attempts=50)
         yield Difference(path, compatible_if(not unproven), message, probe)
 

@@ -107,8 +107,9 @@ def _with_new_defaults(dry_run: DryRun, defaults: list[Difference]) -> DryRun:
 def _differences(dry_run: DryRun) -> Iterator[Difference]:
     """Yield the differences of a dry run that may matter.
 
-    The comparison takes an absent value for its default. Here, a value that disappears matters even if it equals the
-    default, since the server no longer applies the defaults of the old version after the migration.
+    `compare_resources` treats a missing field as equal to the field's default, so losing ``replicas: 1`` is no
+    difference to it if the default is 1. Here that loss matters, since the server no longer applies the defaults of the
+    old version after the migration.
     """
     for difference in compare_resources(with_defaults(dry_run.before, dry_run.schema), dry_run.after, dry_run.schema):
         if difference.outcome is not Outcome.EQUIVALENT:

@@ -26,9 +26,10 @@ from crdkit.checkers.versions.tester.shrinking import shrink
 _TIME: Final = "2025-01-01T00:00:00Z"
 """The time in the managedFields of every apply. It is fixed, so that the same seed gives the same requests."""
 _MAX_EXAMPLE_SIZE: Final = 300
-"""The largest `size_of` an example that is copied from a failed call. A JSON report prints each example in full.
+"""The size, as `size_of` counts it, up to which the object of a failed call is used as the example of a finding.
 
-A larger object is replaced by the small object from which the test began, without its metadata.
+A JSON report prints each example in full. So a larger object is replaced by the small object from which the test began,
+without its metadata.
 """
 
 
@@ -138,7 +139,8 @@ class Applies:
         node = nodes[-1]
         if node.properties[name].schema.has_default:
             return True
-        # A required field can have a manager of its own, unless it is part of an atomic value or the key of an item.
+        # The server converts an object without the fields that one field manager owns, which may include a required
+        # field. It never removes only a part of an atomic value, or only the key of a list item.
         is_key = len(nodes) > 1 and name in nodes[-2].schema.list_map_keys
         is_atomic = any(other.schema.map_type == "atomic" or _is_atomic_list(other) for other in nodes)
         return (name in node.required or bool(node.schema.validations)) and not is_key and not is_atomic

@@ -63,7 +63,10 @@ class FindingRecord(NamedTuple):
     section: FieldPath = ROOT
     """The field of the finding, or the outermost section around that field which is lost as a whole."""
     covers: tuple[str, ...] = ()
-    """The keys under which a baseline lists the finding, and the fields in ``also``."""
+    """The strings that a baseline must list to accept the finding, such as ``CRD v1/v2 spec.zone: loses a value``.
+
+    After `one_per_cause`, they include the strings of the other findings in the group.
+    """
     also: tuple[str, ...] = ()
     """After `one_per_cause`, the fields of the other findings in the group."""
     repeated: tuple[str, ...] = ()
