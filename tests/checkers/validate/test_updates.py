@@ -47,9 +47,13 @@ def test_a_path_decides_whether_a_change_is_sent(expression: str, errors: list[s
     assert "jobs/job.yaml" not in report["reasons"]
 
 
-@pytest.mark.parametrize("expression", [SIDECAR, 'select(.metadata.name == "migrate").spec.template'])
-def test_a_change_that_only_jq_could_select_is_checked_in_part(expression: str) -> None:
-    assert update(expression, "new")["reasons"]["jobs/job.yaml"] == f"not supported: the jq expression {expression}"
+@pytest.mark.parametrize(
+    "expression", [SIDECAR, 'select(.metadata.name == "migrate").spec.template', ".spec.suspend, .spec.template"]
+)
+def test_a_change_that_jq_may_select_gets_a_warning_and_is_checked_in_part(expression: str) -> None:
+    report = update(expression, "new")
+    assert [(finding["severity"], finding["field"]) for finding in report["findings"]] == [("warning", "spec.template")]
+    assert report["reasons"]["jobs/job.yaml"] == f"not supported: the jq expression {expression}"
 
 
 def test_an_unchanged_object_needs_no_jq() -> None:

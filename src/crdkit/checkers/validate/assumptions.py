@@ -78,7 +78,7 @@ def _assumptions(document: Document) -> list[Assumption]:
 def _is_certain(
     document: Document, error: ValidationError, assumption: Assumption, caused_by_change: Collection[ValidationError]
 ) -> bool:
-    """Return whether an object would have an error even if an assumption were wrong.
+    """Return whether an object would have ``error`` even if an assumption were wrong.
 
     The caller has already found that the assumption has no alternative, or that the alternative lacks the error.
 

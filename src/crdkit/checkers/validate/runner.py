@@ -105,16 +105,13 @@ class Runner:
         if old and step.document.is_kept and step.role is Role.CHECKED and step.is_context:
             await self._check_kept(step, old, report)
             return
-        prepared = await self._prepared(step, old) if old else step
+        prepared = await self._prepared(step, old, report) if old else step
         outcome = await self._sender.validate(prepared, store=self._must_store(step))
         if step.document.is_approximate:
             outcome = outcome._replace(result=assumptions.without_placeholder_errors(step.document, outcome.result))
         uncertain = await assumptions.uncertain_errors(prepared, outcome.result, self._sender, self._settings)
         self._add_findings(prepared, outcome, uncertain, report)
         self._add_advice(prepared, outcome.result, report)
-        if old:
-            for expression in updates.unevaluated_expressions(step.document, old.value):
-                report.add_partial(step.subject, Unchecked(Reason.UNSUPPORTED, f"the jq expression {expression}"))
         if report is self._report and not (self._settings.store or step.document.is_approximate):
             self._gate_hints.add(prepared, outcome.result)
 
@@ -146,17 +143,22 @@ class Runner:
             report.findings.append(step.finding(mistake[0], f"{cause} ({mistake[1]})"))
         return cause
 
-    async def _prepared(self, step: Step, old: Document) -> Step:
+    async def _prepared(self, step: Step, old: Document, report: Report) -> Step:
         """Return the step for an update, with both of its manifests as the cluster would see them.
 
         The new manifest gets the old values of the fields that Argo CD ignores. The previous manifest gets a guess
-        for each variable without a value, because the server would not store ``replicas: ${COUNT}``.
+        for each variable without a value, because the server would not store ``replicas: ${COUNT}``. If only jq
+        could tell which fields are ignored, the object is recorded in ``report`` as checked in part.
         """
         previous = step.previous
         if previous and (previous.unresolved or variables.may_have_variables(previous)):
             as_create = await self._sender.validate(step._replace(document=previous, previous=None))
             previous = replace(previous, value=as_create.guessed or previous.value)
-        return step._replace(document=updates.with_ignored_fields(step.document, old.value), previous=previous)
+        document = updates.with_ignored_fields(step.document, old.value)
+        for assumption in updates.jq_assumptions(document, old.value):
+            document = replace(document, assumptions=(*document.assumptions, assumption))
+            report.add_partial(step.subject, assumption.cause)
+        return step._replace(document=document, previous=previous)
 
     def _must_store(self, step: Step) -> bool:
         """Return whether a manifest is stored and not a dry run. Of several for one context object, the last is."""

@@ -22,7 +22,8 @@ from crdkit.apimachinery.patch.json_patch import split_pointer
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import group_kind
-from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.origin import Assumption, Tool
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate.plan import Step
 
 _SYNC_OPTIONS: Final = "argocd.argoproj.io/sync-options"
@@ -113,30 +114,35 @@ def expanded(old: JsonObject, new: JsonObject) -> JsonObject:
 def with_ignored_fields(document: Document, old: JsonObject) -> Document:
     """Return a manifest with the ``old`` values in the fields that its Application's ``ignoreDifferences`` lists.
 
-    Argo CD sends this if the sync option ``RespectIgnoreDifferences=true`` is set. A jq expression is not evaluated:
-    only the path at its start counts, so ``.spec.ports[] | select(...)`` ignores all ports. `unevaluated_expressions`
-    says when that matters.
+    Argo CD sends this if the sync option ``RespectIgnoreDifferences=true`` is set. A jq expression counts only if it is
+    a plain path. `jq_assumptions` deals with the other expressions.
     """
     value = document.value
     for entry in _ignored_differences(document):
         paths = [split_pointer(str(pointer)) for pointer in items_at(entry, "jsonPointers")]
-        paths += [_split_jq(str(expression))[0] for expression in items_at(entry, "jqPathExpressions")]
+        for expression in items_at(entry, "jqPathExpressions"):
+            path, rest = _split_jq(str(expression))
+            if not rest:
+                paths.append(path)
         for path in filter(None, paths):
             value = _with_old_value(value, old, path)
     return document if value is document.value else replace(document, value=value)
 
 
-def unevaluated_expressions(document: Document, old: JsonObject) -> Iterator[str]:
-    """Yield each jq expression in ``ignoreDifferences`` that is more than a path, and may select a changed field.
+def jq_assumptions(document: Document, old: JsonObject) -> Iterator[Assumption]:
+    """Yield the assumption that a jq expression selects nothing, for each one that is more than a path.
 
-    For example, ``.spec.containers[] | select(.name == "proxy")`` is yielded if any container differs from ``old``.
-    Only jq could tell whether Argo CD sends that change.
+    The alternative is that the expression selects everything below the path with which it begins: all ports, for
+    ``.spec.ports[] | select(.port == 80)``. If that leaves the manifest as it is, nothing needs to be assumed.
     """
     for entry in _ignored_differences(document):
         for expression in map(str, items_at(entry, "jqPathExpressions")):
             path, rest = _split_jq(expression)
-            if rest and _with_old_value(document.value, old, path) != document.value:
-                yield expression
+            if "," in rest:  # Another path may follow, as in ".spec.replicas, .spec.selector".
+                path = []
+            alternative = _with_old_value(document.value, old, path)
+            if rest and alternative != document.value:
+                yield Assumption(Unchecked(Reason.UNSUPPORTED, f"the jq expression {expression}"), alternative)
 
 
 def _ignored_differences(document: Document) -> list[Json]:
