@@ -88,7 +88,7 @@ class Explorer:
         self._pool = Pool(setup)
         self._waiting = Waiting(evaluator)
         self._urgent: deque[Job] = deque()
-        """The references and the jobs that were split. They start before any other."""
+        """The jobs that start first: the references, and the smaller batches made of a batch that was `Inseparable`."""
         self._backlog = Backlog([], 1)
         self._batch_size = 1
         self._usual_origins: frozenset[str] = frozenset()
@@ -333,8 +333,9 @@ def _one_for_each_symptom(results: Sequence[Result], known: set[object]) -> list
 def _symptoms(result: Result) -> set[object]:
     """Return keys that predict in which findings the unconfirmed observations of a history would end up.
 
-    They approximate the grouping of `report.groups`: by the first observation of each step, and by each convention that
-    is broken. Of several histories with the same keys, one rerun is enough to confirm the finding.
+    The keys approximate the grouping of `report.groups`. The first observation of a step gives a key, and so does each
+    violated rule in `CONVENTIONS`, such as that an operator restores a deleted child. If several histories have the
+    same keys, rerunning one of them is enough to confirm the finding.
     """
     symptoms: set[object] = set()
     for _, in_step in groupby(result.doubtful, lambda observation: observation.step.title):

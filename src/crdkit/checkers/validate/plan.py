@@ -203,7 +203,8 @@ class Plan:
         """Return the step for a manifest. If a known tool deploys it, a cluster-scoped object loses its namespace.
 
         An object that was rendered with placeholders gets the stage of a dry run, so that it affects no other object.
-        So does a LimitRange with a variable such as ``max: ${LIMIT}``.
+        So does a LimitRange with a variable such as ``max: ${LIMIT}``. If a policy needs such an object as its
+        parameter, `_params_first` still has it stored.
         """
         kind = group_kind(document.value)
         if document.origin.tool is not Tool.UNKNOWN and not self._namespaced.get(kind, True):

@@ -232,7 +232,10 @@ def _is_gone(old: Document) -> bool:
 
 
 def _lacks_values(document: Document) -> bool:
-    """Return whether an object rests on an assumption for which no alternative was rendered, such as absent values."""
+    """Return whether an object has an assumption without an alternative.
+
+    That is so if its chart takes values from a Secret that only the cluster has, for example.
+    """
     return any(assumption.alternative is None for assumption in document.assumptions)
 
 

@@ -92,7 +92,7 @@ class VersionComparison:
                 )
                 # No example can be written in an unserved version, but objects may still be stored in it. The old
                 # webhook could move their spec.a to a field of the storage version. Without the webhook, spec.a is
-                # pruned. For an unserved version, a breaking verdict means that objects may be stored in that version.
+                # pruned. Without an example, the verdict is breaking only if `_loses_stored_field` has found this case.
                 was_converted = had_webhook and change.verdict is Verdict.BREAKING
                 if change.proof or (is_lost and (self._is_served or was_converted)):
                     yield change

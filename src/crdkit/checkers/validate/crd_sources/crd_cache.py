@@ -63,9 +63,10 @@ def crds_and_errors(inputs: Iterable[Input]) -> list[Input]:
 
 
 def _validate(item: Input, kube: KubeVersion) -> Input:
-    """Return a valid CRD as a server stores it, marked ``is_stored``, and any other item as it is.
+    """Return a valid CRD as a server stores it, marked ``is_stored``, and any other item unmarked.
 
-    An invalid CRD is reported later, when the runner creates it.
+    The descriptions in a v1 CRD's schemas are removed in place, even if the CRD is invalid. An invalid CRD is reported
+    later, when the runner creates it.
     """
     file, document = item
     if not isinstance(document, Document) or document.value["apiVersion"] != "apiextensions.k8s.io/v1":

@@ -1,4 +1,4 @@
-"""Upgrades the v1beta1 CRDs in a file, leaving every other document unchanged byte for byte."""
+"""Upgrades the v1beta1 CRDs in a file, leaving the text of every other document unchanged. The result is UTF-8."""
 
 from __future__ import annotations
 
@@ -135,7 +135,10 @@ _Representer.add_representer(type(None), _Representer.represent_null)
 
 
 def _writer(text: str) -> Any:
-    """Return a ruamel.yaml instance that writes YAML with the same quoting, indentation and wrapping as ``text``."""
+    """Return a ruamel.yaml instance that writes YAML with the same quoting, list style and wrapping as ``text``.
+
+    Mappings are always indented by two spaces.
+    """
     writer = YAML()
     writer.Representer = _Representer
     writer.preserve_quotes = True
