@@ -147,8 +147,8 @@ class Runner:
         """Return the step for an update, with both of its manifests as the cluster would see them.
 
         The new manifest gets the old values of the fields that Argo CD ignores. The previous manifest gets a guess
-        for each variable without a value, because the server would not store ``replicas: ${COUNT}``. If only jq
-        could tell which fields are ignored, the object is recorded in ``report`` as checked in part.
+        for each variable without a value, because the server would not store ``replicas: ${COUNT}``. If a jq
+        filter may select a changed field, the object is recorded in ``report`` as checked in part.
         """
         previous = step.previous
         if previous and (previous.unresolved or variables.may_have_variables(previous)):

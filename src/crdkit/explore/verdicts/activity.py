@@ -95,8 +95,8 @@ def failed_requests(step: StepTrace, state: State) -> dict[Request, int]:
     """Return the requests that still fail at the end of a step, and whose failure still matters.
 
     The keys are the last request for each verb and object. The values are the number of different seconds in which that
-    request has failed, which tells a persistent failure from one quick series of retries. It is 1 for a write to a
-    version or subresource that is not served.
+    request has failed, which distinguishes a persistent failure from one quick series of retries. The number is 1 for a
+    write to a version or subresource that is not served.
     """
     failed = rejections(step.requests)
     existing = set(map(keys.key_of, state.snapshot.objects))

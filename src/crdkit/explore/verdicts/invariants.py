@@ -101,7 +101,7 @@ def _leftovers(steps: Sequence[StepTrace], states: Sequence[State]) -> Iterator[
         if not remaining or (namesakes and not is_for_remaining):
             sample = key_of((namesakes or deleted)[0])
             # A symptom leaves out the object's name, since "blog-config" is "shop-config" for another sample. But a
-            # fixed name, such as "shared-config", tells two leftovers apart, and so goes into the signature.
+            # fixed name, such as "shared-config", distinguishes two leftovers, and so goes into the signature.
             signature = "" if any(is_clearly_for(obj, other) for other in namesakes) else key.name
             detail = f"still exists after the deletion of {describe(sample)}"
             yield Difference(Rule.LEFTOVER, key, detail, signature=signature)

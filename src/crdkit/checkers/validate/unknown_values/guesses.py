@@ -165,7 +165,7 @@ class Search:
         fixed = existing.keys() & {("metadata", "name"), ("metadata", "namespace")}
         searched = [path for path in candidates if path[-1] not in _CLASS_FIELDS and path not in fixed][:_MAX_SEARCHED]
         # There are two passes, because the best guess can depend on a later field. For example, a guess for
-        # "minReplicas" can be judged only once "maxReplicas" has a valid number.
+        # "minReplicas" can be validated only once "maxReplicas" has a valid number.
         for path in searched * 2:
             best = await self._improved(best, path, candidates[path])
         best = await self._without_unguessable(best)
