@@ -27,8 +27,9 @@ def recorded(name: str, *ignore: str, disabled: str = "") -> ExplorationReport:
 
 def check(report: ExplorationReport, name: str) -> None:
     findings = [f"{finding.severity}: {finding.title}" for finding in report.findings]
-    assert sorted(findings) == sorted(CASES[name].findings), text.render(report)
-    assert "; ".join(text.summary(report).splitlines()[:-1]) == CASES[name].outcomes, text.render(report)
+    details = text.render(report) + text.summary(report)
+    assert sorted(findings) == sorted(CASES[name].findings), details
+    assert "; ".join(text.summary(report).splitlines()[:-1]) == CASES[name].outcomes, details
 
 
 @pytest.mark.parametrize("name", CASES)

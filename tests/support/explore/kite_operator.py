@@ -98,6 +98,14 @@ def watch(resource):
             WORK.put(key)
 
 
+def wait_for_cache(resource, key):
+    """Wait until the cache has an object, but give up well before a lagging watch would deliver it."""
+    for _ in range(30):
+        if CACHE[resource].get(key):
+            return
+        time.sleep(0.05)
+
+
 def write(kite, resource, obj):
     namespace, name, uid = (kite["metadata"][key] for key in ("namespace", "name", "uid"))
     owner = {"apiVersion": "example.com/v1", "kind": "Kite", "name": name, "uid": uid, "controller": True}
@@ -114,7 +122,7 @@ def write(kite, resource, obj):
     if "cache" in BUGS and resource == "configmaps":
         obj["metadata"]["generateName"] = f"{name}-"
         send("POST", resource, namespace, body=obj)
-        time.sleep(0.3)
+        wait_for_cache(resource, (namespace, name))
     else:
         apply(resource, namespace, name, obj)
 

@@ -18,7 +18,8 @@ from crdkit.explore import explorer
 from crdkit.explore.runs.setup import Timing
 from crdkit.explore.verdicts import waiting
 
-Timing.__new__.__defaults__ = Timing(edit_quiet=0.5, reference_quiet=0.5, busy=3, stagger=0)
+# The lag is longer than usual, so that an operator on a busy machine still acts before its cache has caught up.
+Timing.__new__.__defaults__ = Timing(edit_quiet=0.5, reference_quiet=0.5, busy=3, stagger=0, lag=8)
 explorer.REFERENCE_RUNS = 2
 waiting._GRACE_SECONDS = 1
 main(prog_name="crdkit")

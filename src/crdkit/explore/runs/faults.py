@@ -16,8 +16,6 @@ from crdkit.explore.runs.run import Run
 from crdkit.explore.traces.histories import InjectedFault
 from crdkit.explore.traces.trace import Phase
 
-_LAG_SECONDS: Final = 1.0
-"""By how long the faults ``lag`` and ``stale`` delay the events of a watch."""
 _REWIND_LAG_SECONDS: Final = 3.0
 """For how long a rewound operator has only the outdated list. It must start its controllers within that time."""
 _CODES: Final = {"error": 500, "discovery": 503}
@@ -49,7 +47,7 @@ def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
     run.operator.stays_down = False
     quiet = run.setup.timing.quiet
     if history.type in ("lag", "stale"):
-        quiet += _LAG_SECONDS
+        quiet += run.setup.timing.lag
     attempt.wait(quiet)
     run.server.faults.clear()
     if run.operator.has_met_fault:
@@ -60,8 +58,9 @@ def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
 
 def _arm(run: Run, history: InjectedFault) -> None:
     """Inject the fault of a history into a run that has reached its step."""
+    lag = run.setup.timing.lag
     if history.type == "lag":
-        fault = Fault(_all_of_resource(history, "watch"), times=None, lag=_LAG_SECONDS)
+        fault = Fault(_all_of_resource(history, "watch"), times=None, lag=lag)
     elif history.type == "discovery":
         matcher = RequestMatcher(path=history.target.name, user=history.user)
         fault = Fault(matcher, code=_CODES[history.type], nth=history.number)
@@ -72,7 +71,7 @@ def _arm(run: Run, history: InjectedFault) -> None:
     if history.type in _KILLING:
         fault.on_drop = run.operator.programs.kill
     if history.type == "stale":
-        run.operator.faults_at_restart = _stale_view(history, run.cluster.monitor.revision, _LAG_SECONDS)
+        run.operator.faults_at_restart = _stale_view(history, run.cluster.monitor.revision, lag)
     run.operator.stays_down = history.type == "down"
     run.operator.fault = run.cluster.monitor.inject(fault)
 

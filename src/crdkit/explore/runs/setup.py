@@ -29,6 +29,8 @@ class Timing(NamedTuple):
     """How long the objects must stay the same if the operator is never idle."""
     stagger: float = 0.6
     """The delay of each reference run after the previous one, so that they do not agree on a time by chance."""
+    lag: float = 1
+    """By how long the faults ``lag`` and ``stale`` delay the events of a watch."""
 
 
 class Setup(NamedTuple):
