@@ -107,13 +107,20 @@ def _have_same_unknowns(new: Document, old: Document) -> bool:
     """Return whether the new and the old version of an object rest on the same assumptions.
 
     They do not if a Helm value of the old version is gone, because it may have moved into a Secret that is not known.
+    A new assumption with an alternative, such as one about a jq filter, is left out. Its alternative shows which errors
+    depend on it.
     """
 
     def known_paths(document: Document) -> set[FieldPath]:
         return {path for values in document.values for path, _ in scalars(values.value)}
 
-    causes = [assumption.cause for assumption in new.assumptions]
-    if not causes or causes != [assumption.cause for assumption in old.assumptions]:
+    old_causes = [assumption.cause for assumption in old.assumptions]
+    new_causes = [
+        assumption.cause
+        for assumption in new.assumptions
+        if assumption.alternative is None or assumption.cause in old_causes
+    ]
+    if not new_causes or new_causes != old_causes:
         return False
     return known_paths(old) <= known_paths(new)
 

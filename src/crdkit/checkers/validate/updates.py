@@ -138,10 +138,13 @@ def jq_assumptions(document: Document, old: JsonObject) -> Iterator[Assumption]:
     for entry in _ignored_differences(document):
         for expression in map(str, items_at(entry, "jqPathExpressions")):
             path, rest = _split_jq(expression)
-            if "," in rest:  # Another path may follow, as in ".spec.replicas, .spec.selector".
+            if not rest:
+                continue
+            # Only a pipe keeps the rest below the path. ".spec.replicas, .spec.selector" selects another path too.
+            if not rest.startswith("|"):
                 path = []
             alternative = _with_old_value(document.value, old, path)
-            if rest and alternative != document.value:
+            if alternative != document.value:
                 yield Assumption(Unchecked(Reason.UNSUPPORTED, f"the jq expression {expression}"), alternative)
 
 
