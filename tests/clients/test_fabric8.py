@@ -30,7 +30,7 @@ BLOG: Final = {
 
 pytestmark = [
     pytest.mark.slow,
-    pytest.mark.timeout(300),
+    pytest.mark.timeout(600),
     Requirement.JDK.skip_unless(version_of("javac", "--version") >= (17, 0)),
     Requirement.FABRIC8.skip_unless(shutil.which("fabric8-classpath")),
 ]

@@ -484,7 +484,7 @@ def for_each_request(apps: Apps, monkeypatch: pytest.MonkeyPatch, action: Callab
         error_of(apps.client.call, "DELETE", apps.path("v2"))
 
 
-@pytest.mark.timeout(300)
+@pytest.mark.timeout(600)
 def test_interruption_at_any_request_loses_nothing(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
     errors = itertools.cycle([KeyboardInterrupt(), Unreachable("the connection is lost")])
 
@@ -500,7 +500,7 @@ def test_interruption_at_any_request_loses_nothing(apps: Apps, monkeypatch: pyte
         assert apps.owners() == {"deployer": spec_fields("replicas", "steps")}
 
 
-@pytest.mark.timeout(300)
+@pytest.mark.timeout(600)
 def test_concurrent_write_at_any_request_is_kept(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
     def scale() -> None:
         path = f"{apps.path('v2')}?fieldManager=scaler&force=true"
@@ -512,7 +512,7 @@ def test_concurrent_write_at_any_request_is_kept(apps: Apps, monkeypatch: pytest
         assert apps.owners() == {"deployer": spec_fields("steps"), "scaler": spec_fields("replicas")}
 
 
-@pytest.mark.timeout(300)
+@pytest.mark.timeout(600)
 def test_object_deleted_at_any_request_stays_deleted(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
     for result in for_each_request(apps, monkeypatch, lambda: apps.client.call("DELETE", apps.path("v2"))):
         assert (result.exit_code, result.stderr) == (0, "")

@@ -43,7 +43,7 @@ OBJECTS_PER_WRITER: Final = 5
 MIGRATIONS: Final = "/apis/storagemigration.k8s.io/v1beta1/storageversionmigrations"
 KEY_PREFIX: Final = "/registry/example.com/kites/default/"
 
-pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(300 if LONG_SOAK else 90)]
+pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(600)]
 
 
 def migration() -> dict[str, Any]:

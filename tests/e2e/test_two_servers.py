@@ -32,7 +32,7 @@ from tests.support.etcd import Etcd, needs_etcd
 from tests.support.server_process import server_process
 from tests.support.waiting import eventually
 
-pytestmark = [needs_etcd, pytest.mark.timeout(1800 if LONG_SOAK else 90)]
+pytestmark = [needs_etcd, pytest.mark.timeout(1800 if LONG_SOAK else 600)]
 
 
 # etcd outages

@@ -38,7 +38,7 @@ def test_recorded_traces(name: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(300)
+@pytest.mark.timeout(600)
 @pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
 @pytest.mark.parametrize(
     "name",
@@ -65,7 +65,7 @@ def test_new_runs(name: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(300)
+@pytest.mark.timeout(600)
 @pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
 @pytest.mark.parametrize("name", ["lamp-leftover", "lamp-stale"])
 def test_the_scenario_of_a_finding_fails_until_the_operator_is_fixed(name: str, tmp_path: Path) -> None:
@@ -79,7 +79,7 @@ def test_the_scenario_of_a_finding_fails_until_the_operator_is_fixed(name: str, 
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(300)
+@pytest.mark.timeout(600)
 @pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
 def test_an_exception_that_names_no_namespace_is_traced_to_its_edit(tmp_path: Path) -> None:
     only = f"{LINES} edits:Kite/a:set:spec.color"

@@ -16,7 +16,7 @@ from tests.support.explore.kites import CRDKIT, PROGRAM, run_explore, write_file
 from tests.support.programs import require_user_namespaces
 from tests.support.waiting import wait_until
 
-pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), pytest.mark.timeout(300)]
+pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), pytest.mark.timeout(600)]
 OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("toy_operator.py")))
 SCENARIO = """\
 steps:

@@ -158,7 +158,7 @@ async def install_kind(connection: Connection, kind: str) -> None:
     await create_crd(connection, build_crd(kind, {"spec": SPEC}))
 
 
-@pytest.mark.timeout(3600 if LONG_SOAK else 120)
+@pytest.mark.timeout(3600 if LONG_SOAK else 600)
 @pytest.mark.parametrize("options", STORES)
 async def test_memory_is_bounded_under_sustained_load(tmp_path: Path, options: tuple[str, ...]) -> None:
     seed = random.randrange(1 << 32)

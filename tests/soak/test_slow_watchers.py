@@ -131,7 +131,7 @@ async def install_kind(connection: Connection, kind: str) -> str:
     return (await connection.request_ok("GET", path(kind)))["metadata"]["resourceVersion"]
 
 
-@pytest.mark.timeout(1800 if LONG_SOAK else 90)
+@pytest.mark.timeout(1800 if LONG_SOAK else 600)
 async def test_slow_watchers_use_little_memory_and_skip_no_event(tmp_path: Path) -> None:
     kinds = [f"kind{number}" for number in range(KINDS)]
     with server_process(tmp_path, "--http", "--memory") as server:

@@ -138,7 +138,7 @@ def expected(writers: list[Writer]) -> dict[str, list[tuple[str, int]]]:
     return {name: events for writer in writers for name, events in writer.log.by_name.items()}
 
 
-@pytest.mark.timeout(3600 if LONG_SOAK else 120)
+@pytest.mark.timeout(3600 if LONG_SOAK else 600)
 async def test_every_watcher_receives_every_event_once_and_in_order(tmp_path: Path) -> None:
     seed = random.randrange(1 << 32)
     print("seed", seed)

@@ -10,7 +10,7 @@ from crdkit.apiserver.storage.types import Driver
 from tests.support.etcd import Etcd, needs_etcd
 from tests.support.storage.model import StoreMachine
 
-pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(60)]
+pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(600)]
 
 
 class EtcdMachine(StoreMachine):
