@@ -6,7 +6,7 @@ LOCK   := requirements-dev.lock
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile
 # More workers than cores, because tests wait for other processes: those of `make test` a little, the slow ones a lot.
 PYTEST := pytest -n 4 --dist worksteal
-# A time limit only has to end a test that hangs. Beside five others, a test can take several times as long as alone.
+# The time limit is for tests that hang. Beside five other tests, a test can take several times as long as alone.
 QUEUE  := pytest -n 6 --dist loadgroup --no-loadscope-reorder --max-worker-restart 2 --timeout 600
 PASSED := build/passed-tests.txt
 # make test COVERAGE=FILE lists the lines that the tests did not run, and fails if they ran less than FLOOR percent.

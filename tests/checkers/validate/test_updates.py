@@ -46,6 +46,8 @@ def update(expression: str, image: str) -> dict[str, Any]:
         (".spec.suspend", ["jobs/job.yaml"]),
         ('.spec.template.spec.volumes[] | select(.name == "cache")', ["jobs/job.yaml"]),
         ('.spec.template.spec.volumes[] | select(.name | IN("cache", "logs"))', ["jobs/job.yaml"]),
+        (".spec.template.spec.volumes[-1].name", ["jobs/job.yaml"]),
+        (".spec.template.spec.volumes[1:][].name", ["jobs/job.yaml"]),
     ],
 )
 def test_a_path_decides_whether_a_change_is_sent(expression: str, errors: list[str]) -> None:

@@ -107,8 +107,8 @@ def _have_same_unknowns(new: Document, old: Document) -> bool:
     """Return whether the new and the old version of an object rest on the same assumptions.
 
     They do not if a Helm value of the old version is gone, because it may have moved into a Secret that is not known.
-    A new assumption with an alternative, such as one about a jq filter, is left out. Its alternative shows which errors
-    depend on it.
+    An assumption that only the new version has, such as one about a jq filter, is not compared if it has an
+    alternative. The alternative shows which errors depend on that assumption.
     """
 
     def known_paths(document: Document) -> set[FieldPath]:

@@ -133,15 +133,17 @@ def jq_assumptions(document: Document, old: JsonObject) -> Iterator[Assumption]:
     """Yield the assumption that a jq expression selects nothing, for each one that is more than a path.
 
     The alternative is that the expression selects everything below the path with which it begins: all ports, for
-    ``.spec.ports[] | select(.port == 80)``. If that leaves the manifest as it is, nothing needs to be assumed.
+    ``.spec.ports[] | select(.port == 80)``. An expression with a second path before its first pipe, such as
+    ``.spec.replicas, .spec.selector``, may select the whole object. If the alternative equals the manifest, nothing
+    needs to be assumed.
     """
     for entry in _ignored_differences(document):
         for expression in map(str, items_at(entry, "jqPathExpressions")):
             path, rest = _split_jq(expression)
             if not rest:
                 continue
-            # Only a pipe keeps the rest below the path. ".spec.replicas, .spec.selector" selects another path too.
-            if not rest.startswith("|"):
+            before_pipe = rest.partition("|")[0]
+            if "," in before_pipe or "//" in before_pipe:
                 path = []
             alternative = _with_old_value(document.value, old, path)
             if alternative != document.value:
