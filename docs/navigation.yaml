@@ -6,6 +6,7 @@ subtrees:
   - file: docs/concepts
   - file: docs/quick-starts/go
   - file: docs/quick-starts/java
+  - file: docs/quick-starts/rust
   - file: docs/quick-starts/python
   - file: docs/quick-starts/operator
   - file: docs/quick-starts/explore
