@@ -47,6 +47,23 @@ def test_create_list_and_delete(client: Client) -> None:
     assert (code, read(body)["status"]) == (200, "Success")
 
 
+def test_evict_with_the_older_version(client: Client) -> None:
+    pods = "/api/v1/namespaces/default/pods"
+    client.request("POST /api/v1/namespaces/default/serviceaccounts", body=b'{"metadata": {"name": "evicted"}}')
+    assert client.read_response()[0] == 201
+    spec = {"containers": [{"name": "app", "image": "app"}], "serviceAccountName": "evicted"}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "evicted"}, "spec": spec}
+    client.request(f"POST {pods}", SENT, body=envelope.encode(pod))
+    assert client.read_response()[0] == 201
+    eviction = envelope.encode({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "evicted"}})
+    older = eviction.replace(b"\n\x15\n\x09policy/v1", b"\n\x1a\n\x0epolicy/v1beta1")  # with the new lengths
+    assert envelope.unwrap(older).api_version == "policy/v1beta1"
+    client.request(f"POST {pods}/evicted/eviction", SENT, body=older)
+    assert client.read_response()[0] == 201
+    client.request(f"GET {pods}/evicted")
+    assert client.read_response()[0] == 404
+
+
 def test_update_a_crd(client: Client) -> None:
     path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/kites.example.com"
     client.request(f"GET {path}")

@@ -21,16 +21,16 @@ _FREE_FORM: Final = frozenset(("default", "enum", "example"))
 _EMPTY: Final[tuple[Json, ...]] = ([], {})
 
 
-def decode(data: Json, *, kube: KubeVersion, duplicates: Iterable[str] = ()) -> Decoded:
+def decode(data: Json, *, kube: KubeVersion, duplicates: Iterable[str] = (), converted: bool = False) -> Decoded:
     """Decode the JSON of a CRD. Return a copy without unknown fields, and errors for unknown and duplicate fields.
 
     As an exception, unknown fields inside a schema's ``items`` or ``additionalProperties`` cause no error. The copy
     keeps empty lists and maps, because validation needs to see them.
 
-    ``duplicates`` holds the JSON parser's "duplicate field" messages. Raises `DecodeError` if a field has the wrong
-    type.
+    ``duplicates`` holds the JSON parser's "duplicate field" messages. With ``converted``, an integer field accepts
+    any whole number. Raises `DecodeError` if a field has the wrong type.
     """
-    return decoding.decode(_TYPE, data, kube=kube, duplicates=duplicates, keep_empty=True)
+    return decoding.decode(_TYPE, data, kube=kube, duplicates=duplicates, keep_empty=True, converted=converted)
 
 
 def normalize(crd: JsonObject, *, kube: KubeVersion) -> JsonObject:

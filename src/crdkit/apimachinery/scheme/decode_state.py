@@ -9,6 +9,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.json_scanner import DuplicateField
+from crdkit.apimachinery.gocompat.numeric import canonical
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, step_in_message
 from crdkit.apimachinery.meta.types import Json, JsonObject
@@ -73,16 +74,23 @@ class DecodeState:
 
     ``duplicates`` holds the JSON parser's "duplicate field" messages. ``keep_empty`` keeps empty lists and maps.
     ``as_stored`` treats them as null, to imitate kube-apiserver's protobuf storage, which cannot tell the
-    difference.
+    difference. ``converted`` treats numbers as apimachinery's unstructured converter does, and not as its JSON parser.
     """
 
     def __init__(
-        self, kube: KubeVersion, duplicates: Iterable[str] = (), *, keep_empty: bool = False, as_stored: bool = False
+        self,
+        kube: KubeVersion,
+        duplicates: Iterable[str] = (),
+        *,
+        keep_empty: bool = False,
+        as_stored: bool = False,
+        converted: bool = False,
     ) -> None:
         self.kube = kube
         self.duplicates = frozenset(duplicates)
         self.keep_empty = keep_empty
         self.as_stored = as_stored
+        self.converted = converted
         self.path: list[PathStep] = []
         self.error: DecodeError | None = None
         # Message -> field path. Duplicate YAML keys have no path and come first.
@@ -107,6 +115,8 @@ class DecodeState:
         Consequently, unknown fields inside the value are not reported, and a type mismatch in it immediately stops
         the decoding of the enclosing object.
         """
+        if self.converted:  # The converter writes the value as JSON for that method, so 2.0 becomes 2.
+            value = canonical(value)
         try:
             return DecodeState(self.kube, keep_empty=self.keep_empty).run(decoder, value)
         except TypeMismatch as error:

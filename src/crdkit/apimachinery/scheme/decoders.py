@@ -19,6 +19,7 @@ from crdkit.apimachinery.scheme.types import Field
 
 _EMPTY: Final[tuple[Json, ...]] = ([], {}, "")
 """An empty list, map and byte slice."""
+_INT64_LIMIT: Final = 1 << 63
 
 
 def number_literal(value: float) -> str:
@@ -46,7 +47,10 @@ class ScalarDecoder(Decoder):
 
 
 class IntegerDecoder(Decoder):
-    """Decodes an int32 or int64 field of a built-in kind, rejecting floats and numbers that exceed ``bits`` bits."""
+    """Decodes an int32 or int64 field of a built-in kind, which has ``bits`` bits.
+
+    The JSON parser rejects floats and numbers that do not fit. The unstructured converter casts any whole number.
+    """
 
     def __init__(self, bits: int) -> None:
         self.go_name = self.reflect_kind = f"int{bits}"
@@ -57,8 +61,17 @@ class IntegerDecoder(Decoder):
     def decode(self, value: Json, state: DecodeState) -> Json:
         if type(value) is int and -self._limit <= value < self._limit:
             return value
-        is_number = isinstance(value, int | float) and not isinstance(value, bool)
-        return state.mismatch(value, self, f"number {number_literal(value)}" if is_number else "")
+        if isinstance(value, bool) or not isinstance(value, int | float):
+            return state.mismatch(value, self)
+        if state.converted and value == int(value):
+            return self._cast(int(value))
+        return state.mismatch(value, self, f"number {number_literal(value)}")
+
+    def _cast(self, number: int) -> int:
+        """Return the low bits of a number, as a cast in Go does: 2**32 + 5 becomes the int32 5."""
+        if not -_INT64_LIMIT <= number < _INT64_LIMIT:
+            number = -_INT64_LIMIT  # what an x86 processor makes of a float that is out of range
+        return (number + self._limit) % (2 * self._limit) - self._limit
 
 
 class FloatDecoder(Decoder):

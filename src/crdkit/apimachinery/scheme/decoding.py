@@ -47,7 +47,13 @@ class Decoded:
 
 
 def decode(
-    type_name: str, value: Json, *, kube: KubeVersion, duplicates: Iterable[str] = (), keep_empty: bool = False
+    type_name: str,
+    value: Json,
+    *,
+    kube: KubeVersion,
+    duplicates: Iterable[str] = (),
+    keep_empty: bool = False,
+    converted: bool = False,
 ) -> Decoded:
     """Check a JSON value against a built-in type such as ``core.v1.Pod``, and return a normalized copy.
 
@@ -56,8 +62,11 @@ def decode(
 
     For ``fieldValidation``, the result also lists unknown and repeated fields. The repeated ones come from
     ``duplicates``, the JSON parser's messages such as ``duplicate field "spec"``.
+
+    Set ``converted`` for a value that kube-apiserver converts instead of parsing it, such as the result of a strategic
+    merge patch or of an apply. An integer field then accepts any whole number, such as ``3.0``.
     """
-    state = DecodeState(kube, duplicates, keep_empty=keep_empty)
+    state = DecodeState(kube, duplicates, keep_empty=keep_empty, converted=converted)
     decoded = _run(type_name, value, state)
     errors = state.strict_errors
     return Decoded(decoded, list(errors), list(errors.values()), sorted(state.converter_errors))

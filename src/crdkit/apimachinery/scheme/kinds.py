@@ -24,7 +24,7 @@ _REMOVED_KINDS: Final = {
     "batch/v1beta1": ("CronJob",),
     "extensions/v1beta1": ("DaemonSet", "Deployment", "Ingress", "NetworkPolicy", "ReplicaSet"),
     "networking.k8s.io/v1beta1": ("Ingress", "IngressClass"),
-    "policy/v1beta1": ("PodDisruptionBudget",),
+    "policy/v1beta1": ("Eviction", "PodDisruptionBudget"),
 }
 """The versions found in old manifests that kube-apiserver still decodes, although it no longer serves them."""
 _SEPARATE_SCHEMES: Final = ("apidiscovery.", "apiextensions.", "apiregistration.", "meta.")
@@ -150,8 +150,13 @@ def is_registered(api_version: str, kind: str, kube: KubeVersion) -> bool:
     """
     name = find_type_name(api_version, kind, kube)
     if name is None:
-        return kind in (_UNPUBLISHED_CORE_KINDS if api_version == "v1" else _REMOVED_KINDS.get(api_version, ()))
+        return kind in _UNPUBLISHED_CORE_KINDS if api_version == "v1" else is_removed(api_version, kind)
     return not name.startswith(_SEPARATE_SCHEMES)
+
+
+def is_removed(api_version: str, kind: str) -> bool:
+    """Return whether kube-apiserver still decodes a version of a kind that it no longer serves."""
+    return kind in _REMOVED_KINDS.get(api_version, ())
 
 
 def _parse_kind(row: Row, subresources: list[Row]) -> BuiltinKind:

@@ -71,10 +71,11 @@ class Target(Protocol):
         """Convert an object to another version. Raises `ConversionFailed`."""
         ...
 
-    def apply_defaults(self, obj: JsonObject) -> JsonObject:
+    def apply_defaults(self, obj: JsonObject, *, converted: bool = False) -> JsonObject:
         """Decode and default an object that a mutating webhook or policy has patched.
 
-        The object may be in any API version of the resource. Raises `StatusError` if it cannot be decoded.
+        The object may be in any API version of the resource. Set ``converted`` for the result of an apply
+        configuration, in which ``3.0`` is an integer. Raises `StatusError` if the object cannot be decoded.
         """
         ...
 

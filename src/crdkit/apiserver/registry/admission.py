@@ -283,9 +283,9 @@ class _EndpointTarget(Target):
         return obj if obj.get("apiVersion") == codec.api_version else await self.convert(obj, self.requested.kind)
 
     @override
-    def apply_defaults(self, obj: JsonObject) -> JsonObject:
+    def apply_defaults(self, obj: JsonObject, *, converted: bool = False) -> JsonObject:
         try:
-            return self._codec(type_of(obj)[1]).default_mutated(obj)
+            return self._codec(type_of(obj)[1]).default_mutated(obj, converted=converted)
         except ObjectDecodeError as error:
             raise internal_error(str(error)) from error
 

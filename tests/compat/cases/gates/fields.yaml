@@ -106,3 +106,26 @@ cases:
     body:
       metadata: {name: "c-${ID}"}
       spec: {devices: {requests: [{name: a, exactly: {deviceClassName: gpu, tolerations: [{operator: Exists, value: v}]}}], constraints: [{}]}}
+- name: whole-double-in-a-mutating-policy
+  steps:
+  - do: POST /apis/admissionregistration.k8s.io/v1alpha1/mutatingadmissionpolicies
+    body:
+      metadata: {name: "p-${ID}"}
+      spec:
+        reinvocationPolicy: Never
+        matchConstraints:
+          objectSelector: {matchLabels: {case: "c-${ID}"}}
+          resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
+        mutations:
+        - patchType: ApplyConfiguration
+          applyConfiguration: {expression: "Object{spec: Object.spec{activeDeadlineSeconds: 2.0 * 1.5}}"}
+        - patchType: JSONPatch
+          jsonPatch: {expression: "[JSONPatch{op: 'add', path: '/spec/terminationGracePeriodSeconds', value: 4.0}]"}
+    show: none
+  - do: POST /apis/admissionregistration.k8s.io/v1alpha1/mutatingadmissionpolicybindings
+    body: {metadata: {name: "p-${ID}"}, spec: {policyName: "p-${ID}"}}
+    show: none
+  - do: POST /api/v1/namespaces/default/pods?dryRun=All
+    body: {metadata: {name: "c-${ID}", labels: {case: "c-${ID}"}}, spec: {containers: [{name: app, image: app}]}}
+    until: {path: spec.terminationGracePeriodSeconds, equals: 4}
+    show: [spec.activeDeadlineSeconds, spec.terminationGracePeriodSeconds]

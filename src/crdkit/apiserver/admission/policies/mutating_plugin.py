@@ -135,7 +135,8 @@ class _Dispatcher:
             except MutationFailed as error:
                 self._fail(policy, binding, str(error), "Invalid")
             else:
-                obj = self._mutated[matched.kind] = self._attributes.target.apply_defaults(obj)
+                converted = mutation.patch_type == "ApplyConfiguration"
+                obj = self._mutated[matched.kind] = self._attributes.target.apply_defaults(obj, converted=converted)
                 activation = activation._replace(obj=obj)
         self._last_kind = matched.kind
         if not deep_equal(original, activation.obj):

@@ -12,6 +12,7 @@ from crdkit.apimachinery.meta.status import StatusError, bad_request
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decode_errors import cannot_unmarshal
+from crdkit.apimachinery.scheme.kinds import is_removed
 from crdkit.apimachinery.scheme.protobuf import envelope
 from crdkit.apimachinery.scheme.type_meta import NO_TYPE_META, read_type_meta
 from crdkit.apiserver.registry.request import Request
@@ -102,8 +103,10 @@ def _parse_protobuf(data: bytes, kube: KubeVersion, default_kind: str, default_a
             "and cannot be encoded to a protobuf message"
         )
     kind, api_version = message.kind or default_kind, message.api_version or default_api_version
+    # We have no message for a removed version. The one that is accepted, of Eviction, has not changed.
+    message_version = default_api_version if kind == default_kind and is_removed(api_version, kind) else api_version
     try:
-        value = envelope.decode(envelope.Envelope(api_version, kind, message.raw), kube)
+        value = envelope.decode(envelope.Envelope(message_version, kind, message.raw), kube)
     except ProtobufError as error:
         raise _TypedBodyError(str(error), kind, api_version) from error
     return Body(value or {}, [], kind, api_version)

@@ -60,8 +60,9 @@ class Codec(ABC):
     def decode_object(self, obj: JsonObject, *, converted: bool = False) -> list[str]:
         """Prune and default a parsed object in place, and return an error message for each unknown field.
 
-        Pass ``converted=True`` for the result of a strategic merge patch, because kube-apiserver words its errors
-        differently in that case. Raises `ObjectDecodeError`, for example if a field has the wrong type.
+        Pass ``converted=True`` for the result of a strategic merge patch or an apply, which kube-apiserver converts
+        instead of parsing it. That accepts ``3.0`` for an integer, and words errors differently. Raises
+        `ObjectDecodeError`, for example if a field has the wrong type.
         """
 
     def decode_applied(self, obj: JsonObject) -> AppliedValues:
@@ -70,7 +71,7 @@ class Codec(ABC):
         Returns the values, such as ``labels: {}``, that decoding dropped but that kube-apiserver keeps after an
         apply. They must be put back before the object is stored.
         """
-        self.decode_object(obj)
+        self.decode_object(obj, converted=True)
         return NO_APPLIED_VALUES
 
     @cached_property
@@ -99,12 +100,12 @@ class Codec(ABC):
 
     # Objects that a mutating webhook or policy has changed
 
-    def default_mutated(self, obj: JsonObject) -> JsonObject:
+    def default_mutated(self, obj: JsonObject, *, converted: bool = False) -> JsonObject:
         """Return an object with its defaults set again, after a mutating webhook or policy has patched it.
 
-        ``obj`` may be modified in place. Raises `ObjectDecodeError`.
+        ``obj`` may be modified in place. ``converted`` is as in `decode_object`. Raises `ObjectDecodeError`.
         """
-        self.decode_object(obj)
+        self.decode_object(obj, converted=converted)
         return self.to_external(obj)
 
     def convert_mutated(self, obj: JsonObject) -> JsonObject:

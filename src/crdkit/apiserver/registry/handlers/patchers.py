@@ -35,7 +35,7 @@ class Patcher(ABC):
     """
 
     uses_converter = False
-    """Whether kube-apiserver decodes the result with its unstructured converter, which has other error messages."""
+    """Whether kube-apiserver decodes the result with its unstructured converter, and not with its JSON parser."""
 
     def __init__(self, ctx: WriteContext, codec: Codec) -> None:
         self._request, self._kube, self._codec = ctx.request, ctx.info.kube, codec

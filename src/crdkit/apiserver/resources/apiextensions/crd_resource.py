@@ -133,8 +133,8 @@ class _CRDCodec(BuiltinCodec):
         self._resource = resource
 
     @override
-    def decode_fields(self, value: JsonObject, duplicates: Sequence[str]) -> Decoded:
-        return decoding.decode(value, kube=self.kube, duplicates=duplicates)
+    def decode_fields(self, value: JsonObject, duplicates: Sequence[str], *, converted: bool) -> Decoded:
+        return decoding.decode(value, kube=self.kube, duplicates=duplicates, converted=converted)
 
     @override
     def has_version(self, api_version: str) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from typing import Final
 
 from typing_extensions import override
 
@@ -11,7 +12,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decode_errors import DecodeError
 from crdkit.apimachinery.scheme.decoding import Decoded, decode, normalize
-from crdkit.apimachinery.scheme.kinds import BuiltinKind, is_registered
+from crdkit.apimachinery.scheme.kinds import BuiltinKind, is_registered, is_removed
 from crdkit.apiserver.managedfields import kinds as field_managers
 from crdkit.apiserver.managedfields import type_converter
 from crdkit.apiserver.managedfields.manager import FieldManager
@@ -21,6 +22,9 @@ from crdkit.apiserver.registry.encoding import bodies
 from crdkit.apiserver.registry.encoding.codec import Codec, ObjectDecodeError, type_of
 from crdkit.apiserver.registry.options import IGNORE, WriteOptions
 from crdkit.apiserver.registry.request import Request
+
+_OLDER_BODIES: Final = {("policy/v1beta1", "Eviction")}
+"""The only kind of which kube-apiserver accepts another version as a request body. fabric8 sends it."""
 
 
 def internal_package(group: str) -> str:
@@ -83,7 +87,7 @@ class BuiltinCodec(Codec):
             obj, decoded = self._decode_and_default(body.value, body.duplicates)
         except ObjectDecodeError as error:
             raise self.body_error(body, str(error)) from error
-        if body.api_version != self.api_version:
+        if body.api_version != self.api_version and (body.api_version, body.kind) not in _OLDER_BODIES:
             raise bodies.wrong_version(body.api_version, self.api_version)
         if strict:
             self.report_strict_errors(decoded.strict_errors, body, request, options)
@@ -93,9 +97,11 @@ class BuiltinCodec(Codec):
     def decode_object(self, obj: JsonObject, *, converted: bool = False) -> list[str]:
         kind, api_version = type_of(obj)
         kind, api_version = kind or self.kind, api_version or self.api_version
-        if (kind, api_version) != (self.kind, self.api_version):
+        # A patch may name a removed version. That has other fields and defaults, but the same status.
+        has_same_fields = self._subresource == "status" and is_removed(api_version, kind)
+        if kind != self.kind or not (api_version == self.api_version or has_same_fields):
             raise ObjectDecodeError(self.wrong_kind_message(kind, api_version))
-        result, decoded = self._decode_and_default(obj, ())
+        result, decoded = self._decode_and_default(obj, (), converted=converted)
         obj.clear()
         obj.update(result)
         return decoded.converter_errors if converted else decoded.strict_errors
@@ -127,13 +133,13 @@ class BuiltinCodec(Codec):
         external = self.to_external(obj)
         return obj if external is obj else _with_atomic_lists(self.merge_type(self.api_version), external, obj)
 
-    def decode_fields(self, value: JsonObject, duplicates: Sequence[str]) -> Decoded:
+    def decode_fields(self, value: JsonObject, duplicates: Sequence[str], *, converted: bool) -> Decoded:
         """Check a parsed object's field types and drop its unknown fields. Raises `DecodeError` for a wrong type.
 
         ``duplicates`` holds messages from the JSON parser, such as ``duplicate field "spec"``. The result lists them
-        along with the unknown fields, for ``fieldValidation`` to report.
+        along with the unknown fields, for ``fieldValidation`` to report. ``converted`` is as in `decode_object`.
         """
-        return decode(self.type_name, value, kube=self.kube, duplicates=duplicates)
+        return decode(self.type_name, value, kube=self.kube, duplicates=duplicates, converted=converted)
 
     def has_version(self, api_version: str) -> bool:
         """Return whether the kind that this codec decodes also exists in ``api_version``."""
@@ -145,14 +151,18 @@ class BuiltinCodec(Codec):
             return f"converting ({api_version.rpartition('/')[2]}.{kind}) to ({self.go_type}): unknown conversion"
         return bodies.not_registered(kind, api_version, self.kube.scheme_names.builtin)
 
-    def _decode_and_default(self, value: JsonObject, duplicates: Sequence[str]) -> tuple[JsonObject, Decoded]:
+    def _decode_and_default(
+        self, value: JsonObject, duplicates: Sequence[str], *, converted: bool = False
+    ) -> tuple[JsonObject, Decoded]:
         try:
-            decoded = self.decode_fields(value, duplicates)
+            decoded = self.decode_fields(value, duplicates, converted=converted)
         except DecodeError as error:
             raise ObjectDecodeError(str(error)) from error
         obj = {"kind": self.kind, "apiVersion": self.api_version, **decoded.value}
         if self._keeps_empty_values(obj):
-            obj |= decode(self.type_name, value, kube=self.kube, keep_empty=True).value | {"metadata": obj["metadata"]}
+            with_empty = decode(self.type_name, value, kube=self.kube, keep_empty=True, converted=converted).value
+            obj |= with_empty | {"metadata": obj["metadata"]}
+        obj["apiVersion"] = self.api_version  # in place of an older one that is accepted
         if (value.get("metadata") or {}).get("managedFields") == []:
             # An empty list requests a reset, so it must survive decoding.
             obj["metadata"]["managedFields"] = []

@@ -126,7 +126,7 @@ class _OptionsTarget(Target):
         return obj
 
     @override
-    def apply_defaults(self, obj: JsonObject) -> JsonObject:
+    def apply_defaults(self, obj: JsonObject, *, converted: bool = False) -> JsonObject:
         return obj
 
     @override

@@ -91,7 +91,7 @@ class CustomCodec(Codec):
         return self._versions.merge_type(api_version) if self._crd.version(api_version.rpartition("/")[2]) else None
 
     @override
-    def default_mutated(self, obj: JsonObject) -> JsonObject:
+    def default_mutated(self, obj: JsonObject, *, converted: bool = False) -> JsonObject:
         _require_kind(obj)
         if (schema := self._schema_for(obj)) is not None:
             schema.apply_defaults(obj)

@@ -11,7 +11,7 @@ from crdkit.apiextensions.crd.model import CRD, Scale
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.status import bad_request, internal_error, unknown
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decode_errors import DecodeError, converter_message
 from crdkit.apimachinery.scheme.decoding import decode, normalize
@@ -112,15 +112,15 @@ class _ScaleCodec(Codec):
 
     @override
     def decode_object(self, obj: JsonObject, *, converted: bool = False) -> list[str]:
-        return self._decode_in_place(obj, ())
+        return self._decode_in_place(obj, (), converted=converted)
 
-    def _decode_in_place(self, obj: JsonObject, duplicates: Sequence[str]) -> list[str]:
+    def _decode_in_place(self, obj: JsonObject, duplicates: Sequence[str], *, converted: bool = False) -> list[str]:
         kind, api_version = type_of(obj)
         kind, api_version = kind or self.kind, api_version or self.api_version
         if (kind, api_version) != (self.kind, self.api_version):
             raise ObjectDecodeError(bodies.not_registered(kind, api_version, "k8s.io/client-go/scale/util.go:146"))
         try:
-            decoded = decode(self.type_name, obj, kube=self._kube, duplicates=duplicates)
+            decoded = decode(self.type_name, obj, kube=self._kube, duplicates=duplicates, converted=converted)
         except DecodeError as error:
             raise ObjectDecodeError(str(error)) from error
         obj.clear()
@@ -142,7 +142,7 @@ class _ScaleCodec(Codec):
         return scale if obj.get("kind") and obj.get("apiVersion") else _sort_keys(scale)
 
     @override
-    def default_mutated(self, obj: JsonObject) -> JsonObject:
+    def default_mutated(self, obj: JsonObject, *, converted: bool = False) -> JsonObject:
         if not type_of(obj)[0]:
             raise ObjectDecodeError(bodies.missing_kind(json.encode(dict(sorted(obj.items())))))
         return _sort_keys(obj)
@@ -152,9 +152,8 @@ class _ScaleCodec(Codec):
         kind, api_version = obj["kind"], obj.get("apiVersion") or ""
         if (kind, api_version) != (self.kind, self.api_version):
             raise ConversionFailed(self._wrong_kind_message(kind, api_version))
-        truncated = {name: _truncate_replicas(obj[name]) for name in ("spec", "status") if name in obj}
         try:
-            return self.to_external(obj | truncated)
+            return self.to_external(decode(self.type_name, obj, kube=self._kube, converted=True).value)
         except DecodeError as error:
             message = f"unable to convert unstructured object to {api_version}, Kind={kind}: {converter_message(error)}"
             raise ConversionFailed(message) from error
@@ -170,14 +169,3 @@ class _ScaleCodec(Codec):
 def _sort_keys(obj: JsonObject) -> JsonObject:
     result: JsonObject = json.decode(json.encode(obj, sort=True))
     return result
-
-
-def _truncate_replicas(part: Json) -> Json:
-    """Return a Scale's spec or status with ``replicas`` cut to 32 bits, as Go does: 2**32 + 5 becomes 5.
-
-    The input is returned unchanged if ``replicas`` is not a whole number.
-    """
-    replicas = part.get("replicas") if isinstance(part, dict) else None
-    if type(replicas) is int or (type(replicas) is float and replicas.is_integer()):
-        return {**part, "replicas": (int(replicas) + (1 << 31)) % (1 << 32) - (1 << 31)}
-    return part
