@@ -89,6 +89,27 @@ def test_reset_returns_to_the_checkpoint_and_keeps_crds_compiled() -> None:
         assert len(server.list("Kite")) == 2
 
 
+@pytest.mark.parametrize("controllers", [True, False])
+def test_reset_restores_the_api_services_of_crds(controllers: bool) -> None:
+    def registered() -> dict[str, str]:
+        metadata = [obj["metadata"] for obj in server.list("APIService")]
+        return {entry["name"]: entry["uid"] for entry in metadata if entry["name"].endswith(".example.com")}
+
+    with Server(tls=False, controllers=controllers) as server:
+        server.apply(CRD)
+        server.checkpoint()
+        at_checkpoint = registered()
+        assert "v1.example.com" in at_checkpoint
+
+        server.delete("crd", "kites.example.com")
+        wait_until(lambda: not registered())
+        server.reset()
+        assert registered() == at_checkpoint
+
+        server.delete("APIService", "v1.example.com")
+        wait_until(lambda: "v1.example.com" in registered())
+
+
 def test_reset_releases_cluster_ips(apiserver: Server) -> None:
     service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "a"}, "spec": {"ports": [{"port": 80}]}}
     spec = apiserver.apply(service)[0]["spec"]

@@ -22,3 +22,9 @@ def test_no_text_has_an_empty_name() -> None:
 
 def test_only_the_claim_of_an_ephemeral_volume_is_derived() -> None:
     assert [is_derived(owned(claim("1Gi"), owner)) for owner in (make("Pod"), kite())] == [True, False]
+
+
+def test_only_an_api_service_that_the_server_manages_is_derived() -> None:
+    labels = {"kube-aggregator.kubernetes.io/automanaged": "true"}
+    assert is_derived(make("APIService", metadata={"labels": labels}))
+    assert not is_derived(make("APIService"))

@@ -15,13 +15,12 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import SCALE_SUBRESOURCE, BuiltinKind, Subresource, storage_version_hash
 from crdkit.apiserver.aggregation.remote_apis import RemoteAPI
 from crdkit.apiserver.registry.info import ALL_VERBS
+from crdkit.apiserver.resources.apiregistration.automanaged import CRD_GROUP_PRIORITY, CRD_VERSION_PRIORITY
 from crdkit.apiserver.resources.bootstrap.objects import group_priority
 
 _TERMINATING_VERBS: Final = ("delete", "deletecollection", "get", "list", "watch")
 _AGGREGATOR_PRIORITY: Final = 18000
 """The priority of apiregistration.k8s.io, which has no APIService."""
-_CRD_GROUP_PRIORITY: Final = 1000
-_CRD_VERSION_PRIORITY: Final = 100
 
 
 class CRDLister(Protocol):
@@ -75,7 +74,7 @@ def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD], remote: Seq
     for group, versions in custom.items():
         for name in sort_by_priority(sorted(versions)):
             catalog.setdefault(group, {}).setdefault(name, versions[name])
-        priorities.setdefault(group, _CRD_GROUP_PRIORITY)
+        priorities.setdefault(group, CRD_GROUP_PRIORITY)
     for group in {api.group for api in remote}:
         apis = [api for api in remote if api.group == group]
         priorities[group] = max(priorities.get(group, 0), *(api.group_priority for api in apis))
@@ -91,7 +90,7 @@ def _with_remote_versions(
 ) -> dict[str, list[APIResource]]:
     """Return the local ``versions`` of a group together with its remote ones, in order of priority."""
     merged = dict(versions)
-    priorities = dict.fromkeys(versions, _CRD_VERSION_PRIORITY)
+    priorities = dict.fromkeys(versions, CRD_VERSION_PRIORITY)
     for api in apis:
         merged[api.version] = [_remote_resource(entry) for entry in api.discovered.resources] if api.discovered else []
         priorities[api.version] = api.version_priority

@@ -6,6 +6,7 @@ from fnmatch import fnmatchcase
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.resources.apiregistration.automanaged import AUTOMANAGED
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, builtin_groups, group_kind
 from crdkit.simulation.objects import LEADER_ANNOTATION, annotations_of, controller_of, labels_of
 
@@ -30,8 +31,8 @@ _EVENTS: Final = (GroupKind("", "Event"), GroupKind("events.k8s.io", "Event"))
 _LEASE: Final = GroupKind("coordination.k8s.io", "Lease")
 _MADE_BY_WORKLOADS: Final = (POD, REVISION, JOB, GroupKind("apps", "ReplicaSet"))
 """The kinds that a built-in workload creates for itself, as a CronJob creates Jobs."""
-_DERIVED_MARKERS: Final = ("endpoints.kubernetes.io/managed-by", "pv.kubernetes.io/provisioned-by")
-"""The label of Endpoints that Kubernetes maintains, and the annotation of a volume provisioned for a claim."""
+_DERIVED_MARKERS: Final = ("endpoints.kubernetes.io/managed-by", AUTOMANAGED, "pv.kubernetes.io/provisioned-by")
+"""The labels of the Endpoints and APIServices that Kubernetes maintains, and the annotation of a provisioned volume."""
 
 
 def key_of(obj: JsonObject) -> ObjectKey:

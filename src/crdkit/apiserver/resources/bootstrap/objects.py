@@ -16,6 +16,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import BuiltinKind
 from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.registry.field_management import APISERVER_MANAGER
+from crdkit.apiserver.resources.apiregistration.automanaged import ON_START, automanaged_api_service
 from crdkit.apiserver.resources.apiregistration.availability import LOCAL_CONDITION
 
 SYSTEM_NAMESPACES: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
@@ -78,19 +79,11 @@ def _api_services(kinds: Sequence[BuiltinKind]) -> Iterator[JsonObject]:
     for api_version in dict.fromkeys(kind.api_version for kind in kinds):
         group, _, version = api_version.rpartition("/")
         if priority := group_priority(group):
-            labels = {"kube-aggregator.kubernetes.io/automanaged": "onstart"}
-            yield {
-                "apiVersion": "apiregistration.k8s.io/v1",
-                "kind": "APIService",
-                "metadata": {"name": f"{version}.{group}", "labels": labels},
-                "spec": {
-                    **({"group": group} if group else {}),
-                    "version": version,
-                    "groupPriorityMinimum": priority,
-                    "versionPriority": _VERSION_PRIORITIES.get(api_version, _DEFAULT_VERSION_PRIORITY),
-                },
-                "status": {"conditions": [dict(LOCAL_CONDITION)]},
-            }
+            version_priority = _VERSION_PRIORITIES.get(api_version, _DEFAULT_VERSION_PRIORITY)
+            api_service = automanaged_api_service(
+                group, version, ON_START, group_priority=priority, version_priority=version_priority
+            )
+            yield api_service | {"status": {"conditions": [dict(LOCAL_CONDITION)]}}
 
 
 def group_priority(group: str) -> int:
