@@ -70,9 +70,14 @@ def authenticate(authenticator: Authenticator, request: HttpRequest) -> None:
 def _certificate_user(authenticator: Authenticator, request: HttpRequest) -> User | None:
     if request.client_certificate is None:
         return None
+    certificate, der = request.client_certificate
+    if der == authenticator.admin_certificate:
+        # kubectl --token also sends the kubeconfig's certificate. If that counted, a test of RBAC would always pass.
+        token_user = _bearer_user(authenticator, request)
+        return certificates.user_from_certificate(certificate, der) if token_user is ANONYMOUS else token_user
     if authenticator.front_proxy is None:
-        return certificates.user_from_certificate(*request.client_certificate)
-    return authenticator.front_proxy.user(*request.client_certificate, request.headers.with_prefix(b""))
+        return certificates.user_from_certificate(certificate, der)
+    return authenticator.front_proxy.user(certificate, der, request.headers.with_prefix(b""))
 
 
 def _is_from_web_page(request: HttpRequest) -> bool:

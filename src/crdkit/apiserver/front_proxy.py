@@ -9,8 +9,8 @@ from pathlib import Path
 from crdkit.apiserver.aggregation.client import ClientCertificate
 from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
 from crdkit.apiserver.directories import (
-    CA_FILE,
     CERTIFICATES,
+    CLIENT_CA_FILE,
     FRONT_PROXY_CA_FILE,
     FRONT_PROXY_CERTIFICATE_FILE,
     FRONT_PROXY_NAME,
@@ -47,8 +47,7 @@ class FrontProxy:
         if not (self._is_generated and self._exists):
             await self._publish(settings.client_ca_file, settings.request_header)
             return
-        # Extension API servers keep logging an error while there is no client CA. Ours signs no client certificate.
-        client_ca_file = settings.client_ca_file or self._directory / CA_FILE
+        client_ca_file = settings.client_ca_file or self._directory / CLIENT_CA_FILE
         config = RequestHeaderConfig.standard(self._directory / FRONT_PROXY_CA_FILE, FRONT_PROXY_NAME)
         await self._publish(client_ca_file, config)
 

@@ -1,4 +1,4 @@
-"""The administrator's credentials: a bearer token, and a kubeconfig that uses it."""
+"""The administrator's credentials: a bearer token, and a kubeconfig that has it and a client certificate."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from pathlib import Path
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apiserver.directories import write_private
+from crdkit.apiserver.http.tls import KeyPair
 
 
 def load_or_create_token(path: Path) -> str:
@@ -21,16 +22,22 @@ def load_or_create_token(path: Path) -> str:
     return token
 
 
-def encode_kubeconfig(url: str, token: str, ca_bundle: bytes | None, user: str, namespace: str) -> bytes:
-    """Return a kubeconfig with one cluster and one user, as JSON."""
+def encode_kubeconfig(
+    url: str, token: str, ca_bundle: bytes | None, user: str, namespace: str, key_pair: KeyPair | None = None
+) -> bytes:
+    """Return a kubeconfig with one cluster and one user, as JSON. ``key_pair`` is the user's client certificate."""
     cluster = {"server": url}
     if ca_bundle is not None:
         cluster["certificate-authority-data"] = base64.b64encode(ca_bundle).decode()
+    credentials = {"token": token}
+    if key_pair is not None:
+        credentials["client-certificate-data"] = base64.b64encode(key_pair.certificate).decode()
+        credentials["client-key-data"] = base64.b64encode(key_pair.key).decode()
     config = {
         "apiVersion": "v1",
         "kind": "Config",
         "clusters": [{"name": "crdkit", "cluster": cluster}],
-        "users": [{"name": user, "user": {"token": token}}],
+        "users": [{"name": user, "user": credentials}],
         "contexts": [{"name": "crdkit", "context": {"cluster": "crdkit", "user": user, "namespace": namespace}}],
         "current-context": "crdkit",
     }
@@ -38,7 +45,14 @@ def encode_kubeconfig(url: str, token: str, ca_bundle: bytes | None, user: str, 
 
 
 def write(
-    path: Path, *, url: str, token: str, ca_bundle: bytes | None, user: str = "admin", namespace: str = "default"
+    path: Path,
+    *,
+    url: str,
+    token: str,
+    ca_bundle: bytes | None,
+    user: str = "admin",
+    namespace: str = "default",
+    key_pair: KeyPair | None = None,
 ) -> None:
     """Write a kubeconfig with one cluster and one user, as JSON with mode 0600. Raises `OSError`."""
-    write_private(path, encode_kubeconfig(url, token, ca_bundle, user, namespace))
+    write_private(path, encode_kubeconfig(url, token, ca_bundle, user, namespace, key_pair))

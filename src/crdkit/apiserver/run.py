@@ -28,9 +28,10 @@ from crdkit.apiserver.auth.rule_resolver import RuleResolver
 from crdkit.apiserver.auth.service_accounts.key_source import STORAGE_PREFIX, KeySource
 from crdkit.apiserver.auth.service_accounts.tokens import ServiceAccountTokens
 from crdkit.apiserver.auth.user import MASTERS, User
+from crdkit.apiserver.controllers.crd_registration import CRDRegistrationController
 from crdkit.apiserver.controllers.manager import ControllerManager, ControllerSet, CRDControllers
 from crdkit.apiserver.conversion.factory import ConverterFactory
-from crdkit.apiserver.directories import ADMIN_TOKEN
+from crdkit.apiserver.directories import ADMIN_NAME, ADMIN_TOKEN
 from crdkit.apiserver.endpoints.messages import Filter, HttpRequest, HttpResponse, PathHandler
 from crdkit.apiserver.filters import Observer
 from crdkit.apiserver.front_proxy import FrontProxy
@@ -57,7 +58,7 @@ if TYPE_CHECKING:
     from crdkit.apiserver.storage.etcd.driver import EtcdDriver
     from crdkit.apiserver.test_hooks.handler import HooksHandler
 
-ADMIN: Final = User("admin", (MASTERS,), "admin")
+ADMIN: Final = User(ADMIN_NAME, (MASTERS,), "admin")
 
 
 @record
@@ -101,6 +102,8 @@ class Server:
         self._forwarder = Forwarder(settings.request_header)
         self._front_proxy = FrontProxy(settings, self._publish_authentication_config)
         self._controllers: ControllerSet | ElectedControllers | None = None
+        self._registration = ControllerSet()
+        """The controller for the APIServices of CRDs. It needs no leader, but has to stop during a roll-back."""
         self._backend = AsyncExitStack()
 
     async def start(self) -> Address:
@@ -122,8 +125,13 @@ class Server:
             with self._components.use_clock() if self._components else nullcontext():
                 await self._open(*sock.getsockname()[:2])
             self._listener = Listener(self.application, sock, self._tls)
-            ca_bundle = settings.certificate.ca_bundle() if settings.certificate else None
-            kubeconfig.write(address.kubeconfig, url=address.url, token=address.token, ca_bundle=ca_bundle)
+            kubeconfig.write(
+                address.kubeconfig,
+                url=address.url,
+                token=address.token,
+                ca_bundle=settings.certificate.ca_bundle() if settings.certificate else None,
+                key_pair=self._admin_key_pair,
+            )
             self._listener.start()
             cleanup.pop_all()
         return address
@@ -138,6 +146,7 @@ class Server:
         """Return everything in storage, once the controllers have caught up."""
         if isinstance(self._controllers, ControllerSet):
             await self._controllers.drain()
+        await self._registration.drain()
         return Snapshot(self._cache.list("").entries, self._components.checkpoint() if self._components else None)
 
     async def roll_back(self, snapshot: Snapshot) -> None:
@@ -225,6 +234,9 @@ class Server:
         return await self._components.resolve(service) if self._components else None
 
     async def _start_controllers(self) -> None:
+        if not self._settings.shares_real_cluster:  # There, kube-apiserver registers the CRDs.
+            self._registration = ControllerSet(CRDRegistrationController(self.registry))
+            await self._registration.start()
         if not (self._settings.controllers or self._components):
             return
         if isinstance(self._driver, SharedDriver):
@@ -250,10 +262,19 @@ class Server:
     async def _stop_controllers(self) -> None:
         if self._controllers is not None:
             await self._controllers.stop()
+        await self._registration.stop()
 
     @cached_property
     def _tls(self) -> ssl.SSLContext | None:
         return _tls_context(self._settings)
+
+    @cached_property
+    def _admin_key_pair(self) -> tls.KeyPair | None:
+        """The administrator's client certificate, which is generated together with the serving certificate."""
+        certificate = self._settings.certificate
+        if isinstance(certificate, tls.GeneratedCertificate) and self._tls:
+            return certificate.admin_key_pair()
+        return None
 
     def _root_ca(self) -> str | None:
         """Return the CA bundle for the ``kube-root-ca.crt`` ConfigMaps, or None if those are turned off.
@@ -273,11 +294,13 @@ class Server:
             from crdkit.apiserver.auth.request_header import RequestHeaderAuthenticator
 
             front_proxy = RequestHeaderAuthenticator(self._settings.request_header, self._settings.client_ca_file)
+        key_pair = self._admin_key_pair
         return Authenticator(
             {self._address.token: ADMIN, **self._settings.tokens},
             ServiceAccountTokens(self._cache, keys, options.service_account_issuer),
             options.api_audiences or options.service_account_issuer,
             front_proxy,
+            ssl.PEM_cert_to_DER_cert(key_pair.certificate.decode()) if key_pair else None,
         )
 
     async def _close(self) -> None:

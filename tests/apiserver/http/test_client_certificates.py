@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import base64
 import json
 import ssl
 from collections.abc import AsyncIterator
@@ -12,6 +13,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.http.tls import GeneratedCertificate
 from crdkit.apiserver.run import Server
 from crdkit.apiserver.settings import Settings
@@ -19,9 +21,9 @@ from tests.support.certificates import REVIEWS, issue, name
 
 
 async def send_request(
-    address: str, method: str, path: str, body: Any = None, *, certificate: Path | None = None
+    address: str, method: str, path: str, body: Any = None, *, certificate: Path | None = None, token: str = ""
 ) -> tuple[int, Any]:
-    """Send one request without a token on a new connection."""
+    """Send one request on a new connection."""
     context = ssl._create_unverified_context()
     if certificate is not None:
         context.load_cert_chain(certificate)
@@ -29,6 +31,8 @@ async def send_request(
     reader, writer = await asyncio.open_connection(host, int(port), ssl=context)
     content = json.dumps(body).encode() if body is not None else b""
     head = f"{method} {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: {len(content)}\r\nContent-Type: application/json"
+    if token:
+        head += f"\r\nAuthorization: Bearer {token}"
     writer.write(f"{head}\r\n\r\n".encode() + content)
     response = await reader.read()
     writer.close()
@@ -49,6 +53,7 @@ async def server_with_client_ca(tmp_path: Path) -> AsyncIterator[tuple[str, Path
             certificate=GeneratedCertificate(tmp_path / "tls", "localhost"),
             in_memory=True,
             client_ca_file=ca,
+            tokens={"dave-token": User("dave", (), "dave")},
         )
     )
     address = await server.start()
@@ -62,6 +67,45 @@ async def test_certificate_identifies_the_user(server_with_client_ca: tuple[str,
     info = review["status"]["userInfo"]
     assert (code, info["username"], info["groups"]) == (201, "carol", ["dev", "system:authenticated"])
     assert info["extra"]["authentication.kubernetes.io/credential-id"][0].startswith("X509SHA256=")
+
+
+def kubeconfig_certificate(directory: Path) -> Path:
+    """Save the client certificate and the key from the kubeconfig in a server's directory, and return that file."""
+    user = json.loads((directory / "kubeconfig").read_text())["users"][0]["user"]
+    path = directory / "from-kubeconfig.pem"
+    path.write_bytes(base64.b64decode(user["client-certificate-data"]) + base64.b64decode(user["client-key-data"]))
+    return path
+
+
+async def test_kubeconfig_has_the_certificate_of_an_administrator(
+    server_with_client_ca: tuple[str, Path], tmp_path: Path
+) -> None:
+    url, _ = server_with_client_ca
+    certificate = kubeconfig_certificate(tmp_path / "server")
+    info = (await send_request(url, "POST", REVIEWS, {}, certificate=certificate))[1]["status"]["userInfo"]
+    assert (info["username"], info["groups"]) == ("admin", ["system:masters", "system:authenticated"])
+    assert "BEGIN RSA PRIVATE KEY" in certificate.read_text()
+
+
+async def test_token_takes_precedence_only_over_the_certificate_in_the_kubeconfig(
+    server_with_client_ca: tuple[str, Path], tmp_path: Path
+) -> None:
+    url, carol = server_with_client_ca
+    admin = kubeconfig_certificate(tmp_path / "server")
+    for certificate, username in ((admin, "dave"), (carol, "carol")):
+        _, review = await send_request(url, "POST", REVIEWS, {}, certificate=certificate, token="dave-token")
+        assert review["status"]["userInfo"]["username"] == username
+    assert (await send_request(url, "GET", "/api", certificate=admin, token="expired"))[0] == 401
+
+
+async def test_certificate_of_another_server_is_rejected(
+    server_with_client_ca: tuple[str, Path], tmp_path: Path
+) -> None:
+    url, _ = server_with_client_ca
+    GeneratedCertificate(tmp_path / "other", "localhost").load()
+    for certificate in (tmp_path / "other/admin.crt", tmp_path / "tls/front-proxy-client.crt"):
+        with pytest.raises((OSError, IndexError)):  # The handshake fails, or the connection ends without a response.
+            await send_request(url, "GET", "/api", certificate=certificate)
 
 
 async def test_client_without_a_certificate_is_anonymous(server_with_client_ca: tuple[str, Path]) -> None:

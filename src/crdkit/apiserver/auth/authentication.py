@@ -32,7 +32,7 @@ class Authenticator:
 
     ``audiences`` identify this API server, as in ``--api-audiences``. Static tokens are looked up by a hash with a
     random key, to prevent timing attacks. ``front_proxy`` finds the users of client certificates, if a proxy may
-    have one.
+    have one. ``admin_certificate`` is the client certificate in the server's own kubeconfig, in DER.
     """
 
     def __init__(
@@ -41,8 +41,10 @@ class Authenticator:
         service_accounts: ServiceAccountTokens | None = None,
         audiences: Sequence[str] = (),
         front_proxy: RequestHeaderAuthenticator | None = None,
+        admin_certificate: bytes | None = None,
     ) -> None:
         self.front_proxy = front_proxy
+        self.admin_certificate = admin_certificate
         self.service_accounts, self.audiences = service_accounts, audiences
         self._key = os.urandom(32)
         self._users = {self._digest(token): user.with_group(AUTHENTICATED) for token, user in tokens.items()}

@@ -1,4 +1,4 @@
-"""Generates the serving certificate and the front proxy's client certificate, each with a CA of its own.
+"""Generates the serving certificate and those of the administrator and the front proxy, each with a CA of its own.
 
 This also runs as a module, with the arguments ``DIRECTORY HOST...``.
 """
@@ -12,6 +12,7 @@ import shutil
 import sys
 import tempfile
 from collections.abc import Sequence
+from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -24,8 +25,11 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from crdkit.apiserver.directories import (
+    ADMIN_CERTIFICATE_FILE,
+    ADMIN_NAME,
     CA_FILE,
     CERTIFICATE_FILE,
+    CLIENT_CA_FILE,
     FRONT_PROXY_CA_FILE,
     FRONT_PROXY_CERTIFICATE_FILE,
     FRONT_PROXY_NAME,
@@ -36,6 +40,7 @@ from crdkit.apiserver.directories import (
 CA_NAME: Final = "crdkit"
 VALIDITY: Final = dt.timedelta(days=10 * 365)
 CLOCK_SKEW: Final = dt.timedelta(days=1)
+_ADMIN_GROUP: Final = "system:masters"
 _SERVICE_NAMES: Final = ("kubernetes", *(f"kubernetes.default{end}" for end in ("", ".svc", ".svc.cluster.local")))
 
 
@@ -50,14 +55,20 @@ class ClientCredentials(NamedTuple):
 def issue_client_certificate(user: str, group: str) -> ClientCredentials:
     """Return a certificate for a user in one group, from a new CA.
 
-    The key is an RSA key in PKCS #1, as from kubeadm, since some clients need a further library for any other.
+    The key is an RSA key in PKCS #1, as from kubeadm, since fabric8 needs a further library for any other.
     """
-    key = rsa.generate_private_key(public_exponent=65537, key_size=2048)
+    key = _client_key()
     subject = x509.Name([x509.NameAttribute(NameOID.ORGANIZATION_NAME, group), *_name(user)])
     usage = x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH])
-    certificate, ca = _sign_with_new_ca("kubernetes", subject, key.public_key(), [usage])
+    certificate, ca = _sign_with_new_ca("crdkit-client-ca", subject, key.public_key(), [usage])
     key_pem = key.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, NoEncryption())
     return ClientCredentials(certificate, key_pem, ca)
+
+
+@cache
+def _client_key() -> rsa.RSAPrivateKey:
+    """Return this process's key for client certificates, since generating one takes longer than starting a server."""
+    return rsa.generate_private_key(public_exponent=65537, key_size=2048)
 
 
 def generate(directory: Path, hosts: Sequence[str]) -> None:
@@ -66,7 +77,8 @@ def generate(directory: Path, hosts: Sequence[str]) -> None:
     staging = Path(tempfile.mkdtemp(prefix=f".{directory.name}-", dir=directory.parent))
     try:
         _issue(staging, hosts)
-        _keep_front_proxy(directory, staging)
+        _keep_valid(directory, staging, CLIENT_CA_FILE, ADMIN_CERTIFICATE_FILE)
+        _keep_valid(directory, staging, FRONT_PROXY_CA_FILE, FRONT_PROXY_CERTIFICATE_FILE)
         shutil.rmtree(directory, ignore_errors=True)
         try:
             staging.rename(directory)
@@ -78,7 +90,7 @@ def generate(directory: Path, hosts: Sequence[str]) -> None:
 
 
 def _issue(directory: Path, hosts: Sequence[str]) -> None:
-    """Write a new serving certificate for ``hosts`` and a new certificate for the front proxy to ``directory``."""
+    """Write a new serving certificate for ``hosts``, and the two client certificates, to ``directory``."""
     names = x509.SubjectAlternativeName(list(map(_general_name, [*hosts, *_SERVICE_NAMES])))
     server_usage = x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH])
     _issue_with_ca(directory / CA_FILE, CA_NAME, directory / CERTIFICATE_FILE, "crdkit server", [names, server_usage])
@@ -89,19 +101,22 @@ def _issue(directory: Path, hosts: Sequence[str]) -> None:
         FRONT_PROXY_NAME,
         [x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH])],
     )
+    admin = issue_client_certificate(ADMIN_NAME, _ADMIN_GROUP)
+    write_private(directory / ADMIN_CERTIFICATE_FILE, admin.certificate + admin.key)
+    write_private(directory / CLIENT_CA_FILE, admin.ca)
     write_private(directory / HOSTS_FILE, json.dumps(hosts).encode())
 
 
-def _keep_front_proxy(directory: Path, staging: Path) -> None:
-    """Copy a valid certificate of the front proxy to ``staging``, since a running server may have published its CA."""
+def _keep_valid(directory: Path, staging: Path, ca_file: str, certificate_file: str) -> None:
+    """Copy a valid client certificate and its CA to ``staging``, since a running server may have published that CA."""
     try:
-        ca = x509.load_pem_x509_certificate((directory / FRONT_PROXY_CA_FILE).read_bytes())
-        certificate = x509.load_pem_x509_certificate((directory / FRONT_PROXY_CERTIFICATE_FILE).read_bytes())
+        ca = x509.load_pem_x509_certificate((directory / ca_file).read_bytes())
+        certificate = x509.load_pem_x509_certificate((directory / certificate_file).read_bytes())
         certificate.verify_directly_issued_by(ca)
     except (OSError, ValueError, TypeError, InvalidSignature):
         return
     if certificate.not_valid_before_utc < dt.datetime.now(dt.UTC) < certificate.not_valid_after_utc:
-        for name in (FRONT_PROXY_CA_FILE, FRONT_PROXY_CERTIFICATE_FILE):
+        for name in (ca_file, certificate_file):
             shutil.copy(directory / name, staging / name)
 
 

@@ -11,11 +11,13 @@ import subprocess
 import sys
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.apiserver.directories import (
+    ADMIN_CERTIFICATE_FILE,
     CA_FILE,
     CERTIFICATE_FILE,
+    CLIENT_CA_FILE,
     FRONT_PROXY_CA_FILE,
     FRONT_PROXY_CERTIFICATE_FILE,
     HOSTS_FILE,
@@ -27,6 +29,14 @@ WILDCARD_HOSTS: Final = {"": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  
 SERVICE_ADDRESS: Final = "10.0.0.1"
 """The default address of the Service ``kubernetes``, at which pods reach the server."""
 _PEM_CERTIFICATE: Final = re.compile(rb"-----BEGIN CERTIFICATE-----[^-]++-----END CERTIFICATE-----")
+_CLIENT_FILES: Final = (CLIENT_CA_FILE, FRONT_PROXY_CA_FILE, FRONT_PROXY_CERTIFICATE_FILE)
+
+
+class KeyPair(NamedTuple):
+    """A certificate and its private key, each in PEM."""
+
+    certificate: bytes
+    key: bytes
 
 
 class ProvidedCertificate:
@@ -56,13 +66,15 @@ class ProvidedCertificate:
 class GeneratedCertificate:
     """A generated serving certificate for ``host``, localhost and pods, and the CA that signed it.
 
-    They are cached, with the front proxy's certificate, in a directory that servers may share. They are generated
-    in a subprocess if possible, because importing the ``cryptography`` package would permanently add 13 MiB to the
-    server's memory.
+    They are cached, with the certificates of the administrator and the front proxy, in a directory that servers may
+    share. They are generated in a subprocess if possible, because importing the ``cryptography`` package would
+    permanently add 13 MiB to the server's memory.
     """
 
     def __init__(self, directory: Path, host: str) -> None:
         self.ca_file = directory / CA_FILE
+        self.client_ca_file = directory / CLIENT_CA_FILE
+        """The CA that has signed the administrator's certificate, and no other."""
         self._directory = directory
         self._hosts = sorted({"localhost", "127.0.0.1", "::1", SERVICE_ADDRESS, host} - WILDCARD_HOSTS.keys())
         self._generator: subprocess.Popen[bytes] | None = None
@@ -80,7 +92,7 @@ class GeneratedCertificate:
     def load(self) -> ssl.SSLContext:
         """Return a server-side TLS context, first generating the certificate if it is missing or invalid.
 
-        Raises `OSError` if the files cannot be written.
+        The context accepts the administrator's certificate. Raises `OSError` if the files cannot be written.
         """
         loading, self._loading = self._loading, None
         if context := (loading and loading.result()) or self._load_if_valid():
@@ -91,11 +103,19 @@ class GeneratedCertificate:
         from crdkit.apiserver.http import certificates  # noqa: PLC0415 (start-up time)
 
         certificates.generate(self._directory, self._hosts)
-        return _server_context(self._directory / CERTIFICATE_FILE)
+        context = _server_context(self._directory / CERTIFICATE_FILE)
+        accept_client_certificates(context, self.client_ca_file)
+        return context
 
     def ca_bundle(self) -> bytes:
         """Return the CA certificate for clients to trust."""
         return self.ca_file.read_bytes()
+
+    def admin_key_pair(self) -> KeyPair:
+        """Return the administrator's client certificate and its key. Call `load` first. Raises `OSError`."""
+        content = (self._directory / ADMIN_CERTIFICATE_FILE).read_bytes()
+        certificate, end, key = content.partition(b"-----END CERTIFICATE-----\n")
+        return KeyPair(certificate + end, key)
 
     def _start_generator(self) -> None:
         # In an embedded interpreter, sys.executable is not Python.
@@ -116,12 +136,14 @@ class GeneratedCertificate:
         try:
             context = _server_context(self._directory / CERTIFICATE_FILE)
             _verify(context, self.ca_file)
+            _server_context(self._directory / ADMIN_CERTIFICATE_FILE)  # fails if the file is missing or damaged
+            accept_client_certificates(context, self.client_ca_file)
         except OSError:  # includes ssl.SSLError
             return None
         return context if self._is_complete() else None
 
     def _is_complete(self) -> bool:
-        if not all((self._directory / name).exists() for name in (FRONT_PROXY_CA_FILE, FRONT_PROXY_CERTIFICATE_FILE)):
+        if not all((self._directory / name).exists() for name in _CLIENT_FILES):
             return False
         try:
             return set(self._hosts) <= set(json.loads((self._directory / HOSTS_FILE).read_bytes()))
