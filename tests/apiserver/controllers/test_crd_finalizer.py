@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.controllers import crd_finalizer
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, running
@@ -19,3 +21,14 @@ async def test_remaining_instances_are_reported_and_awaited(monkeypatch):
         await eventually(lambda: any(b"InstanceDeletionCheck" in event.value for event in events))
         assert (await api.request("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)).code == 200
         await eventually(lambda: not registry.crds.all())
+
+
+async def test_crd_outlasts_the_next_request(monkeypatch):
+    monkeypatch.setattr(crd_finalizer, "CLEANUP_DELAY_SECONDS", 600)
+    async with running(DEFAULT) as registry:
+        api = Api(registry)
+        await api.create_crd()
+        await api.request("delete", "kilns.example.com", of=CRDS)
+        for _ in range(1000):  # Without a delay, the controller needs only turns of the event loop.
+            await asyncio.sleep(0)
+        assert (await api.request("get", "kilns.example.com", of=CRDS)).code == 200

@@ -28,11 +28,10 @@ if TYPE_CHECKING:
 WAIT_SECONDS: Final = 60.0
 """How long to wait for the finalizers of custom resources before reporting that some remain."""
 RETRY_SECONDS: Final = 1.0
-HELD_CRD_DELAY_SECONDS: Final = 0.1
-"""The delay before cleaning up a CRD that has other finalizers, and so cannot be removed yet anyway.
+CLEANUP_DELAY_SECONDS: Final = 0.1
+"""The delay before cleaning up a CRD. Without it, that would end before the client's next request, unlike on a cluster.
 
-Before 1.37, creates are rejected only while the cleanup runs. Without a delay, it would end before the client's next
-request, unlike on a real cluster.
+Clients rely on that time: kube-rs' examples delete a CRD, and only then open a watch to wait for its removal.
 """
 
 
@@ -58,10 +57,7 @@ class CRDFinalizer(Controller):
             self._waiting.discard(name)
         elif name not in self._terminating:  # our own status updates must not cancel a delay
             self._terminating.add(name)
-            if len(crd.raw["metadata"]["finalizers"]) > 1:
-                self.queue.add_after(name, HELD_CRD_DELAY_SECONDS)
-            else:
-                self.queue.add(name)
+            self.queue.add_after(name, CLEANUP_DELAY_SECONDS)
 
     def _on_instance_event(self, event: Event) -> None:
         if event.kind is EventKind.DELETE:
