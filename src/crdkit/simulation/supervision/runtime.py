@@ -156,6 +156,15 @@ class RunningContainer:
         with self._control:
             return await _exit_status(self._control)
 
+    async def open_terminal(self) -> tuple[int, int]:
+        """Return the descriptors of a new pseudo-terminal in the container, as `os.openpty` does. Raises `OSError`.
+
+        A terminal of the machine would have no name in the container's /dev, and ``tty`` would fail.
+        """
+        with _send_request(self._control, {"open_terminal": True}, []) as responses:
+            controller, terminal = (await _response(responses)).descriptors
+        return controller, terminal
+
     def execute(self, arguments: Sequence[str], streams: Sequence[int], *, has_terminal: bool) -> asyncio.Task[int]:
         """Start a command in the container, with three descriptors as its standard streams. Raises `OSError`.
 

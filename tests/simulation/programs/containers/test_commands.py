@@ -60,6 +60,11 @@ def test_terminal(api: Any) -> None:
     assert finish(session) == "a\r\naa\r\n"
 
 
+def test_terminal_has_a_name_in_the_container(api: Any) -> None:
+    found = finish(start(api, 'test -c "$(tty)" && dirname "$(tty)" > "$(tty)"', stdin=True, tty=True))
+    assert found == "/dev/pts\r\n"
+
+
 def test_rule_takes_precedence(api: Any, cluster: Server) -> None:
     cluster.simulation.exec(lambda request: request.write("rule"), command=["sh", "-c", "echo one"])
     assert [finish(start(api, script)) for script in ("echo one", "echo two")] == ["rule", "two\n"]

@@ -22,8 +22,10 @@ async def run_command(container: RunningContainer, session: ExecSession) -> int:
     """
     with ExitStack() as our_files:
         with ExitStack() as their_files:
-            open_streams = _open_terminal if session.has_terminal else _open_pipes
-            ours, theirs = open_streams(our_files, their_files)
+            if session.has_terminal:
+                ours, theirs = await _open_terminal(container, our_files, their_files)
+            else:
+                ours, theirs = _open_pipes(our_files, their_files)
             exited = container.execute(session.command, theirs, has_terminal=session.has_terminal)
         stdin, *outputs = ours
         sending = asyncio.create_task(_send_input(session, stdin))
@@ -54,9 +56,11 @@ def _open_pipes(our_files: ExitStack, their_files: ExitStack) -> tuple[list[File
     return ours, theirs
 
 
-def _open_terminal(our_files: ExitStack, their_files: ExitStack) -> tuple[list[FileIO], list[int]]:
+async def _open_terminal(
+    container: RunningContainer, our_files: ExitStack, their_files: ExitStack
+) -> tuple[list[FileIO], list[int]]:
     """Return the input and the output of a new terminal, and the command's end of it for each of three streams."""
-    controller, terminal = os.openpty()
+    controller, terminal = await container.open_terminal()
     their_files.callback(os.close, terminal)
     output = our_files.enter_context(_open(controller, "r"))
     return [our_files.enter_context(_open(os.dup(controller), "w")), output], [terminal, terminal, terminal]

@@ -148,6 +148,8 @@ class _Supervisor:
             os.kill(self._program, signal.SIGKILL)
         elif "signal" in request.fields:
             os.kill(self._program, request.fields["signal"])
+        elif "open_terminal" in request.fields:
+            _send_terminal(socket.socket(fileno=request.descriptors[0]))
         else:
             channel, *streams = request.descriptors
             self._start_command(request.fields, socket.socket(fileno=channel), streams)
@@ -197,6 +199,19 @@ class _Supervisor:
                 with contextlib.suppress(KeyError):  # It has been abandoned.
                     self._selector.unregister(channel)
                 _report_exit(channel, _exit_status(command.returncode))
+
+
+def _send_terminal(channel: socket.socket) -> None:
+    """Open a pseudo-terminal, and send both of its ends, or else the error."""
+    with channel, contextlib.suppress(ConnectionError), contextlib.ExitStack() as cleanup:
+        try:
+            ends = os.openpty()
+        except OSError as error:
+            messages.send(channel, {"error": f"cannot open a terminal: {error.strerror}"})
+            return
+        for end in ends:
+            cleanup.callback(os.close, end)
+        messages.send(channel, {}, ends)
 
 
 def _acquire_terminal() -> None:
