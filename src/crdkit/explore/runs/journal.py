@@ -6,7 +6,6 @@ of leader election, are kept apart, since they change all the time and would kee
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Iterator
 from functools import cache
@@ -29,6 +28,7 @@ from crdkit.explore.traces.secrets import decoded
 from crdkit.explore.traces.stack_traces import logged_exceptions
 from crdkit.explore.traces.trace import OUTDATED, Line, Message, Snapshot
 from crdkit.simulation.objects import digest, is_ready
+from crdkit.simulation.programs.containers.output import plain_text
 from crdkit.testing import Rejected
 from crdkit.testing.monitor import Monitor, MonitoredServer
 
@@ -45,8 +45,6 @@ It is also how many lines of a panic are searched for its origin.
 """
 _MAX_PARTIAL_BYTES: Final = 64 * 1024
 """How much of a line is kept while its line break has not arrived."""
-_COLOR: Final = re.compile(rb"\x1b\[[0-9;]*+m")
-"""A terminal's color code. It is removed, so that a colored ``ERROR`` is still recognized."""
 
 
 class Activity(NamedTuple):
@@ -136,7 +134,7 @@ class Journal:
         # The stack trace of a recent panic or exception may continue in the new lines.
         recent = self.output[-_MAX_STACK_LINES:]
         del self.output[-_MAX_STACK_LINES:]
-        pending = recent + [Line(seconds, _COLOR.sub(b"", line).decode(errors="replace")) for line in lines]
+        pending = recent + [Line(seconds, plain_text(line)) for line in lines]
         for found in logged_exceptions([line.text for line in pending]):
             if found.end >= len(recent):  # An earlier call has marked the exceptions that end earlier.
                 pending[found.line] = pending[found.line]._replace(origin=found.origin, exception=found.text)

@@ -26,6 +26,11 @@ def test_tail_spans_entries() -> None:
     assert output_of(b"abc", b"de", b"f").tail(4) == b"cdef"
 
 
+def test_last_lines_have_no_color_codes() -> None:
+    output = output_of(b"\x1b[33m WARN\x1b[", b"0m hello\n\x1b[01;31m\x1b[Kmatch\x1b[m\x1b[K\n")
+    assert output.last_lines() == [" WARN hello", "match"]
+
+
 def test_oldest_finished_programs_keep_only_their_tail(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("crdkit.simulation.programs.containers.output.MAX_FINISHED_BYTES", 250_000)
     finished = FinishedOutputs()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import deque
 from collections.abc import Iterator
 from itertools import islice
@@ -16,6 +17,13 @@ MAX_FINISHED_BYTES: Final = 20 * 1024 * 1024
 TAIL_BYTES: Final = 4096
 _ENTRY_BYTES: Final = 200
 """The memory that an entry takes apart from its text."""
+_COLOR: Final = re.compile(rb"\x1b\[[0-9;:]*+[mK]")
+"""A terminal's color code, or the code that erases the rest of the line, which grep and GCC send after one."""
+
+
+def plain_text(output: bytes) -> str:
+    """Decode a program's output, without its color codes. Rust's tracing writes those even to a pipe."""
+    return _COLOR.sub(b"", output).decode(errors="replace")
 
 
 class Output:
@@ -55,7 +63,7 @@ class Output:
 
     def last_lines(self, count: int = 15) -> list[str]:
         """Return the last lines, for a report."""
-        return self.tail().decode(errors="replace").splitlines()[-count:]
+        return plain_text(self.tail()).splitlines()[-count:]
 
     def keep_only_tail(self) -> None:
         """Discard all but the last `TAIL_BYTES`."""
