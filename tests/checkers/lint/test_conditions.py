@@ -105,6 +105,10 @@ FIELD_CASES = {
         [integer(enum=[1, True]), boolean(enum=["true"]), array(string(), enum=["a"]), struct(A, enum=[[]])],
         [string(enum=["a", None], nullable=True), INT_OR_STRING | {"enum": [1, "a"]}, array(string(), enum=[[]])],
     ),
+    "nullable-enum": (
+        [string(enum=["a"], nullable=True), string(enum=["a", None], nullable=True), integer(enum=[1], nullable=True)],
+        [string(enum=["a"]), string(nullable=True), string(nullable=True, anyOf=[{"enum": ["a"]}])],
+    ),
     "ignored-keyword": (
         [
             *(array(string(), **it) for it in ({"pattern": "a"}, {"maxLength": 1}, {"format": "date"})),
@@ -317,7 +321,7 @@ def test_only_likely_bugs_are_reported_by_default():
     assert sorted(DEFAULT_RULES) == [
         *("column-path", "column-type", "conversion-loses-fields", "default-under-optional"),
         *("enum-type", "ignored-keyword", "immutable-but-optional", "immutable-quantity"),
-        *("no-valid-value", "pattern-alternation", "required-but-undefined"),
+        *("no-valid-value", "nullable-enum", "pattern-alternation", "required-but-undefined"),
         *("rule-reads-optional-field", "scale-path", "set-of-objects", "short-name-taken"),
     ]
 

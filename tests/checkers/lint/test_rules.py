@@ -71,6 +71,11 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
         [(f"{SPEC}.properties[a].enum", ".spec.a has type string, but its enum has true, false")],
         field(type="number", enum=[1, 1.5]),
     ),
+    "nullable-enum": (
+        field(type="string", enum=["Red"], nullable=True),
+        [(f"{SPEC}.properties[a].nullable", ".spec.a is nullable, but its enum rejects null")],
+        field(type="string", enum=["Red"]),
+    ),
     "ignored-keyword": (
         field(type="array", items={"type": "object", "properties": {"b": STRING}}, required=["b"]),
         [(f"{SPEC}.properties[a].required", "required is ignored for the type of .spec.a")],

@@ -69,6 +69,17 @@ def enum_type(node: Node) -> Iterator[Violation]:
 
 
 @RULES.rule(
+    "nullable-enum",
+    why="The API server checks a null against the enum and rejects it, even if the enum lists null.",
+    fix="Remove nullable, so that a null field is dropped. With kube-rs, have serde skip the field if it is None.",
+)
+def nullable_enum(node: Node) -> Iterator[Violation]:
+    """Report nullable fields with an enum, as kube-derive writes them for an ``Option``. They reject null."""
+    if node.source.get("nullable") and node.source.get("enum"):
+        yield Violation(schema_path(node) / "nullable", f"{label(node)} is nullable, but its enum rejects null")
+
+
+@RULES.rule(
     "ignored-keyword",
     why="A keyword applies only to values of its own type, so the API server ignores it here.",
     fix="Use the keyword for this type, or correct the type. For a list, move the keyword to its items.",
