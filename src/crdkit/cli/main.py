@@ -26,7 +26,7 @@ SECTIONS: Final = {
     },
     "Test an operator": {
         "run": "Run any command against a temporary server.",
-        "envtest": "Run a Go or Java operator's tests on crdkit.",
+        "envtest": "Run a Go, Java or Rust operator's tests on crdkit.",
         "explore": "Look for an operator's bugs (experimental).",
     },
     "Check manifests and CRDs": {

@@ -112,13 +112,21 @@ def test_messages_are_shown_once_and_the_exit_status_is_kept() -> None:
     assert result.exit_code == 7
 
 
-@pytest.mark.parametrize(
-    ("script", "status"), [("true", 1), ("exit 3", 3), ('"$TEST_ASSET_ETCD" --listen-client-urls=x; true', 1)]
-)
-def test_a_command_that_starts_no_api_server_fails_with_the_remedy(script: str, status: int) -> None:
+@pytest.mark.parametrize("script", ["true", '"$TEST_ASSET_ETCD" --listen-client-urls=x; true'])
+def test_a_command_that_starts_no_api_server_fails_with_the_remedy(
+    script: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "go.mod").touch()
+    monkeypatch.chdir(tmp_path)
     result = envtest("--", "sh", "-c", script)
-    assert result.exit_code == status
+    assert result.exit_code == 1
     assert "DownloadBinaryAssets: os.Getenv" in result.output
+
+
+def test_an_early_failure_keeps_its_status_and_gets_no_advice() -> None:
+    result = envtest("--", "sh", "-c", "exit 3")
+    assert result.exit_code == 3
+    assert result.output.splitlines()[1:] == ["crdkit envtest: the command failed without starting crdkit."]
 
 
 def test_a_downloaded_server_fails_the_command() -> None:

@@ -94,6 +94,52 @@ def test_any_other_makefile_is_not_evaluated(project: Path, makefile: str, expec
     assert not (project / "ran").exists()
 
 
+@pytest.mark.parametrize(
+    ("makefile", "expected"),
+    [
+        ("ENVTEST_VERSION ?= 1.34.x", ("1.34", "from ENVTEST_VERSION in Makefile")),
+        ("KUBEBUILDER_ASSETS_VERSION := v1.34.1", ("1.34.1", "from KUBEBUILDER_ASSETS_VERSION in Makefile")),
+        ("ENVTEST_KUBERNETES_VERSION ?= latest", (str(SUPPORTED[-1]), "from ENVTEST_KUBERNETES_VERSION in Makefile")),
+        ("ENVTEST_VERSION = v0.24.1\nENVTEST_K8S_VERSION = 1.34", ("1.34", "from ENVTEST_K8S_VERSION in Makefile")),
+        ("ENVTEST_VERSION ?= $(shell version)\nENVTEST_K8S_VERSION ?= $(shell go list -m k8s.io/api)", FROM_GO_MOD),
+        *((f"ENVTEST_VERSION ?= {value}", UNSURE) for value in ("latest", "release-0.24", "v0.24.1", "v1.0.0")),
+        ("ENVTEST_GO_VERSION = 1.26\nSETUP_ENVTEST_VERSION = 1.34\nKIND_K8S_VERSION = 1.34", UNSURE),
+        ("ENVTEST_VERSION = 1.33\nENVTEST_K8S_VERSION = 1.34", UNSURE),
+        ("ifdef OLD\nENVTEST_VERSION = 1.33\nelse\nENVTEST_VERSION = $(NEW)\nendif", UNSURE),
+    ],
+)
+def test_a_pin_may_have_another_name(project: Path, makefile: str, expected: tuple[str, str]) -> None:
+    (project / "Makefile").write_text(makefile)
+    assert find(None, [], project) == expected
+
+
+def test_a_pin_with_another_name_can_be_overridden(project: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (project / "Makefile").write_text("ENVTEST_VERSION ?= 1.34.x")
+    assert find(None, ["make", "ENVTEST_VERSION=1.33"], project) == ("1.33", "from ENVTEST_VERSION in the command")
+    monkeypatch.setenv("ENVTEST_VERSION", "1.36")
+    assert find(None, [], project) == ("1.36", "from ENVTEST_VERSION in the environment")
+    (project / "Makefile").unlink()
+    monkeypatch.setenv("ENVTEST_VERSION", "release-0.24")
+    assert find(None, [], project) == FROM_GO_MOD
+
+
+def test_an_include_may_have_wildcards(project: Path) -> None:
+    (project / "make/tools").mkdir(parents=True)
+    (project / "make/tools/mod.mk").write_text("KUBEBUILDER_ASSETS_VERSION := v1.34.1")
+    (project / "Makefile").write_text("-include make/*/mod.mk")
+    assert find(None, [], project) == ("1.34.1", "from KUBEBUILDER_ASSETS_VERSION in make/tools/mod.mk")
+
+
+@pytest.mark.parametrize(("module_file", "expected"), [("go.mod", FROM_GO_MOD), ("pom.xml", UNKNOWN)])
+def test_the_files_of_an_enclosing_module_are_not_read(
+    project: Path, module_file: str, expected: tuple[str, str]
+) -> None:
+    (project / "Makefile").write_text("ENVTEST_K8S_VERSION = 1.33\n")
+    (project / "example").mkdir()
+    (project / "example" / module_file).write_text(GO_MOD)
+    assert find(None, [], project / "example") == expected
+
+
 def test_included_files_are_read_once_and_only_if_they_are_regular(project: Path) -> None:
     os.mkfifo(project / "pipe")
     (project / "Makefile").write_text("-include missing.mk pipe /dev/zero Makefile\ninclude $(DIR)/a.mk test.mk\n")
@@ -101,7 +147,7 @@ def test_included_files_are_read_once_and_only_if_they_are_regular(project: Path
     assert find(None, [], project) == ("1.34", "from ENVTEST_K8S_VERSION in test.mk")
 
 
-def test_the_search_goes_up_to_the_root_of_the_repository(project: Path) -> None:
+def test_the_search_goes_up_to_the_root_of_the_module(project: Path) -> None:
     package = project / "internal/controller"
     package.mkdir(parents=True)
     (project.parent / "Makefile").write_text("ENVTEST_K8S_VERSION = 1.33\n")

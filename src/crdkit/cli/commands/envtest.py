@@ -1,4 +1,4 @@
-"""``crdkit envtest``: run a Go or Java operator's tests with crdkit in place of kube-apiserver and etcd."""
+"""``crdkit envtest``: run an operator's tests with crdkit in place of kube-apiserver and etcd."""
 
 from __future__ import annotations
 

@@ -6,21 +6,29 @@ version ``make test`` would use, the result says so.
 
 from __future__ import annotations
 
-import argparse
+import glob
 import os
 import re
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
+from crdkit.testing.envtest.project import find_project, read_text
 
-VARIABLE: Final = "ENVTEST_K8S_VERSION"
-_MAKEFILES: Final = ("GNUmakefile", "makefile", "Makefile")
-"""The names that make looks for, in its order."""
-_MAX_FILE_BYTES: Final = 2**20
-_ASSIGNMENT: Final = re.compile(rf"(?:[^:=]*:)?\s*+(?:(?:export|override)\s++)*{VARIABLE}\s*+[:?+!]*=(.*)")
+_NAME: Final = r"(?:ENVTEST|KUBEBUILDER_ASSETS)(?:_(?:K8S|KUBE|KUBERNETES|ASSETS|BIN))?_VERSION"
+"""Matches the name of a variable that may pin the version, such as kubebuilder's ENVTEST_K8S_VERSION."""
+_KUBERNETES_IN_NAME: Final = re.compile(r"_K8S_|_KUBE_|_KUBERNETES_|ASSETS_")
+_KUBERNETES_IN_VALUE: Final = re.compile(r"""["']?(?:<=|<|~|)v?1\.[0-9]{2}""")
+_ASSIGNMENT: Final = re.compile(rf"(?:[^:=]*:)?\s*+(?:(?:export|override)\s++)*({_NAME})\s*+[:?+!]*=(.*)")
 """Matches an assignment in a Makefile, which may be for one target, as in ``test: NAME = value``."""
+
+
+class _Assignment(NamedTuple):
+    name: str
+    value: str
+    file: Path
 
 
 class ProjectVersion(NamedTuple):
@@ -35,27 +43,25 @@ class ProjectVersion(NamedTuple):
 def find(option: str | None, command: Sequence[str], directory: Path) -> ProjectVersion:
     """Return the version for a test command that runs in ``directory``. ``option`` is the value of ``--kube-version``.
 
-    Raises `ValueError` if the option or the variable ENVTEST_K8S_VERSION is set to something that is not a version.
+    Raises `ValueError` if the option, or a variable such as ENVTEST_K8S_VERSION, is set to anything but a version.
     """
     for value, source in _explicit_values(option, command):
         try:
             return ProjectVersion(resolve_selector(value), f"from {source}")
         except ValueError as error:
             raise ValueError(f"{source}: {error}") from error
-    arguments = _make_arguments(command)
-    start = directory.joinpath(*arguments.directories).resolve()
-    makefile = start / arguments.file if arguments.file else _nearest_file(start, _MAKEFILES)
-    assignments = _assignments(makefile) if makefile else {}
+    project = find_project(command, directory)
+    pins = _pins(project.makefile) if project.makefile else []
     # Of several values, which one make uses depends on its conditionals and targets.
-    value = next(iter(assignments)) if len(assignments) == 1 else ""
+    value = pins[0].value if len({pin.value for pin in pins}) == 1 else ""
     if text := _literal_version(value):
-        return ProjectVersion(text, f"from {VARIABLE} in {os.path.relpath(assignments[value], directory)}")
-    go_mod = _nearest_file(start, ["go.mod"])
-    if go_mod is None or not (text := _api_version(_read(go_mod))):
+        return ProjectVersion(text, f"from {pins[0].name} in {os.path.relpath(pins[0].file, directory)}")
+    go_mod = project.root / "go.mod"
+    if not (text := _api_version(read_text(go_mod))):
         return ProjectVersion(str(DEFAULT), "by default; cannot tell the project's version, so pass --kube-version")
     source = f"from k8s.io/api in {os.path.relpath(go_mod, directory)}"
     # kubebuilder's Makefile computes the variable from the version of that module, too.
-    if makefile and not re.search(r"k8s\.io/api\b", value):
+    if project.makefile and not re.search(r"k8s\.io/api\b", value):
         source += "; cannot tell which version the Makefile uses"
     return ProjectVersion(text, source)
 
@@ -66,10 +72,19 @@ def _explicit_values(option: str | None, command: Sequence[str]) -> Iterator[tup
         yield option, "--kube-version"
     for argument in reversed(command):  # as in: make test ENVTEST_K8S_VERSION=1.34
         name, _, value = argument.partition("=")
-        if name == VARIABLE and value:
-            yield value, f"{VARIABLE} in the command"
-    if value := os.environ.get(VARIABLE, "").strip():
-        yield value, f"{VARIABLE} in the environment"
+        if value and _is_pin(name, value):
+            yield value, f"{name} in the command"
+    for name, value in sorted(os.environ.items()):
+        if value.strip() and _is_pin(name, value.strip()):
+            yield value.strip(), f"{name} in the environment"
+
+
+def _is_pin(name: str, value: str) -> bool:
+    """Return whether a variable holds the version of Kubernetes for envtest. Its name or its value must say so.
+
+    ENVTEST_VERSION is ``1.34.x`` in kro, but in kubebuilder it is the version of setup-envtest, such as ``latest``.
+    """
+    return bool(re.fullmatch(_NAME, name) and (_KUBERNETES_IN_NAME.search(name) or _KUBERNETES_IN_VALUE.match(value)))
 
 
 def resolve_selector(selector: str) -> str:
@@ -108,49 +123,23 @@ def _literal_version(value: str) -> str:
         return ""
 
 
-def _make_arguments(command: Sequence[str]) -> argparse.Namespace:
-    """Return the ``directories`` of ``-C`` and the ``file`` of ``-f`` in a command, if it runs make."""
-    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
-    parser.add_argument("-C", "--directory", dest="directories", action="append", nargs="?", const="", default=[])
-    parser.add_argument("-f", "--file", "--makefile", nargs="?")
-    is_make = bool(command) and Path(command[0]).name in ("make", "gmake")
-    return parser.parse_known_args(command[1:] if is_make else [])[0]
-
-
-def _nearest_file(directory: Path, names: Sequence[str]) -> Path | None:
-    """Return the first of some files in a directory or its nearest parent, up to the root of the git repository."""
-    for parent in (directory, *directory.parents):
-        for name in names:
-            if os.path.isfile(parent / name):  # noqa: PTH113 (ignores unreadable paths)
-                return parent / name
-        if os.path.lexists(parent / ".git"):
-            break
-    return None
-
-
-def _read(path: Path) -> str:
-    """Return the text of a regular file, or "" if it cannot be read, like an optional ``include`` that is missing."""
-    try:
-        if not path.is_file():
-            return ""
-        with path.open(encoding="utf-8", errors="replace") as file:
-            return file.read(_MAX_FILE_BYTES)
-    except OSError:
-        return ""
-
-
-def _assignments(makefile: Path) -> dict[str, Path]:
-    """Return each value that a Makefile assigns to ENVTEST_K8S_VERSION, with the file that has the assignment."""
-    assignments = {}
+def _pins(makefile: Path) -> list[_Assignment]:
+    """Return all assignments of a Makefile to the variables that pin the version of Kubernetes."""
+    by_name = defaultdict(list)
     for file, line in _makefile_lines(makefile):
-        match = _ASSIGNMENT.fullmatch(line)
-        if match and not match[1].startswith((f"$({VARIABLE})", f"${{{VARIABLE}}}")):  # A recipe passes it on.
-            assignments[match[1].strip()] = file
-    return assignments
+        if match := _ASSIGNMENT.fullmatch(line):
+            name, value = match.groups()
+            if not re.match(rf"\s*+\$[({{]{name}[)}}]", value):  # A recipe passes the variable on.
+                by_name[name].append(_Assignment(name, value.strip(), file))
+    pins = []
+    for name, assignments in by_name.items():
+        if any(_is_pin(name, assignment.value) for assignment in assignments):
+            pins += assignments
+    return pins
 
 
 def _makefile_lines(makefile: Path) -> Iterator[tuple[Path, str]]:
-    """Yield each logical line, without comments, of a Makefile and of the files that it includes by a literal name."""
+    """Yield each logical line, without comments, of a Makefile and of the files that it includes without variables."""
     pending = [makefile]
     seen = set()
     while pending:
@@ -158,13 +147,21 @@ def _makefile_lines(makefile: Path) -> Iterator[tuple[Path, str]]:
         if (identity := os.path.realpath(path)) in seen:
             continue
         seen.add(identity)
-        for line in _read(path).replace("\\\n", " ").splitlines():
+        for line in read_text(path).replace("\\\n", " ").splitlines():
             statement = line.partition("#")[0]
             match statement.split():
                 case ["include" | "-include" | "sinclude", *names]:
-                    pending += [makefile.parent / name for name in names if "\0" not in name]
+                    for name in names:
+                        pending += _included_files(name, makefile.parent)
                 case _:
                     yield path, statement
+
+
+def _included_files(pattern: str, directory: Path) -> list[Path]:
+    """Return the files that a word of an ``include`` names, such as cert-manager's ``make/_shared/*/00_mod.mk``."""
+    if "\0" in pattern:
+        return []
+    return [directory / name for name in sorted(glob.glob(pattern, root_dir=directory))]  # noqa: PTH207 (may be absolute)
 
 
 def _api_version(go_mod: str) -> str:

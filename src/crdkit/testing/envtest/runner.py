@@ -15,20 +15,15 @@ from pathlib import Path
 from typing import Final, TextIO
 
 from crdkit.simulation.supervision.command import Command, forwarded_signals
+from crdkit.testing.envtest import advice
 from crdkit.testing.envtest.assets import Assets, environment
+from crdkit.testing.envtest.project import find_project
 from crdkit.testing.envtest.stand_in import POLL_SECONDS
 
 STOP_TIMEOUT_SECONDS: Final = 20.0
 EXIT_UNUSED: Final = 1
 _FIRST_SHELL_STATUS: Final = 126
 """From here on, an exit status means that the command could not start or was killed."""
-_UNUSED: Final = """\
-crdkit envtest: the command did not start crdkit, so no test ran against it.
-  - If the suite sets DownloadBinaryAssets, UseExistingCluster or its own program paths, make that conditional:
-      DownloadBinaryAssets: os.Getenv("KUBEBUILDER_ASSETS") == "",
-  - If a Java suite pins a version of Kubernetes, pass the same one, such as --kube-version 1.34.1.
-  - If the results were cached, pass -count=1 to go test, or --rerun-tasks to Gradle.
-  - If these tests need no API server, pass --allow-unused."""
 _DOWNLOADED: Final = """\
 crdkit envtest: the suite downloaded kube-apiserver {version}, so tests ran against that instead of crdkit.
   Pass --kube-version {version}."""
@@ -59,7 +54,8 @@ def run(command: Sequence[str], assets: Assets, report: Callable[[str], object],
         return status or EXIT_UNUSED
     if log.server_started or allow_unused or status >= _FIRST_SHELL_STATUS:
         return status
-    report(_UNUSED)
+    project = find_project(command, Path.cwd())
+    report(advice.after_failure(project, assets.version) if status else advice.after_success(project))
     return status or EXIT_UNUSED
 
 
