@@ -42,7 +42,7 @@ jobs:
   # Every test, with all programs, on one Python. The job smoke runs tests/smoke.
   all-tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 40
     strategy:
       fail-fast: false
       matrix:
@@ -62,7 +62,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: examples/go-operator/go.mod
-          cache-dependency-path: examples/go-operator/go.mod
+          cache-dependency-path: examples/go-operator/go.sum
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -6,6 +6,7 @@
   <artifactId>website-operator</artifactId>
   <version>0.1.0</version>
 
+  <!-- Maven has no lock file. It selects the same libraries in every build, as long as no version is a range. -->
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -13,6 +14,8 @@
     <junit.version>5.13.4</junit.version>
     <slf4j.version>2.0.17</slf4j.version>
     <compiler-plugin.version>3.14.1</compiler-plugin.version>
+    <dependency-plugin.version>3.8.1</dependency-plugin.version>
+    <resources-plugin.version>3.3.1</resources-plugin.version>
     <surefire-plugin.version>3.5.4</surefire-plugin.version>
   </properties>
 
@@ -30,7 +33,7 @@
     </dependency>
     <dependency>
       <groupId>io.fabric8</groupId>
-      <artifactId>kube-api-test-client-inject</artifactId>
+      <artifactId>kube-api-test</artifactId>
       <version>${fabric8.version}</version>
       <scope>test</scope>
     </dependency>
@@ -47,6 +50,14 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>${compiler-plugin.version}</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>${dependency-plugin.version}</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-resources-plugin</artifactId>
+        <version>${resources-plugin.version}</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,9 +11,7 @@ from typing import Final
 import pytest
 
 from crdkit.testing import Rejected, Server
-from tests.support import ROOT
-from tests.support.programs import version_of
-from tests.support.requirements import Requirement
+from tests.support import ROOT, examples
 from tests.support.waiting import TIMEOUT
 
 EXAMPLE: Final = ROOT / "examples/java-operator"
@@ -28,23 +25,15 @@ BLOG: Final = {
     "spec": {"image": "nginx:1.29"},
 }
 
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.timeout(600),
-    Requirement.JDK.skip_unless(version_of("javac", "--version") >= (17, 0)),
-    Requirement.FABRIC8.skip_unless(shutil.which("fabric8-classpath")),
-]
+# The time limit does not cover the fixtures, which download the libraries.
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(600, func_only=True)]
 
 
 @pytest.fixture(scope="module")
 def class_path(tmp_path_factory: pytest.TempPathFactory) -> str:
     """Compile the operator, and return the class path that runs it."""
-    jars = subprocess.check_output(["fabric8-classpath"], text=True).strip()
-    classes = tmp_path_factory.mktemp("classes")
-    sources = (EXAMPLE / "src/main").rglob("*.java")
-    flags = [f"-J{flag}" for flag in JVM_FLAGS]
-    subprocess.run(["javac", *flags, "-proc:none", "-cp", jars, "-d", classes, *sources], check=True)
-    return f"{classes}{os.pathsep}{jars}"
+    target = examples.build("mvn", tmp_path_factory.mktemp("java")) / "target"
+    return f"{target}/classes{os.pathsep}{target}/dependency/*"
 
 
 @pytest.fixture

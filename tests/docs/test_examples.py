@@ -16,15 +16,16 @@ pytestmark = needs_bash
 
 @pytest.fixture
 def terminal(tmp_path: Path) -> Iterator[Terminal]:
-    with reader_terminal(tmp_path) as terminal:
+    with reader_terminal(tmp_path, {}) as terminal:
         yield terminal
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(900)  # A first Go build takes minutes.
+@pytest.mark.timeout(900, func_only=True)  # The limit does not cover the build of an example.
 @pytest.mark.parametrize("page", [page for page in PAGES if page not in QUICK_STARTS and runnable_blocks(page)])
-def test_page(page: str, terminal: Terminal) -> None:
-    follow_page(page, terminal)
+def test_page(page: str, build_caches: dict[str, str], tmp_path: Path) -> None:
+    with reader_terminal(tmp_path, build_caches) as terminal:
+        follow_page(page, terminal)
 
 
 @pytest.mark.parametrize(

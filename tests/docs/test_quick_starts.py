@@ -13,7 +13,8 @@ from tests.support.pages import code_blocks
 from tests.support.reader import QUICK_STARTS, follow_page, needs_bash, reader_terminal
 from tests.support.terminal import Terminal
 
-pytestmark = [needs_bash, pytest.mark.slow, pytest.mark.timeout(900)]  # A first Go build takes minutes.
+# The time limit does not cover the fixtures, which build the examples.
+pytestmark = [needs_bash, pytest.mark.slow, pytest.mark.timeout(900, func_only=True)]
 
 
 class Clone:
@@ -43,7 +44,7 @@ def clone(tmp_path_factory: pytest.TempPathFactory) -> Clone:
 
 # A page can use the packages of the pages before it, so those that install the fewest run first.
 @pytest.mark.parametrize("page", sorted(QUICK_STARTS, key=lambda page: len(installation(page).split())))
-def test_quick_start(page: str, clone: Clone, tmp_path: Path) -> None:
-    with reader_terminal(tmp_path) as terminal:
+def test_quick_start(page: str, clone: Clone, build_caches: dict[str, str], tmp_path: Path) -> None:
+    with reader_terminal(tmp_path, build_caches) as terminal:
         clone.install(installation(page), terminal)
         follow_page(page, terminal)

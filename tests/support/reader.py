@@ -2,25 +2,25 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import shutil
-import subprocess
 import sys
+from collections.abc import Mapping
 from contextlib import AbstractContextManager
 from pathlib import Path
 
 import pytest
 
 from tests.support import ROOT
+from tests.support.examples import GENERATED
 from tests.support.pages import PAGES, Block, code_blocks
 from tests.support.programs import require_user_namespaces
 from tests.support.requirements import Requirement
 from tests.support.terminal import Terminal, open_terminal
 
 QUICK_STARTS = [page for page in PAGES if page.startswith("docs/quick-starts/") and code_blocks(ROOT / page)]
-PROGRAMS = {"go": Requirement.GO, "kubectl": Requirement.KUBECTL, "helm": Requirement.HELM, "mvn": Requirement.MAVEN}
+PROGRAMS = {"kubectl": Requirement.KUBECTL, "helm": Requirement.HELM}
 PIP_DIRECTORIES = (".pip", ".config/pip", ".cache/pip")
 
 needs_bash = pytest.mark.skipif(os.name != "posix" or not shutil.which("bash"), reason="needs bash")
@@ -31,7 +31,13 @@ def runnable_blocks(page: str) -> list[Block]:
     return [block for block in code_blocks(ROOT / page) if not block.excluded and block.marker != "install"]
 
 
-def reader_terminal(directory: Path) -> AbstractContextManager[Terminal]:
+def programs_of(page: str) -> set[str]:
+    """Return the programs that the commands of a page run, and that a machine may lack."""
+    commands = "".join(block.source for block in runnable_blocks(page) if not block.filename)
+    return set(re.findall(r"\b(cargo|go|helm|kubectl|mvn) ", commands))
+
+
+def reader_terminal(directory: Path, variables: Mapping[str, str]) -> AbstractContextManager[Terminal]:
     """Open a terminal that has the examples, but not the developer's kubeconfig, data directory or git repository."""
     home = directory / "home"
     clone = directory / "crdkit"
@@ -39,7 +45,7 @@ def reader_terminal(directory: Path) -> AbstractContextManager[Terminal]:
         (home / name).parent.mkdir(parents=True, exist_ok=True)
         if (Path.home() / name).exists():
             (home / name).symlink_to(Path.home() / name)
-    shutil.copytree(ROOT / "examples", clone / "examples", ignore=shutil.ignore_patterns("__pycache__"))
+    shutil.copytree(ROOT / "examples", clone / "examples", ignore=GENERATED)
     private = ("XDG_", "KUBECONFIG", "KUBERNETES_", "PYTEST_", "GIT_")
     environment = {name: value for name, value in os.environ.items() if not name.startswith(private)}
     environment |= {
@@ -47,27 +53,16 @@ def reader_terminal(directory: Path) -> AbstractContextManager[Terminal]:
         "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
         "BROWSER": "true",
         "TMPDIR": str(directory),
+        **variables,
     }
-    if shutil.which("go"):
-        environment |= json.loads(subprocess.check_output(["go", "env", "-json", "GOENV", "GOPATH", "GOCACHE"]))
     return open_terminal(clone, environment, directory)
 
 
 def follow_page(page: str, terminal: Terminal) -> None:
     """Run the blocks of a page, or skip the test if this machine lacks something that they need."""
-    blocks = runnable_blocks(page)
-    commands = "".join(block.source for block in blocks if not block.filename)
-    for program in re.findall(r"\b(go|kubectl|helm|mvn) ", commands):
+    for program in programs_of(page) & PROGRAMS.keys():
         if terminal.run(f"command -v {program}")[0]:
             PROGRAMS[program].skip()
     if "this page need Linux with [user namespaces]" in (ROOT / page).read_text(encoding="utf-8"):
         require_user_namespaces()
-    if "go test" in commands:
-        status, _ = terminal.run("(cd && go list -m sigs.k8s.io/controller-runtime@latest)")
-        if status:
-            Requirement.GO.skip()
-    if "mvn " in commands:
-        status, _ = terminal.run("(cd && mvn --batch-mode --quiet help:system)")  # downloads a plugin
-        if status:
-            Requirement.MAVEN.skip()
-    terminal.follow(blocks)
+    terminal.follow(runnable_blocks(page))

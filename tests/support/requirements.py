@@ -12,21 +12,20 @@ class Requirement(StrEnum):
     """Something that a machine may lack. CONTRIBUTING.md says how to provide each."""
 
     AXE = "axe-core"
+    CARGO = "Cargo"
     CHROMIUM = "Chromium"
     CONTROL_PLANE = "Kubernetes' controllers"
     ETCD = "etcd"
-    FABRIC8 = "fabric8"
+    GO = "Go"
     HELM = "Helm"
-    JDK = "a JDK"
     KUBECTL = "kubectl"
     LANGUAGE_SERVER = "yaml-language-server"
+    MAVEN = "Maven"
     PYRIGHT = "pyright"
     STRACE = "strace"
 
-    GO = "Go and its module proxy"
     LANDLOCK = "Landlock"
     LOOP_DEVICES = "root and loop devices"
-    MAVEN = "Maven and its repository"
     REAL_CLUSTER = "a real cluster"
     ROOT = "root"
     SHARED_DATA = "the public CRDs"
@@ -49,14 +48,15 @@ class Requirement(StrEnum):
 INSTALLABLE: Final = frozenset(
     {
         Requirement.AXE,
+        Requirement.CARGO,
         Requirement.CHROMIUM,
         Requirement.CONTROL_PLANE,
         Requirement.ETCD,
-        Requirement.FABRIC8,
+        Requirement.GO,
         Requirement.HELM,
-        Requirement.JDK,
         Requirement.KUBECTL,
         Requirement.LANGUAGE_SERVER,
+        Requirement.MAVEN,
         Requirement.PYRIGHT,
         Requirement.STRACE,
     }

@@ -7,9 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.fabric8.kubeapitest.junit.EnableKubeAPIServer;
+import io.fabric8.kubeapitest.junit.KubeConfig;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
+import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
@@ -26,11 +29,13 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 class WebsiteOperatorTest {
   private static final PatchContext MERGE = PatchContext.of(PatchType.JSON_MERGE);
 
-  static KubernetesClient client; // kube-api-test sets it.
+  @KubeConfig static String kubeconfig; // kube-api-test sets it.
+  static KubernetesClient client;
   static WebsiteOperator operator;
 
   @BeforeAll
   static void startOperator() {
+    client = new KubernetesClientBuilder().withConfig(Config.fromKubeconfig(kubeconfig)).build();
     var crd = client.apiextensions().v1().customResourceDefinitions().load(new File("crd.yaml"));
     crd.create();
     await(crd, current -> current.getStatus().getConditions().stream()
@@ -41,6 +46,7 @@ class WebsiteOperatorTest {
   @AfterAll
   static void stopOperator() {
     operator.close();
+    client.close();
   }
 
   @Test
