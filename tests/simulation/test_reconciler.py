@@ -1,4 +1,4 @@
-"""When a controller need not write an object."""
+"""When a controller acts on an object, and when it need not write it."""
 
 from __future__ import annotations
 
@@ -7,6 +7,10 @@ from typing import Any
 import pytest
 
 from crdkit.simulation.reconciler import is_equivalent
+from crdkit.testing import Server
+from scripts.workloads.steps import manifest
+from tests.support.simulation.cluster import start
+from tests.support.waiting import wait_until
 
 
 @pytest.mark.parametrize(
@@ -22,3 +26,33 @@ from crdkit.simulation.reconciler import is_equivalent
 )
 def test_only_omitted_fields_may_differ(first: Any, second: Any, expected: bool) -> None:
     assert (is_equivalent(first, second), is_equivalent(second, first)) == (expected, expected)
+
+
+@pytest.mark.parametrize(
+    ("kind", "child_kind"),
+    [
+        ("Deployment", "ReplicaSet"),
+        ("ReplicaSet", "Pod"),
+        ("ReplicationController", "Pod"),
+        ("StatefulSet", "Pod"),
+        ("DaemonSet", "Pod"),
+    ],
+)
+def test_a_recreated_workload_adopts_orphans_without_a_pause(
+    cluster: Server, monkeypatch: pytest.MonkeyPatch, kind: str, child_kind: str
+) -> None:
+    def owner_uids() -> list[str]:
+        children = cluster.list(child_kind)
+        return [owner["uid"] for child in children for owner in child["metadata"].get("ownerReferences", ())]
+
+    start(cluster, f"{kind}/web")
+    monkeypatch.setattr("crdkit.simulation.informers._REACTION_SECONDS", 60)
+    workload = manifest(kind, "web", {}, {})
+    api = "api/v1" if kind == "ReplicationController" else "apis/apps/v1"
+    path = f"/{api}/namespaces/default/{kind.lower()}s"
+    cluster.request("DELETE", f"{path}/web?propagationPolicy=Orphan")
+    wait_until(lambda: not cluster.list(kind))
+    assert owner_uids() == []
+
+    uid = cluster.request("POST", path, workload).body["metadata"]["uid"]
+    wait_until(lambda: owner_uids() == [uid])

@@ -63,6 +63,10 @@ class Informer:
         """Return the objects whose controller is ``owner``."""
         return self.indexed("controller", namespace_of(owner), uid_of(owner))
 
+    def orphans(self, namespace: str) -> list[JsonObject]:
+        """Return the objects in a namespace that have no controller."""
+        return self.indexed("controller", namespace, "")
+
     def indexed(self, *term: str) -> list[JsonObject]:
         """Return the objects that are indexed under a term, such as ``("node", "a")``."""
         return list(self._indexes.get(term, {}).values())

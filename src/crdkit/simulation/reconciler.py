@@ -30,6 +30,7 @@ from crdkit.simulation.objects import (
     is_deleted,
     name_of,
     namespace_of,
+    selects,
     uid_of,
     with_metadata,
 )
@@ -70,6 +71,7 @@ class Reconciler(Controller):
         self._is_workload = self.kind in WORKLOADS
         self.informers, self.clock, self._recorder = environment.informers, environment.clock, environment.recorder
         self.objects = self.informers[self.kind]
+        self._child_kinds: list[BuiltinKind] = []
         self.setup()
 
     def setup(self) -> None:
@@ -90,6 +92,11 @@ class Reconciler(Controller):
         """Return the user that writes ``obj``."""
         return controller_user(self.component)
 
+    def selector(self, obj: JsonObject) -> JsonObject:
+        """Return the LabelSelector of a workload's children."""
+        selector: JsonObject = obj["spec"]["selector"]
+        return selector
+
     # The work queue
 
     @override
@@ -99,7 +106,7 @@ class Reconciler(Controller):
 
     @override
     async def reconcile(self, key: str) -> None:
-        if delay := self.objects.reaction_delay(key):
+        if (delay := self.objects.reaction_delay(key)) and not self._is_urgent(key):
             await asyncio.sleep(delay)
         self.clock.cancel((self, key))
         obj = self.objects.at(key)
@@ -111,6 +118,17 @@ class Reconciler(Controller):
                 self.warn(obj, error.reason if isinstance(error, RequestFailed) else "FailedSync", str(error))
         if obj is not None and self._is_workload:
             await self.pace(len(self.informers[POD].controlled_by(obj)))
+
+    def _is_urgent(self, key: str) -> bool:
+        """Return whether a workload has orphans to adopt, or is being deleted so that its successor may have some.
+
+        Real controllers adopt within milliseconds, and a client that deletes the new workload at once relies on that.
+        """
+        obj = self.objects.at(key)
+        if obj is None or not self._child_kinds:
+            return False
+        orphans = (orphan for kind in self._child_kinds for orphan in self.informers[kind].orphans(namespace_of(obj)))
+        return is_deleted(obj) or any(selects(self.selector(obj), orphan) for orphan in orphans)
 
     async def pace(self, pods: int) -> None:
         """Pause after a pass over many pods, so that the next pass handles many of their changes at once."""
@@ -139,6 +157,7 @@ class Reconciler(Controller):
                 return [self.informers.controller(child, (self.kind,))]
             return [*self.objects.in_namespace(namespace_of(child))]
 
+        self._child_kinds.append(kind)
         self.watch(kind, owners)
 
     def wake_at(self, obj: JsonObject, due: float) -> None:
@@ -226,7 +245,7 @@ class Reconciler(Controller):
         if not is_deleted(owner):
             for child in [child for child in informer.controlled_by(owner) if not belongs(child)]:
                 await self.update(kind, with_metadata(child, ownerReferences=_other_owners(child, owner)))
-            for child in informer.indexed("controller", namespace_of(owner), ""):
+            for child in informer.orphans(namespace_of(owner)):
                 if not is_deleted(child) and belongs(child):
                     owners = [*_other_owners(child, owner), controller_reference(owner)]
                     await self.update(kind, with_metadata(child, ownerReferences=owners))

@@ -87,11 +87,6 @@ class ReplicaSetController(Reconciler):
     def setup(self) -> None:
         self.watch_children(POD)
 
-    def selector(self, obj: JsonObject) -> JsonObject:
-        """Return the LabelSelector of an object's pods."""
-        selector: JsonObject = obj["spec"]["selector"]
-        return selector
-
     @override
     async def sync_object(self, obj: JsonObject) -> None:
         selector, pods = self.selector(obj), self.informers[POD]
