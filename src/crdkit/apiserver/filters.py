@@ -73,8 +73,8 @@ def _certificate_user(authenticator: Authenticator, request: HttpRequest) -> Use
     certificate, der = request.client_certificate
     if der == authenticator.admin_certificate:
         # kubectl --token also sends the kubeconfig's certificate. If that counted, a test of RBAC would always pass.
-        token_user = _bearer_user(authenticator, request)
-        return certificates.user_from_certificate(certificate, der) if token_user is ANONYMOUS else token_user
+        has_token = request.headers.get(b"authorization") or _subprotocol_user(authenticator, request)
+        return None if has_token else certificates.user_from_certificate(certificate, der)
     if authenticator.front_proxy is None:
         return certificates.user_from_certificate(certificate, der)
     return authenticator.front_proxy.user(certificate, der, request.headers.with_prefix(b""))

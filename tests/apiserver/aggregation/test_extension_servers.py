@@ -81,7 +81,7 @@ def test_the_published_ca_verifies_the_generated_certificate(server: Server, ext
     data = server.request("GET", AUTHENTICATION).body["data"]
     extension.trust(data.pop("requestheader-client-ca-file"))
     assert data == {
-        "client-ca-file": server.certificate_authority.read_text(),
+        "client-ca-file": server.certificate_authority.with_name("client-ca.crt").read_text(),
         "requestheader-allowed-names": '["front-proxy-client"]',
         "requestheader-extra-headers-prefix": '["X-Remote-Extra-"]',
         "requestheader-group-headers": '["X-Remote-Group"]',
@@ -118,10 +118,17 @@ def test_a_server_without_tls_still_publishes_its_certificate_after_a_reset(exte
 
 def test_identity_headers_count_for_nothing_by_default(server: Server) -> None:
     context = ssl.create_default_context(cafile=server.certificate_authority)
+
+    def list_secrets() -> str:
+        headers = {"X-Remote-User": "a", "X-Remote-Group": "system:masters"}
+        with closing(http.client.HTTPSConnection(urlsplit(server.url).netloc, context=context)) as connection:
+            connection.request("GET", "/api/v1/secrets", headers=headers)
+            return connection.getresponse().read().decode()
+
+    assert r"User \"system:anonymous\" cannot list" in list_secrets()
     context.load_cert_chain(server.certificate_authority.with_name("front-proxy-client.crt"))
-    with closing(http.client.HTTPSConnection(urlsplit(server.url).netloc, context=context)) as connection:
-        connection.request("GET", "/api/v1/secrets", headers={"X-Remote-User": "a", "X-Remote-Group": "system:masters"})
-        assert 'User "system:anonymous" cannot list' in json.load(connection.getresponse())["message"]
+    with pytest.raises((ConnectionError, ssl.SSLError)):
+        list_secrets()
 
 
 def test_the_test_client_knows_the_kinds_of_an_extension(server: Server, extension: ExtensionServer) -> None:

@@ -14,6 +14,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from crdkit.apiserver.auth.user import User
+from crdkit.apiserver.http.certificates import generate
 from crdkit.apiserver.http.tls import GeneratedCertificate
 from crdkit.apiserver.run import Server
 from crdkit.apiserver.settings import Settings
@@ -96,6 +97,7 @@ async def test_token_takes_precedence_only_over_the_certificate_in_the_kubeconfi
         _, review = await send_request(url, "POST", REVIEWS, {}, certificate=certificate, token="dave-token")
         assert review["status"]["userInfo"]["username"] == username
     assert (await send_request(url, "GET", "/api", certificate=admin, token="expired"))[0] == 401
+    assert (await send_request(url, "GET", "/api", certificate=admin, token=" dave-token"))[0] == 403  # malformed
 
 
 async def test_certificate_of_another_server_is_rejected(
@@ -106,6 +108,31 @@ async def test_certificate_of_another_server_is_rejected(
     for certificate in (tmp_path / "other/admin.crt", tmp_path / "tls/front-proxy-client.crt"):
         with pytest.raises((OSError, IndexError)):  # The handshake fails, or the connection ends without a response.
             await send_request(url, "GET", "/api", certificate=certificate)
+
+
+@pytest.mark.parametrize("damage", ["no key", "another key", "another CA"])
+def test_damaged_certificate_of_the_administrator_is_replaced(tmp_path: Path, damage: str) -> None:
+    generated = GeneratedCertificate(tmp_path / "tls", "localhost")
+    generated.load()
+    certificate = generated.admin_key_pair().certificate
+    other_key = (tmp_path / "tls/server.crt").read_bytes().partition(b"-----END CERTIFICATE-----\n")[2]
+    name, content = {
+        "no key": ("admin.crt", certificate),
+        "another key": ("admin.crt", certificate + other_key),
+        "another CA": ("client-ca.crt", generated.ca_bundle()),
+    }[damage]
+    (tmp_path / "tls" / name).write_bytes(content)
+    generated.load()
+    assert generated.admin_key_pair().certificate != certificate
+
+
+def test_certificates_that_another_server_has_created_meanwhile_are_kept(tmp_path: Path) -> None:
+    first = GeneratedCertificate(tmp_path / "tls", "localhost")
+    first.load()
+    in_use = first.ca_bundle()
+    generate(tmp_path / "tls", ["localhost"], replace=False)
+    assert first.ca_bundle() == in_use
+    assert [path.name for path in tmp_path.iterdir()] == ["tls"]
 
 
 async def test_client_without_a_certificate_is_anonymous(server_with_client_ca: tuple[str, Path]) -> None:

@@ -1,6 +1,6 @@
 """Generates the serving certificate and those of the administrator and the front proxy, each with a CA of its own.
 
-This also runs as a module, with the arguments ``DIRECTORY HOST...``.
+This also runs as a module, with the arguments ``create|replace DIRECTORY HOST...``.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.asymmetric.types import CertificatePublicKeyTypes
-from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, load_pem_private_key
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from crdkit.apiserver.directories import (
@@ -71,15 +71,19 @@ def _client_key() -> rsa.RSAPrivateKey:
     return rsa.generate_private_key(public_exponent=65537, key_size=2048)
 
 
-def generate(directory: Path, hosts: Sequence[str]) -> None:
-    """Replace ``directory`` with new certificates for the given names and addresses. Raises `OSError`."""
+def generate(directory: Path, hosts: Sequence[str], *, replace: bool = True) -> None:
+    """Write new certificates for the given names and addresses to ``directory``. Raises `OSError`.
+
+    Without ``replace``, a directory that exists by then is kept, since another server may already be using it.
+    """
     directory.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
     staging = Path(tempfile.mkdtemp(prefix=f".{directory.name}-", dir=directory.parent))
     try:
         _issue(staging, hosts)
         _keep_valid(directory, staging, CLIENT_CA_FILE, ADMIN_CERTIFICATE_FILE)
         _keep_valid(directory, staging, FRONT_PROXY_CA_FILE, FRONT_PROXY_CERTIFICATE_FILE)
-        shutil.rmtree(directory, ignore_errors=True)
+        if replace:
+            shutil.rmtree(directory, ignore_errors=True)
         try:
             staging.rename(directory)
         except OSError:
@@ -111,11 +115,14 @@ def _keep_valid(directory: Path, staging: Path, ca_file: str, certificate_file: 
     """Copy a valid client certificate and its CA to ``staging``, since a running server may have published that CA."""
     try:
         ca = x509.load_pem_x509_certificate((directory / ca_file).read_bytes())
-        certificate = x509.load_pem_x509_certificate((directory / certificate_file).read_bytes())
+        content = (directory / certificate_file).read_bytes()
+        certificate = x509.load_pem_x509_certificate(content)
+        key = load_pem_private_key(content, password=None)
         certificate.verify_directly_issued_by(ca)
     except (OSError, ValueError, TypeError, InvalidSignature):
         return
-    if certificate.not_valid_before_utc < dt.datetime.now(dt.UTC) < certificate.not_valid_after_utc:
+    is_current = certificate.not_valid_before_utc < dt.datetime.now(dt.UTC) < certificate.not_valid_after_utc
+    if is_current and key.public_key() == certificate.public_key():
         for name in (ca_file, certificate_file):
             shutil.copy(directory / name, staging / name)
 
@@ -190,4 +197,4 @@ def _general_name(host: str) -> x509.GeneralName:
 
 
 if __name__ == "__main__":
-    generate(Path(sys.argv[1]), sys.argv[2:])
+    generate(Path(sys.argv[2]), sys.argv[3:], replace=sys.argv[1] == "replace")

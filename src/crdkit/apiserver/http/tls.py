@@ -29,7 +29,7 @@ WILDCARD_HOSTS: Final = {"": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  
 SERVICE_ADDRESS: Final = "10.0.0.1"
 """The default address of the Service ``kubernetes``, at which pods reach the server."""
 _PEM_CERTIFICATE: Final = re.compile(rb"-----BEGIN CERTIFICATE-----[^-]++-----END CERTIFICATE-----")
-_CLIENT_FILES: Final = (CLIENT_CA_FILE, FRONT_PROXY_CA_FILE, FRONT_PROXY_CERTIFICATE_FILE)
+_CLIENT_FILES: Final = (ADMIN_CERTIFICATE_FILE, CLIENT_CA_FILE, FRONT_PROXY_CA_FILE, FRONT_PROXY_CERTIFICATE_FILE)
 
 
 class KeyPair(NamedTuple):
@@ -100,9 +100,10 @@ class GeneratedCertificate:
         self._start_generator()
         if context := self._load_if_valid():
             return context
+        replace = self._directory.exists()
         from crdkit.apiserver.http import certificates  # noqa: PLC0415 (start-up time)
 
-        certificates.generate(self._directory, self._hosts)
+        certificates.generate(self._directory, self._hosts, replace=replace)
         context = _server_context(self._directory / CERTIFICATE_FILE)
         accept_client_certificates(context, self.client_ca_file)
         return context
@@ -114,14 +115,15 @@ class GeneratedCertificate:
     def admin_key_pair(self) -> KeyPair:
         """Return the administrator's client certificate and its key. Call `load` first. Raises `OSError`."""
         content = (self._directory / ADMIN_CERTIFICATE_FILE).read_bytes()
-        certificate, end, key = content.partition(b"-----END CERTIFICATE-----\n")
-        return KeyPair(certificate + end, key)
+        certificate, end, key = content.partition(b"-----END CERTIFICATE-----")
+        return KeyPair(certificate + end + b"\n", key.lstrip())
 
     def _start_generator(self) -> None:
         # In an embedded interpreter, sys.executable is not Python.
         if "cryptography" in sys.modules or not Path(sys.executable).name.startswith("python"):
             return
-        command = [sys.executable, "-P", "-m", "crdkit.apiserver.http.certificates", str(self._directory), *self._hosts]
+        arguments = ["replace" if self._directory.exists() else "create", str(self._directory), *self._hosts]
+        command = [sys.executable, "-P", "-m", "crdkit.apiserver.http.certificates", *arguments]
         null = subprocess.DEVNULL
         with contextlib.suppress(OSError):  # `load` falls back to this process, which reports errors
             self._generator = subprocess.Popen(command, stdin=null, stdout=null, stderr=null)  # noqa: S603
@@ -135,9 +137,8 @@ class GeneratedCertificate:
                 self._generator.wait()
         try:
             context = _server_context(self._directory / CERTIFICATE_FILE)
-            _verify(context, self.ca_file)
-            _server_context(self._directory / ADMIN_CERTIFICATE_FILE)  # fails if the file is missing or damaged
             accept_client_certificates(context, self.client_ca_file)
+            _verify(context, self.ca_file, self._directory / ADMIN_CERTIFICATE_FILE)
         except OSError:  # includes ssl.SSLError
             return None
         return context if self._is_complete() else None
@@ -176,10 +177,14 @@ def _server_context(cert_file: Path, key_file: Path | None = None) -> ssl.SSLCon
     return context
 
 
-def _verify(context: ssl.SSLContext, ca_file: Path) -> None:
-    """Check that a client that trusts ``ca_file`` accepts the server certificate in ``context``, or raise `OSError`."""
+def _verify(context: ssl.SSLContext, ca_file: Path, client_file: Path) -> None:
+    """Check that a server with ``context`` and a client accept each other, or raise `OSError`.
+
+    The client trusts ``ca_file``, and has the certificate and the key in ``client_file``.
+    """
     client_context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     client_context.load_verify_locations(ca_file)
+    client_context.load_cert_chain(client_file, password="")
     to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
     client = client_context.wrap_bio(to_client, to_server, server_hostname=b"localhost")  # bytes avoid the IDNA codec
     server = context.wrap_bio(to_server, to_client, server_side=True)
@@ -187,3 +192,4 @@ def _verify(context: ssl.SSLContext, ca_file: Path) -> None:
         with contextlib.suppress(ssl.SSLWantReadError):
             side.do_handshake()
     client.do_handshake()
+    server.do_handshake()
