@@ -110,6 +110,16 @@ def test_reset_restores_the_api_services_of_crds(controllers: bool) -> None:
         wait_until(lambda: "v1.example.com" in registered())
 
 
+def test_a_checkpoint_does_not_keep_a_deleted_crd(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("crdkit.apiserver.controllers.crd_finalizer.CLEANUP_DELAY_SECONDS", 600)
+    with Server(tls=False) as server:
+        server.apply(CRD)
+        server.delete("crd", "kites.example.com")
+        server.checkpoint()
+        server.reset()
+        assert server.list("crd") == []
+
+
 def test_reset_releases_cluster_ips(apiserver: Server) -> None:
     service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "a"}, "spec": {"ports": [{"port": 80}]}}
     spec = apiserver.apply(service)[0]["spec"]

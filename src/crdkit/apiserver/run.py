@@ -144,6 +144,7 @@ class Server:
 
     async def snapshot(self) -> Snapshot:
         """Return everything in storage, once the controllers have caught up."""
+        await self._crd_controllers.drain()
         if isinstance(self._controllers, ControllerSet):
             await self._controllers.drain()
         await self._registration.drain()

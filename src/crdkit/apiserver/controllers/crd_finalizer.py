@@ -59,6 +59,11 @@ class CRDFinalizer(Controller):
             self._terminating.add(name)
             self.queue.add_after(name, CLEANUP_DELAY_SECONDS)
 
+    @override
+    async def sync(self) -> None:
+        self.queue.add(*(self._terminating - self._waiting))  # A snapshot must not keep a CRD that is about to go.
+        await super().sync()
+
     def _on_instance_event(self, event: Event) -> None:
         if event.kind is EventKind.DELETE:
             for name in self._waiting:
