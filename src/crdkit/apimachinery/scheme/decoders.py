@@ -47,19 +47,20 @@ class ScalarDecoder(Decoder):
 
 
 class IntegerDecoder(Decoder):
-    """Decodes an int32 or int64 field of a built-in kind, which has ``bits`` bits.
+    """Decodes an integer field of a built-in kind, which has ``bits`` bits.
 
     The JSON parser rejects floats and numbers that do not fit. The unstructured converter casts any whole number.
     """
 
-    def __init__(self, bits: int) -> None:
-        self.go_name = self.reflect_kind = f"int{bits}"
-        self._limit = 1 << (bits - 1)
+    def __init__(self, bits: int, *, signed: bool = True) -> None:
+        self.go_name = self.reflect_kind = f"int{bits}" if signed else f"uint{bits}"
+        self._minimum = -(1 << (bits - 1)) if signed else 0
+        self._limit = self._minimum + (1 << bits)
         self.zero_value = 0
 
     @override
     def decode(self, value: Json, state: DecodeState) -> Json:
-        if type(value) is int and -self._limit <= value < self._limit:
+        if type(value) is int and self._minimum <= value < self._limit:
             return value
         if isinstance(value, bool) or not isinstance(value, int | float):
             return state.mismatch(value, self)
@@ -71,7 +72,10 @@ class IntegerDecoder(Decoder):
         """Return the low bits of a number, as a cast in Go does: 2**32 + 5 becomes the int32 5."""
         if not -_INT64_LIMIT <= number < _INT64_LIMIT:
             number = -_INT64_LIMIT  # what an x86 processor makes of a float that is out of range
-        return (number + self._limit) % (2 * self._limit) - self._limit
+        return (number - self._minimum) % (self._limit - self._minimum) + self._minimum
+
+
+_BYTE: Final = IntegerDecoder(8, signed=False)
 
 
 class FloatDecoder(Decoder):
@@ -88,13 +92,18 @@ class FloatDecoder(Decoder):
 
 
 class BytesDecoder(Decoder):
-    """Decodes a base64 field, such as a value in a Secret's ``data``, and returns it as base64 without line breaks."""
+    """Decodes a base64 field, such as a value in a Secret's ``data``, and returns it as base64 without line breaks.
+
+    As in Go, the bytes may also be an array of numbers, which is how Rust's serde writes them.
+    """
 
     go_name = "[]uint8"
     reflect_kind = "slice"
 
     @override
     def decode(self, value: Json, state: DecodeState) -> Json:
+        if type(value) is list:
+            return base64.b64encode(bytes(_decode_byte(item, state) for item in value)).decode("ascii")
         if not isinstance(value, str):
             return state.mismatch(value, self)
         try:
@@ -102,6 +111,11 @@ class BytesDecoder(Decoder):
         except std_base64.CorruptInput as error:
             state.error = state.error or DecodeError(str(error))
             return None
+
+
+def _decode_byte(item: Json, state: DecodeState) -> int:
+    """Return an item of a byte array. A null is 0, and so is an invalid item, whose error is recorded in ``state``."""
+    return 0 if item is None else _BYTE.decode(item, state) or 0
 
 
 class SliceDecoder(Decoder):

@@ -193,3 +193,24 @@ cases:
     show: [spec.terminationGracePeriodSeconds]
   - do: DELETE /apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/${ID}
     show: none
+- name: bytes-as-an-array
+  about: the bytes of a Secret may be an array of numbers, as Rust's serde writes them
+  steps:
+  - &secret
+    do: POST /api/v1/namespaces/default/secrets?dryRun=All
+    raw: '{"metadata":{"name":"x-${ID}"},"data":{"a":[1,255,null],"b":[]}}'
+    show: [data, reason]
+  - {<<: *secret, raw: '{"metadata":{"name":"x-${ID}"},"data":{"a":[256]}}'}
+  - {<<: *secret, raw: '{"metadata":{"name":"x-${ID}"},"data":{"a":[1.0]}}'}
+  - {<<: *secret, raw: '{"metadata":{"name":"x-${ID}"},"data":{"a":["a"]}}'}
+  - {<<: *secret, do: POST /api/v1/namespaces/default/secrets}
+  - <<: *secret
+    do: PATCH /api/v1/namespaces/default/secrets/x-${ID}
+    type: application/strategic-merge-patch+json
+    raw: '{"data":{"a":[1.0,2,300]}}'
+  - <<: *secret
+    do: PATCH /api/v1/namespaces/default/secrets/x-${ID}?fieldManager=a&force=true
+    type: application/apply-patch+yaml
+    raw: '{"apiVersion":"v1","kind":"Secret","data":{"a":[1]}}'
+  - do: DELETE /api/v1/namespaces/default/secrets/x-${ID}
+    show: none

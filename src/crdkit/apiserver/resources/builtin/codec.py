@@ -24,7 +24,7 @@ from crdkit.apiserver.registry.options import IGNORE, WriteOptions
 from crdkit.apiserver.registry.request import Request
 
 _OLDER_BODIES: Final = {("policy/v1beta1", "Eviction")}
-"""The only kind of which kube-apiserver accepts another version as a request body. fabric8 sends it."""
+"""The only kind of which kube-apiserver accepts another version in a create or an update. fabric8 sends it."""
 
 
 def internal_package(group: str) -> str:
