@@ -13,6 +13,7 @@ from crdkit.testing.envtest.project_version import find, resolve_selector
 GO_MOD = "module example.com/a\n\nrequire (\n\tk8s.io/api v0.35.2 // indirect\n\tk8s.io/apimachinery v0.33.0\n)\n"
 FROM_GO_MOD = ("1.35", "from k8s.io/api in go.mod")
 UNSURE = ("1.35", "from k8s.io/api in go.mod; cannot tell which version the Makefile uses")
+RECIPE = "\ntest:\n\techo $(ENVTEST_VERSION) ${KUBEBUILDER_ASSETS_VERSION} $(ENVTEST_KUBERNETES_VERSION:v%=%)\n"
 UNKNOWN = (str(DEFAULT), "by default; cannot tell the project's version, so pass --kube-version")
 
 
@@ -105,28 +106,28 @@ def test_any_other_makefile_is_not_evaluated(project: Path, makefile: str, expec
         *((f"ENVTEST_VERSION ?= {value}", UNSURE) for value in ("latest", "release-0.24", "v0.24.1", "v1.0.0")),
         ("ENVTEST_GO_VERSION = 1.26\nSETUP_ENVTEST_VERSION = 1.34\nKIND_K8S_VERSION = 1.34", UNSURE),
         ("ENVTEST_VERSION = 1.33\nENVTEST_K8S_VERSION = 1.34", UNSURE),
+        ("ENVTEST_BIN_VERSION = 1.33", UNSURE),  # The recipe does not use it.
         ("ifdef OLD\nENVTEST_VERSION = 1.33\nelse\nENVTEST_VERSION = $(NEW)\nendif", UNSURE),
     ],
 )
 def test_a_pin_may_have_another_name(project: Path, makefile: str, expected: tuple[str, str]) -> None:
-    (project / "Makefile").write_text(makefile)
+    (project / "Makefile").write_text(makefile + RECIPE)
     assert find(None, [], project) == expected
 
 
 def test_a_pin_with_another_name_can_be_overridden(project: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (project / "Makefile").write_text("ENVTEST_VERSION ?= 1.34.x")
+    (project / "Makefile").write_text(f"ENVTEST_VERSION ?= 1.34.x{RECIPE}")
     assert find(None, ["make", "ENVTEST_VERSION=1.33"], project) == ("1.33", "from ENVTEST_VERSION in the command")
     monkeypatch.setenv("ENVTEST_VERSION", "1.36")
     assert find(None, [], project) == ("1.36", "from ENVTEST_VERSION in the environment")
-    (project / "Makefile").unlink()
-    monkeypatch.setenv("ENVTEST_VERSION", "release-0.24")
-    assert find(None, [], project) == FROM_GO_MOD
+    (project / "Makefile").write_text("ENVTEST_K8S_VERSION = 1.34")
+    assert find(None, [], project) == ("1.34", "from ENVTEST_K8S_VERSION in Makefile")
 
 
 def test_an_include_may_have_wildcards(project: Path) -> None:
     (project / "make/tools").mkdir(parents=True)
     (project / "make/tools/mod.mk").write_text("KUBEBUILDER_ASSETS_VERSION := v1.34.1")
-    (project / "Makefile").write_text("-include make/*/mod.mk")
+    (project / "Makefile").write_text(f"-include make/*/mod.mk{RECIPE}")
     assert find(None, [], project) == ("1.34.1", "from KUBEBUILDER_ASSETS_VERSION in make/tools/mod.mk")
 
 

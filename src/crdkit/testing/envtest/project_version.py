@@ -17,10 +17,13 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
 from crdkit.testing.envtest.project import find_project, read_text
 
-_NAME: Final = r"(?:ENVTEST|KUBEBUILDER_ASSETS)(?:_(?:K8S|KUBE|KUBERNETES|ASSETS|BIN))?_VERSION"
-"""Matches the name of a variable that may pin the version, such as kubebuilder's ENVTEST_K8S_VERSION."""
+_STANDARD_NAME: Final = "ENVTEST_K8S_VERSION"
+"""The variable of kubebuilder's Makefile. It counts even if no Makefile uses it."""
+_NAME: Final = r"(?:ENVTEST|KUBEBUILDER_ASSETS|KUBEBUILDER_ENVTEST)(?:_(?:K8S|KUBE|KUBERNETES|ASSETS|BIN))?_VERSION"
+"""Matches the name of a variable that may pin the version."""
 _KUBERNETES_IN_NAME: Final = re.compile(r"_K8S_|_KUBE_|_KUBERNETES_|ASSETS_")
 _KUBERNETES_IN_VALUE: Final = re.compile(r"""["']?(?:<=|<|~|)v?1\.[0-9]{2}""")
+_REFERENCE: Final = re.compile(rf"\$[({{]({_NAME})\b")
 _ASSIGNMENT: Final = re.compile(rf"(?:[^:=]*:)?\s*+(?:(?:export|override)\s++)*({_NAME})\s*+[:?+!]*=(.*)")
 """Matches an assignment in a Makefile, which may be for one target, as in ``test: NAME = value``."""
 
@@ -45,13 +48,13 @@ def find(option: str | None, command: Sequence[str], directory: Path) -> Project
 
     Raises `ValueError` if the option, or a variable such as ENVTEST_K8S_VERSION, is set to anything but a version.
     """
-    for value, source in _explicit_values(option, command):
+    project = find_project(command, directory)
+    pins = _pins(project.makefile) if project.makefile else []
+    for value, source in _explicit_values(option, command, [_STANDARD_NAME, *(pin.name for pin in pins)]):
         try:
             return ProjectVersion(resolve_selector(value), f"from {source}")
         except ValueError as error:
             raise ValueError(f"{source}: {error}") from error
-    project = find_project(command, directory)
-    pins = _pins(project.makefile) if project.makefile else []
     # Of several values, which one make uses depends on its conditionals and targets.
     value = pins[0].value if len({pin.value for pin in pins}) == 1 else ""
     if text := _literal_version(value):
@@ -66,25 +69,20 @@ def find(option: str | None, command: Sequence[str], directory: Path) -> Project
     return ProjectVersion(text, source)
 
 
-def _explicit_values(option: str | None, command: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Yield each version that the user has set for this run, with its source, in the order of precedence."""
+def _explicit_values(option: str | None, command: Sequence[str], names: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield each version that the user has set for this run, with its source, in the order of precedence.
+
+    ``names`` are the variables that hold a version.
+    """
     if option is not None:
         yield option, "--kube-version"
     for argument in reversed(command):  # as in: make test ENVTEST_K8S_VERSION=1.34
         name, _, value = argument.partition("=")
-        if value and _is_pin(name, value):
+        if value and name in names:
             yield value, f"{name} in the command"
-    for name, value in sorted(os.environ.items()):
-        if value.strip() and _is_pin(name, value.strip()):
-            yield value.strip(), f"{name} in the environment"
-
-
-def _is_pin(name: str, value: str) -> bool:
-    """Return whether a variable holds the version of Kubernetes for envtest. Its name or its value must say so.
-
-    ENVTEST_VERSION is ``1.34.x`` in kro, but in kubebuilder it is the version of setup-envtest, such as ``latest``.
-    """
-    return bool(re.fullmatch(_NAME, name) and (_KUBERNETES_IN_NAME.search(name) or _KUBERNETES_IN_VALUE.match(value)))
+    for name in names:
+        if value := os.environ.get(name, "").strip():
+            yield value, f"{name} in the environment"
 
 
 def resolve_selector(selector: str) -> str:
@@ -126,16 +124,26 @@ def _literal_version(value: str) -> str:
 def _pins(makefile: Path) -> list[_Assignment]:
     """Return all assignments of a Makefile to the variables that pin the version of Kubernetes."""
     by_name = defaultdict(list)
+    used = {_STANDARD_NAME}  # Flux's source-controller still assigns a variable that it no longer uses.
     for file, line in _makefile_lines(makefile):
+        used.update(_REFERENCE.findall(line))
         if match := _ASSIGNMENT.fullmatch(line):
             name, value = match.groups()
-            if not re.match(rf"\s*+\$[({{]{name}[)}}]", value):  # A recipe passes the variable on.
+            if not value.lstrip().startswith((f"$({name})", f"${{{name}}}")):  # A recipe passes the variable on.
                 by_name[name].append(_Assignment(name, value.strip(), file))
     pins = []
     for name, assignments in by_name.items():
-        if any(_is_pin(name, assignment.value) for assignment in assignments):
+        if name in used and any(map(_is_about_kubernetes, assignments)):
             pins += assignments
     return pins
+
+
+def _is_about_kubernetes(assignment: _Assignment) -> bool:
+    """Return whether the name or the value in an assignment shows that it is the version of Kubernetes.
+
+    ENVTEST_VERSION is ``1.34.x`` in kro, but in kubebuilder it is the version of setup-envtest, such as ``latest``.
+    """
+    return bool(_KUBERNETES_IN_NAME.search(assignment.name) or _KUBERNETES_IN_VALUE.match(assignment.value))
 
 
 def _makefile_lines(makefile: Path) -> Iterator[tuple[Path, str]]:
