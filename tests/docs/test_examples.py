@@ -35,6 +35,7 @@ def test_page(page: str, build_caches: dict[str, str], tmp_path: Path) -> None:
         ("```sh\nfalse | cat\n```", "exited with 1"),
         ("```console\n$ echo a\nb\n```", "The page shows"),
         ("```console\n$ false\n```", "exited with 1"),
+        ("<!-- must succeed -->\n```console\n$ echo ok; false\nok\n```", "exited with 1"),
         ("```python\n1 / 0\n```", "ZeroDivisionError"),
         ("```pycon\n>>> 1\n2\n```", "Failed example"),
         ("```yaml\na: b\n```", "give the block a file name"),

@@ -61,12 +61,12 @@ class Terminal:
             self.check(shlex.join(["python", "-c", block.source]))
         else:
             assert block.language == "console", "give the block a file name, or mark it <!-- not run: REASON -->"
-            self._replay(block.source)
+            self._replay(block.source, must_succeed=block.marker == "must succeed")
 
-    def _replay(self, transcript: str) -> None:
+    def _replay(self, transcript: str, *, must_succeed: bool) -> None:
         assert transcript.startswith("$ ")
         for command, expected in re.findall(r"(?m)^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", transcript):
-            output = _trim(self.run(command)[1] if expected else self.check(command))
+            output = _trim(self.check(command) if must_succeed or not expected else self.run(command)[1])
             matches = doctest.OutputChecker().check_output(_trim(expected), output, doctest.ELLIPSIS)
             assert matches, f"$ {command}\n{output}\nThe page shows:\n{expected}"
 
