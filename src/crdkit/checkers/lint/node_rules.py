@@ -71,7 +71,7 @@ def enum_type(node: Node) -> Iterator[Violation]:
 @RULES.rule(
     "nullable-enum",
     why="The API server checks a null against the enum and rejects it, even if the enum lists null.",
-    fix="Remove nullable, so that a null field is dropped. With kube-rs, have serde skip the field if it is None.",
+    fix="Remove nullable, and have clients omit the value. With kube-rs, use skip_serializing_if.",
 )
 def nullable_enum(node: Node) -> Iterator[Violation]:
     """Report nullable fields with an enum, as kube-derive writes them for an ``Option``. They reject null."""
