@@ -64,7 +64,7 @@ class IntegerDecoder(Decoder):
             return value
         if isinstance(value, bool) or not isinstance(value, int | float):
             return state.mismatch(value, self)
-        if state.converted and value == int(value):
+        if state.converted and (isinstance(value, int) or value.is_integer()):
             return self._cast(int(value))
         return state.mismatch(value, self, f"number {number_literal(value)}")
 
