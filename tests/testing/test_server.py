@@ -111,7 +111,7 @@ def test_reset_restores_the_api_services_of_crds(controllers: bool) -> None:
 
 
 def test_a_checkpoint_does_not_keep_a_deleted_crd(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("crdkit.apiserver.controllers.crd_finalizer.CLEANUP_DELAY_SECONDS", 600)
+    monkeypatch.setattr("crdkit.apiserver.controllers.crd_finalizer.MIN_CLEANUP_SECONDS", 600)
     with Server(tls=False) as server:
         server.apply(CRD)
         server.delete("crd", "kites.example.com")

@@ -23,12 +23,14 @@ async def test_remaining_instances_are_reported_and_awaited(monkeypatch):
         await eventually(lambda: not registry.crds.all())
 
 
-async def test_crd_outlasts_the_next_request(monkeypatch):
-    monkeypatch.setattr(crd_finalizer, "CLEANUP_DELAY_SECONDS", 600)
+async def test_crd_outlasts_the_next_request_but_its_instances_go_at_once(monkeypatch):
+    monkeypatch.setattr(crd_finalizer, "MIN_CLEANUP_SECONDS", 600)
     async with running(DEFAULT) as registry:
         api = Api(registry)
         await api.create_crd()
+        assert (await api.request("create", body=kiln())).code == 201
         await api.request("delete", "kilns.example.com", of=CRDS)
+        await eventually(lambda: not registry.cache.list("/registry/example.com/kilns/").entries)
         for _ in range(1000):  # Without a delay, the controller needs only turns of the event loop.
             await asyncio.sleep(0)
         assert (await api.request("get", "kilns.example.com", of=CRDS)).code == 200

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
@@ -28,10 +29,11 @@ if TYPE_CHECKING:
 WAIT_SECONDS: Final = 60.0
 """How long to wait for the finalizers of custom resources before reporting that some remain."""
 RETRY_SECONDS: Final = 1.0
-CLEANUP_DELAY_SECONDS: Final = 0.1
-"""The delay before cleaning up a CRD. Without it, that would end before the client's next request, unlike on a cluster.
+MIN_CLEANUP_SECONDS: Final = 0.1
+"""The least time that the cleanup of a CRD takes. On a cluster, it does not end before the client's next request.
 
 Clients rely on that time: kube-rs' examples delete a CRD, and only then open a watch to wait for its removal.
+Also, before 1.37, creates are rejected only while the cleanup runs.
 """
 
 
@@ -43,7 +45,8 @@ class CRDFinalizer(Controller):
 
     def __init__(self, registry: Registry) -> None:
         super().__init__(registry)
-        self._terminating: set[str] = set()
+        self._terminating: dict[str, float] = {}
+        """The CRDs that need a cleanup, with the time of the event loop before which that must not end."""
         self._waiting: set[str] = set()
         """Terminating CRDs whose remaining custom resources are held by finalizers."""
         self.subscribe("", self._on_instance_event)
@@ -53,15 +56,17 @@ class CRDFinalizer(Controller):
         name = event.key.removeprefix(self.prefix)
         crd = self.registry.crds.get(name)
         if crd is None or not status.needs_cleanup(crd.raw):
-            self._terminating.discard(name)
+            self._terminating.pop(name, None)
             self._waiting.discard(name)
         elif name not in self._terminating:  # our own status updates must not cancel a delay
-            self._terminating.add(name)
-            self.queue.add_after(name, CLEANUP_DELAY_SECONDS)
+            self._terminating[name] = asyncio.get_running_loop().time() + MIN_CLEANUP_SECONDS
+            self.queue.add(name)
 
     @override
     async def sync(self) -> None:
-        self.queue.add(*(self._terminating - self._waiting))  # A snapshot must not keep a CRD that is about to go.
+        for name in self._terminating.keys() - self._waiting:  # A snapshot must not keep a CRD that is about to go.
+            self._terminating[name] = 0
+            self.queue.add(name)
         await super().sync()
 
     def _on_instance_event(self, event: Event) -> None:
@@ -88,7 +93,11 @@ class CRDFinalizer(Controller):
                 self._waiting.add(key)
                 self.queue.add_after(key, WAIT_SECONDS)
                 return
-        await self._update(key, status.finish_cleanup)
+        remaining = self._terminating.get(key, 0) - asyncio.get_running_loop().time()
+        if remaining > 0:
+            self.queue.add_after(key, remaining)
+        else:
+            await self._update(key, status.finish_cleanup)
 
     async def _delete_instances(self, crd: CRD) -> list[str]:
         """Delete the custom resources of a CRD, and return the distinct messages of the deletions that failed.
