@@ -96,7 +96,8 @@ def test_reads_from_the_watch_cache_succeed_while_the_webhook_is_down(kilns: Kil
         assert len(kilns.request("GET", "v2", f"?resourceVersion={revision}").body["items"]) == 2
     assert len(kilns.request("GET", "v2", "?resourceVersion=0&limit=500").body["items"]) == 2
     assert kilns.request("GET", "v2", "?fieldSelector=metadata.name=none").body["items"] == []
-    assert len(kilns.client.watch(f"{kilns.path('v2')}?watch=true", {}, 2, 30)["events"]) == 2
+    # Without a resourceVersion, kube-apiserver's cache must first catch up with any other write, which needs a newer etcd.
+    assert len(kilns.client.watch(f"{kilns.path('v2')}?watch=true&resourceVersion=0", {}, 2, 30)["events"]) == 2
 
 
 def test_requests_in_the_stored_version_need_no_webhook(kilns: Kilns) -> None:
