@@ -98,6 +98,10 @@ def test_any_other_makefile_is_not_evaluated(project: Path, makefile: str, expec
 @pytest.mark.parametrize(
     ("makefile", "expected"),
     [
+        (
+            "KUBEBUILDER_ENVTEST_KUBERNETES_VERSION ?= 1.34.1\nASSETS = $(KUBEBUILDER_ENVTEST_KUBERNETES_VERSION)",
+            ("1.34.1", "from KUBEBUILDER_ENVTEST_KUBERNETES_VERSION in Makefile"),
+        ),
         ("ENVTEST_VERSION ?= 1.34.x", ("1.34", "from ENVTEST_VERSION in Makefile")),
         ("KUBEBUILDER_ASSETS_VERSION := v1.34.1", ("1.34.1", "from KUBEBUILDER_ASSETS_VERSION in Makefile")),
         ("ENVTEST_KUBERNETES_VERSION ?= latest", (str(SUPPORTED[-1]), "from ENVTEST_KUBERNETES_VERSION in Makefile")),

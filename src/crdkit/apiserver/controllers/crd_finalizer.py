@@ -64,7 +64,8 @@ class CRDFinalizer(Controller):
 
     @override
     async def sync(self) -> None:
-        for name in self._terminating.keys() - self._waiting:  # A snapshot must not keep a CRD that is about to go.
+        """Finish each cleanup without waiting for `MIN_CLEANUP_SECONDS`, so that no snapshot keeps a deleted CRD."""
+        for name in self._terminating.keys() - self._waiting:
             self._terminating[name] = 0
             self.queue.add(name)
         await super().sync()
