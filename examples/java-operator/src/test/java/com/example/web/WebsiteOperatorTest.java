@@ -28,6 +28,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 @EnableKubeAPIServer
 class WebsiteOperatorTest {
   private static final PatchContext MERGE = PatchContext.of(PatchType.JSON_MERGE);
+  // On a busy CI machine, a new JVM can need more than fabric8's default of ten seconds for its first request.
+  private static final int TIMEOUT_SECONDS = 120;
 
   @KubeConfig static String kubeconfig; // kube-api-test sets it.
   static KubernetesClient client;
@@ -35,7 +37,10 @@ class WebsiteOperatorTest {
 
   @BeforeAll
   static void startOperator() {
-    client = new KubernetesClientBuilder().withConfig(Config.fromKubeconfig(kubeconfig)).build();
+    var config = Config.fromKubeconfig(kubeconfig);
+    config.setRequestTimeout(TIMEOUT_SECONDS * 1000);
+    config.setConnectionTimeout(TIMEOUT_SECONDS * 1000);
+    client = new KubernetesClientBuilder().withConfig(config).build();
     var crd = client.apiextensions().v1().customResourceDefinitions().load(new File("crd.yaml"));
     crd.create();
     await(crd, current -> current.getStatus().getConditions().stream()
@@ -93,7 +98,7 @@ class WebsiteOperatorTest {
 
     site.delete();
 
-    site.waitUntilCondition(Objects::isNull, 30, SECONDS);
+    site.waitUntilCondition(Objects::isNull, TIMEOUT_SECONDS, SECONDS);
     assertNull(listing.get());
   }
 
@@ -102,7 +107,7 @@ class WebsiteOperatorTest {
   void deletionRemovesDeployment() {
     deploy("forum").delete();
 
-    deployment("forum").waitUntilCondition(Objects::isNull, 30, SECONDS);
+    deployment("forum").waitUntilCondition(Objects::isNull, TIMEOUT_SECONDS, SECONDS);
   }
 
   /** Creates a Website and waits until the operator has reconciled it. */
@@ -121,6 +126,6 @@ class WebsiteOperatorTest {
   }
 
   private static <T> void await(Resource<T> resource, Predicate<T> condition) {
-    resource.waitUntilCondition(current -> current != null && condition.test(current), 30, SECONDS);
+    resource.waitUntilCondition(current -> current != null && condition.test(current), TIMEOUT_SECONDS, SECONDS);
   }
 }
