@@ -73,8 +73,9 @@ def _certificate_user(authenticator: Authenticator, request: HttpRequest) -> Use
     certificate, der = request.client_certificate
     if der == authenticator.admin_certificate:
         # kubectl --token also sends the kubeconfig's certificate. If that counted, a test of RBAC would always pass.
-        has_token = request.headers.get(b"authorization") or _subprotocol_user(authenticator, request)
-        return None if has_token else certificates.user_from_certificate(certificate, der)
+        if request.headers.get(b"authorization"):
+            return None
+        return _subprotocol_user(authenticator, request) or certificates.user_from_certificate(certificate, der)
     if authenticator.front_proxy is None:
         return certificates.user_from_certificate(certificate, der)
     return authenticator.front_proxy.user(certificate, der, request.headers.with_prefix(b""))

@@ -6,7 +6,7 @@ import asyncio
 import base64
 import json
 import ssl
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -19,10 +19,18 @@ from crdkit.apiserver.http.tls import GeneratedCertificate
 from crdkit.apiserver.run import Server
 from crdkit.apiserver.settings import Settings
 from tests.support.certificates import REVIEWS, issue, name
+from tests.support.websocket import token_protocol
 
 
 async def send_request(
-    address: str, method: str, path: str, body: Any = None, *, certificate: Path | None = None, token: str = ""
+    address: str,
+    method: str,
+    path: str,
+    body: Any = None,
+    *,
+    certificate: Path | None = None,
+    token: str = "",
+    headers: Sequence[str] = (),
 ) -> tuple[int, Any]:
     """Send one request on a new connection."""
     context = ssl._create_unverified_context()
@@ -34,6 +42,7 @@ async def send_request(
     head = f"{method} {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: {len(content)}\r\nContent-Type: application/json"
     if token:
         head += f"\r\nAuthorization: Bearer {token}"
+    head = "\r\n".join([head, *headers])
     writer.write(f"{head}\r\n\r\n".encode() + content)
     response = await reader.read()
     writer.close()
@@ -98,6 +107,21 @@ async def test_token_takes_precedence_only_over_the_certificate_in_the_kubeconfi
         assert review["status"]["userInfo"]["username"] == username
     assert (await send_request(url, "GET", "/api", certificate=admin, token="expired"))[0] == 401
     assert (await send_request(url, "GET", "/api", certificate=admin, token=" dave-token"))[0] == 403  # malformed
+
+
+async def test_token_of_a_websocket_takes_precedence_too(
+    server_with_client_ca: tuple[str, Path], tmp_path: Path
+) -> None:
+    url, _ = server_with_client_ca
+    handshake = [
+        "Connection: Upgrade",
+        "Upgrade: websocket",
+        f"Sec-WebSocket-Protocol: {token_protocol('dave-token')}, binary.k8s.io",
+    ]
+    admin = kubeconfig_certificate(tmp_path / "server")
+    code, status = await send_request(url, "GET", "/api/v1/pods?watch=true", certificate=admin, headers=handshake)
+    assert code == 403
+    assert 'User "dave" cannot watch' in status["message"]
 
 
 async def test_certificate_of_another_server_is_rejected(
