@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import threading
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
@@ -45,14 +46,14 @@ def default_cache_directory() -> Path:
     return platformdirs.user_cache_path("crdkit", appauthor=False)
 
 
-def write_private(path: Path, content: bytes) -> None:
+def write_private(path: Path, content: bytes | Iterable[bytes]) -> None:
     """Atomically write a file with mode 0600. On failure, leave nothing behind and raise an `OSError` naming it."""
     path.parent.mkdir(parents=True, exist_ok=True)
     temporary = path.with_name(f".{path.name}.{os.getpid()}.{threading.get_ident()}")
     try:
         temporary.unlink(missing_ok=True)
         with open(temporary, "xb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
-            file.write(content)
+            file.writelines([content] if isinstance(content, bytes) else content)
         temporary.replace(path)
     except OSError as error:
         with contextlib.suppress(OSError):

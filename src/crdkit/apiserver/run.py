@@ -47,6 +47,7 @@ from crdkit.apiserver.settings import SHUTDOWN_GRACE_SECONDS, Settings
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Entry, SharedDriver
 from crdkit.apiserver.stores import ElectedControllers, open_store
+from crdkit.apiserver.trace.trace import Trace
 from crdkit.apiserver.webhooks.caller import Caller
 from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.client_config import Service
@@ -95,8 +96,10 @@ class Server:
         wrap_caller: Callable[[Caller], Caller] = lambda caller: caller,
     ) -> None:
         self._settings, self._filters, self._wrap_caller = settings, filters, wrap_caller
-        self.hooks = _create_hooks() if settings.fault_injection else None
+        self.trace = settings.trace or _needed_trace(settings)
+        self.hooks = _create_hooks(self.trace) if self.trace and settings.fault_injection else None
         self._logs: dict[str, AccessLog | AuditLog] = {}
+        self._observers: list[Observer] = []
         self._components = settings.components
         self._routes: Routes | None = None
         self._forwarder = Forwarder(settings.request_header)
@@ -113,14 +116,16 @@ class Server:
             sock = cleanup.enter_context(sockets.bind(settings.host, settings.port))
             address = self._address = _address(settings, port=sock.getsockname()[1])
             cleanup.push_async_callback(self._close)
-            if settings.access_log:
+            if settings.access_log and self.trace:
                 from crdkit.apiserver.observability.access_log import AccessLog
 
-                self._logs["access"] = AccessLog()
+                access_log = self._logs["access"] = AccessLog()
+                self.trace.listeners.append(access_log.add)
             if settings.audit_log is not None:
                 from crdkit.apiserver.observability.audit_log import AuditLog
 
                 audit_log = self._logs["audit"] = AuditLog(settings.audit_log, settings.audit_policy)
+                self._observers.append(audit_log)
                 self._filters = (audit_log.collect_bodies, *self._filters)
             with self._components.use_clock() if self._components else nullcontext():
                 await self._open(*sock.getsockname()[:2])
@@ -196,11 +201,14 @@ class Server:
             conversion=ConverterFactory(self._wrap_caller(caller)),
             extensions=self._extension_client(),
             options=settings.cluster,
+            trace=self.trace,
         )
         self._crd_controllers = CRDControllers(self.registry)
         await self.registry.start(self._crd_controllers)
         on_close(self.registry.stop)
         await publish_address(self._cache, self.registry.builtin(), tls.WILDCARD_HOSTS.get(ip, ip), port)
+        if self.trace is not None:
+            self._start_trace(self.trace)
         if self._components:
             self._components.connect(tls.WILDCARD_HOSTS.get(ip, ip), port, settings.directory)
         if self._tls is not None:
@@ -209,6 +217,21 @@ class Server:
         on_close(self._stop_controllers)
         self._new_application = partial(self._build_application, authenticator, authorizer)
         self.application = self._new_application()
+
+    def _start_trace(self, trace: Trace) -> None:
+        """Record from now on, so that the trace is not filled with the objects that every server starts with."""
+        from crdkit.apiserver.observability.request_tracer import RequestTracer
+
+        settings = self._settings
+        trace.follow(self._cache)
+        for token in (self._address.token, *settings.tokens):
+            trace.secrets.add(token)
+        self._observers.append(RequestTracer(trace))
+        if settings.trace_file is not None:
+            from crdkit.apiserver.observability.trace_file import TraceFile
+
+            file = TraceFile(trace, settings.trace_file, settings.describe_section(str(Path.cwd())))
+            self._backend.push_async_callback(file.close)
 
     def _extension_client(self) -> ExtensionClient | None:
         # A failed call of ours would make an APIService unavailable for the whole of a real cluster.
@@ -336,11 +359,10 @@ class Server:
             _LazyHandler("/openapi", openapi_handler),
             _LazyHandler("/metrics", metrics_handler),
         ]
-        observers: list[Observer] = [metrics, *self._logs.values()]
+        observers: list[Observer] = [metrics, *self._observers]
         filters = list(self._filters)
         if self.hooks is not None:
             handlers.append(self.hooks)
-            observers.append(self.hooks.recorder)
             filters.append(self.hooks.injector)
         if self._components:
             self._routes = self._components.routes(registry, authorizer, self._forwarder)
@@ -362,10 +384,16 @@ class _LazyHandler:
         return await self._handler().handle(request) if request.path.startswith(self._prefix) else None
 
 
-def _create_hooks() -> HooksHandler:
+def _needed_trace(settings: Settings) -> Trace | None:
+    if settings.fault_injection or settings.trace_file:
+        return Trace()
+    return Trace(keeps_entries=False) if settings.access_log else None
+
+
+def _create_hooks(trace: Trace) -> HooksHandler:
     from crdkit.apiserver.test_hooks.handler import HooksHandler
 
-    return HooksHandler()
+    return HooksHandler(trace)
 
 
 def _address(settings: Settings, port: int) -> Address:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 from dataclasses import field
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.aggregation.client import ClientCertificate
 from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
@@ -16,6 +18,7 @@ from crdkit.apiserver.controllers.namespaces import DELETION_GRACE_SECONDS
 from crdkit.apiserver.http.tls import ServingCertificate
 from crdkit.apiserver.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
+from crdkit.apiserver.trace.trace import Trace
 from crdkit.apiserver.webhooks.services import ServiceResolver
 
 if TYPE_CHECKING:
@@ -68,10 +71,23 @@ class Settings:
     shutdown_timeout: float = SHUTDOWN_GRACE_SECONDS
     """Seconds that requests may take to finish after a signal."""
     fault_injection: bool = False
-    """Whether to record requests, and to let administrators inject faults."""
+    """Whether to let administrators inject faults, and read the requests in the trace."""
+    trace: Trace | None = None
+    """The trace to record in. If this is None, the server creates one only if another setting needs it."""
+    trace_file: Path | None = None
     access_log: bool = False
     audit_log: Path | None = None
     audit_policy: AuditPolicy | None = None
+
+    def describe_section(self, title: str) -> JsonObject:
+        """Return the fields of a section of a trace file that begins now."""
+        return {
+            "title": title,
+            "time": round(time.time(), 3),
+            "kubeVersion": self.kube.release,
+            "controllers": self.controllers,
+            "simulate": self.components is not None,
+        }
 
     @property
     def shares_real_cluster(self) -> bool:

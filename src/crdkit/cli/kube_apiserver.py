@@ -45,6 +45,8 @@ def _serve(kube: KubeVersion, user_options: Sequence[str], suite_arguments: Sequ
             *apiserver_flags.translate(flags, ignore),
             *user_options,
         ]
+        if trace_file := stand_in.trace_file():
+            options.append(f"--trace-file={trace_file}")
         defaults = {"kube_version": kube}
         serve.main(
             options, prog_name="kube-apiserver", standalone_mode=False, obj=stand_in.report, default_map=defaults

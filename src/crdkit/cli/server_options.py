@@ -70,6 +70,18 @@ def _audit_policy(_ctx: click.Context, _option: click.Parameter, path: Path | No
         raise click.BadParameter(str(error)) from error
 
 
+def _trace_file(_ctx: click.Context, _option: click.Parameter, path: Path | None) -> Path | None:
+    if path is None:
+        return None
+    from crdkit.testing.traces import files
+
+    try:
+        files.clear(path)
+    except ValueError as error:
+        raise click.BadParameter(str(error)) from error
+    return path.absolute()
+
+
 _list_option: Final = functools.partial(click.option, multiple=True, metavar="NAME,...", callback=_comma_separated)
 _SECTIONS: Final = (
     options.section(
@@ -211,6 +223,13 @@ _SECTIONS: Final = (
     ),
     options.section(
         "Logs and faults",
+        click.option(
+            "--trace-file",
+            type=options.FILE,
+            callback=_trace_file,
+            help="Write the trace to this file, also if the run passes. Open it with `crdkit ui`.  "
+            "[default: only after a failed run, in the cache directory]",
+        ),
         click.option("--access-log", is_flag=True, help="Log each request to standard error."),
         click.option(
             "--audit-log-path", type=options.FILE, help="Write an audit log, which `crdkit versions clients` can read."
@@ -268,7 +287,7 @@ CONSOLE_OPTIONS: Final = frozenset(
 TEST_OPTIONS: Final = CONSOLE_OPTIONS | {
     *("--controllers", "--pod-startup-time", "--service-cluster-ip-range", "--token-file"),
     *("--enable-admission-plugins", "--disable-admission-plugins", "--skip-unresolved-webhooks"),
-    *("--access-log", "--audit-log-path", "--audit-policy-file", "--fault-injection"),
+    *("--trace-file", "--access-log", "--audit-log-path", "--audit-policy-file", "--fault-injection"),
 }
 """The server options for a test suite. ``serve`` has the rest of kube-apiserver's, because envtest passes them."""
 
@@ -295,6 +314,7 @@ class ServerFlags:
     client_ca_file: Path | None = None
     proxy_client_cert_file: Path | None = None
     proxy_client_key_file: Path | None = None
+    trace_file: Path | None = None
     access_log: bool = False
     audit_log_path: Path | None = None
     audit_policy_file: AuditPolicy | None = None
@@ -426,6 +446,7 @@ def settings(flags: ServerFlags, directory: Path, programs: Programs | None = No
         cluster=flags.cluster,
         shutdown_timeout=flags.shutdown_timeout,
         fault_injection=flags.fault_injection,
+        trace_file=flags.trace_file,
         access_log=flags.access_log,
         audit_log=flags.audit_log_path,
         audit_policy=flags.audit_policy_file,

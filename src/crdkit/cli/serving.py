@@ -7,23 +7,29 @@ import contextlib
 import errno
 import gc
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 import click
 
 from crdkit.apiserver.directories import ADMIN_TOKEN, default_data_directory
+from crdkit.apiserver.trace.entries import AnyEntry, Category, Note
+from crdkit.checkers.report import escaping
 from crdkit.cli import options, server_options
 
 if TYPE_CHECKING:
     from crdkit.apiserver.run import Address
     from crdkit.apiserver.settings import Settings
+    from crdkit.apiserver.trace.trace import Trace
     from crdkit.console.run import Console
     from crdkit.console.watched_files import WatchedFiles
     from crdkit.simulation.programs.options import Programs
 
 DEFAULT_PORT: Final = 6443
+_MAX_REPORTED: Final = 10
 ui_port: Final = click.option("--ui-port", type=options.PORT, help="Port of the web console.  [default: a free one]")
 
 
@@ -67,6 +73,24 @@ def _reporting_errors(host_port: str) -> Iterator[None]:
         else:
             message = f"cannot serve on {host_port}: {error.strerror or error}"
         raise click.ClickException(message) from error
+
+
+def with_trace(settings: Settings, report: Callable[[str], object] | None = None) -> Settings:
+    """Return the settings with a trace. ``report`` gets a line at once for what a test would wait for in vain."""
+    from crdkit.apiserver.trace.trace import Trace
+
+    trace = Trace()
+    if report is not None:
+        trace.listeners.append(partial(_report_if_blocked, trace, report, set()))
+    return replace(settings, trace=trace)
+
+
+def _report_if_blocked(trace: Trace, report: Callable[[str], object], reported: set[str], entry: AnyEntry) -> None:
+    if not isinstance(entry, Note) or entry.category is not Category.BLOCKED:
+        return
+    if entry.message not in reported and len(reported) < _MAX_REPORTED:
+        reported.add(entry.message)
+        report(escaping.terminal(trace.secrets.redactor().text(f"warning: {entry.subject}: {entry.message}")))
 
 
 def create_console(port: int | None, files: WatchedFiles | None = None) -> Console:

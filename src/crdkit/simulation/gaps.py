@@ -11,6 +11,7 @@ from typing_extensions import override
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import BuiltinKind, find_kind
+from crdkit.apiserver.trace.entries import Category
 from crdkit.simulation.objects import (
     CLAIM,
     DEPLOYMENT,
@@ -45,12 +46,13 @@ class Gap(NamedTuple):
     consequence: str
     kinds: tuple[BuiltinKind, ...] = ()
     applies: Callable[[JsonObject], object] = bool
+    category: Category = Category.LIMITATION
 
     def report(self, reporter: Reconciler, obj: JsonObject) -> None:
         """Create the Event for an object that relies on the feature. For a pod, the Event is about its workload."""
         if reporter.kind is POD:
             obj = reporter.informers.workload(obj)
-        reporter.warn(obj, NOT_SIMULATED, f"{self.feature} is not simulated: {self.consequence}")
+        reporter.warn(obj, NOT_SIMULATED, f"{self.feature} is not simulated: {self.consequence}", self.category)
 
 
 def _has_hard_spread(pod: JsonObject) -> bool:
@@ -106,11 +108,25 @@ def _is_for_cluster_signer(request: JsonObject) -> bool:
 
 # The kubelet reports these, which depend on more than one object.
 COMPLETION: Final = Gap(
-    "The command of a container", "the pod succeeds after 0.2 seconds, unless a rule or --exec says otherwise"
+    "The command of a container",
+    "the pod succeeds after 0.2 seconds, unless a rule or --exec says otherwise",
+    category=Category.ASSUMED_SUCCESS,
+)
+SERVER_COMMAND: Final = Gap(
+    "The command of a container that always restarts",
+    "it keeps running, unless a rule or --exec says otherwise",
+    category=Category.ASSUMPTION,
+)
+INIT_COMMAND: Final = Gap(
+    "The command of an init container",
+    "it succeeds at once, unless a rule or --exec says otherwise",
+    category=Category.ASSUMPTION,
 )
 RESIZE_REJECTION: Final = Gap("Rejecting a resize", "the pod is resized although its Node lacks the resources")
 ATTACHMENT: Final = Gap("Attaching a volume", "pods on several Nodes share a ReadWriteOnce volume")
-MANY_PROGRAMS: Final = Gap(f"Running more than {MAX_PROGRAMS} programs", "the pod waits for one to exit")
+MANY_PROGRAMS: Final = Gap(
+    f"Running more than {MAX_PROGRAMS} programs", "the pod waits for one to exit", category=Category.BLOCKED
+)
 PROGRAM_PROFILE: Final = Gap("A program's security profile or sysctl", "it is not applied")
 PROGRAM_PRIVILEGES: Final = Gap("A program's privilege on its Node", "/proc/sys and /sys stay read-only")
 PROGRAM_OWNERS: Final = Gap(
@@ -124,17 +140,23 @@ PROGRAM_VOLUME: Final = Gap("A program's hostPath, CSI, network or block volume"
 PROGRAM_NAMESPACES: Final = Gap("A program's host port or shared namespace", "it has its own network and processes")
 PROGRAM_HOSTNAME: Final = Gap("A program's setHostnameAsFQDN or hostnameOverride", "it has the usual host name")
 PROGRAM_TERMINAL: Final = Gap("A program's standard input or terminal", "it reads an empty input")
-PROGRAM_GRPC_PROBE: Final = Gap("A program's gRPC probe", "it passes if the port accepts a connection")
+PROGRAM_GRPC_PROBE: Final = Gap(
+    "A program's gRPC probe", "it passes if the port accepts a connection", category=Category.ASSUMED_SUCCESS
+)
 NETWORK_POLICY: Final = Gap("A NetworkPolicy for a program", "all traffic between pods is allowed")
 DATAGRAM_SERVICE: Final = Gap("A UDP or SCTP port of a Service", "programs reach it only at the address of a pod")
 SESSION_AFFINITY: Final = Gap("The session affinity of a Service", "each connection goes to a random pod")
 LOST_INIT: Final = Gap("A reset of a running pod that is meant to finish", "its init containers do not run again")
 SECOND_COPY: Final = Gap("A second copy of a program without namespaces", "only the newest pod runs it")
-SHARED_COMMAND: Final = Gap("An exec probe or hook without namespaces", "it succeeds without running")
+SHARED_COMMAND: Final = Gap(
+    "An exec probe or hook without namespaces", "it succeeds without running", category=Category.ASSUMED_SUCCESS
+)
 SHARED_READ_ONLY_ROOT: Final = Gap("A read-only root without namespaces", "the program can write to this machine")
 SHARED_IDENTITY: Final = Gap("A user or capability without namespaces", "the program runs as you, with your privileges")
 GAPS: Final = (
     COMPLETION,
+    SERVER_COMMAND,
+    INIT_COMMAND,
     MANY_PROGRAMS,
     PROGRAM_PROFILE,
     PROGRAM_PRIVILEGES,
@@ -155,9 +177,14 @@ GAPS: Final = (
     SHARED_COMMAND,
     SHARED_READ_ONLY_ROOT,
     SHARED_IDENTITY,
-    Gap("Autoscaling", "the target is never scaled", (find_kind("autoscaling/v2", "HorizontalPodAutoscaler"),), bool),
+    Gap(
+        "Autoscaling",
+        "the target is never scaled",
+        (find_kind("autoscaling/v2", "HorizontalPodAutoscaler"),),
+        category=Category.BLOCKED,
+    ),
     Gap("A hard topology spread constraint", "the scheduler ignores it", (POD,), _has_hard_spread),
-    Gap("Preemption", "the pod waits instead of displacing others", (POD,), _could_preempt),
+    Gap("Preemption", "the pod waits instead of displacing others", (POD,), _could_preempt, Category.BLOCKED),
     Gap(
         "Device allocation",
         "the pod starts without its resource claims",
@@ -177,6 +204,7 @@ GAPS: Final = (
         "it gets no more than that",
         (DEPLOYMENT, REPLICA_SET, REPLICATION_CONTROLLER, STATEFUL_SET, JOB),
         _has_too_many_pods,
+        Category.BLOCKED,
     ),
     Gap("The maxUnavailable of a StatefulSet", "pods are updated one at a time", (STATEFUL_SET,), _has_max_unavailable),
     Gap(
@@ -186,7 +214,12 @@ GAPS: Final = (
         lambda service: "IPv6" in service["spec"].get("ipFamilies", ()) and "selector" in service["spec"],
     ),
     Gap("Topology-aware routing", "endpoints get no hints", (SERVICE,), _has_hints),
-    Gap("An ingress controller", "the Ingress gets no address", (find_kind("networking.k8s.io/v1", "Ingress"),), bool),
+    Gap(
+        "An ingress controller",
+        "the Ingress gets no address",
+        (find_kind("networking.k8s.io/v1", "Ingress"),),
+        category=Category.BLOCKED,
+    ),
     ATTACHMENT,
     Gap(
         "Provisioning by a selector",
@@ -217,6 +250,7 @@ GAPS: Final = (
         "the approved request gets none",
         (find_kind("certificates.k8s.io/v1", "CertificateSigningRequest"),),
         _is_for_cluster_signer,
+        Category.BLOCKED,
     ),
 )
 

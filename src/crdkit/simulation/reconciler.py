@@ -20,6 +20,8 @@ from crdkit.apiserver.controllers.client import controller_user, is_concurrent_c
 from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Event
+from crdkit.apiserver.trace.decisions import because
+from crdkit.apiserver.trace.entries import Category
 from crdkit.simulation.clock import Clock
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.objects import (
@@ -34,7 +36,7 @@ from crdkit.simulation.objects import (
     uid_of,
     with_metadata,
 )
-from crdkit.simulation.recorder import NOT_SIMULATED, Recorder, Source
+from crdkit.simulation.recorder import INVALID_ANNOTATION, NOT_SIMULATED, MissingRule, Recorder, Source
 
 MAX_BYTES_PER_KIND: Final = 32 * 1024 * 1024
 """The simulation creates no more objects of a kind once they take this much storage."""
@@ -111,7 +113,8 @@ class Reconciler(Controller):
         self.clock.cancel((self, key))
         obj = self.objects.at(key)
         try:
-            await (self.sync_object(obj) if obj and self.is_relevant(obj) else self.sync_absent(key))
+            with because(f"{self.kind.kind} {key.removeprefix(self.prefix)} was reconciled"):
+                await (self.sync_object(obj) if obj and self.is_relevant(obj) else self.sync_absent(key))
         except StatusError as error:
             self.queue.add_after(key, _RETRY_SECONDS)
             if obj is not None and (error.status.get("reason") == "AlreadyExists" or not is_concurrent_change(error)):
@@ -172,9 +175,18 @@ class Reconciler(Controller):
         """Report a Normal Event about an object."""
         self._recorder.record(obj, "Normal", reason, message, Source(self.component, self.user(obj)))
 
-    def warn(self, obj: JsonObject, reason: str, message: str) -> None:
-        """Report a Warning Event about an object."""
+    def warn(self, obj: JsonObject, reason: str, message: str, category: Category = Category.BLOCKED) -> None:
+        """Report a Warning Event about an object. One that a real cluster lacks is also a note of some category."""
+        if reason in (NOT_SIMULATED, INVALID_ANNOTATION):
+            self.note(
+                obj, category, f"{message}; {MissingRule.remedy}" if isinstance(message, MissingRule) else message
+            )
         self._recorder.record(obj, "Warning", reason, message, Source(self.component, self.user(obj)))
+
+    def note(self, obj: JsonObject, category: Category, message: str) -> None:
+        """Add a decision about an object to the trace, without an Event. For a pod, it is about its workload."""
+        if self.registry.trace is not None:
+            self._recorder.note(self.informers.workload(obj) if self.kind is POD else obj, category, message)
 
     # Requests
 

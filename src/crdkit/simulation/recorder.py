@@ -17,6 +17,7 @@ from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.controllers.events import new_event
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Event
+from crdkit.apiserver.trace.entries import Category, Note, subject_of
 from crdkit.simulation.objects import name_of, namespace_of, uid_of
 
 logger = logging.getLogger(__name__)
@@ -31,12 +32,14 @@ MAX_EVENTS: Final = 20_000
 _MAX_GAPS: Final = 100
 _MAX_NAMES: Final = 3
 _MAX_MESSAGE_LENGTH: Final = 1024
+_MAX_NOTE_LENGTH: Final = 20_000
 
 
 class MissingRule(str):
     """The message for a gap that a simulation rule would close, such as a command without an exec handler."""
 
     __slots__ = ()
+    remedy = "a rule in --simulation-rules (in pytest, apiserver.simulation) or --exec can supply it"
 
 
 class Source(NamedTuple):
@@ -57,6 +60,7 @@ class Recorder(Controller):
         super().__init__(registry)
         self._pending: dict[str, tuple[JsonObject, User]] = {}
         self._counts: LRUCache[str, int] = LRUCache(MAX_EVENTS)
+        self._noted: LRUCache[int, bool] = LRUCache(MAX_EVENTS)
         self._stored = 0
         self._gaps: dict[str, dict[str, None]] = {}
         """The messages of the Events that say what was not simulated, each with the objects that it is about."""
@@ -70,6 +74,13 @@ class Recorder(Controller):
             line = f"{', '.join(names[:_MAX_NAMES])}{others}: {message}"
             lines.append(MissingRule(line) if isinstance(message, MissingRule) else line)
         return lines
+
+    def note(self, obj: JsonObject, category: Category, message: str) -> None:
+        """Add a decision about an object to the server's trace, if it has one and lacks that decision."""
+        identity = hash((uid_of(obj), message))
+        if self.registry.trace is not None and not self._noted.get(identity):
+            self._noted.put(identity, True, 1)
+            self.registry.trace.add(Note(category, message[:_MAX_NOTE_LENGTH], subject_of(obj)))
 
     def record(
         self, obj: JsonObject, kind: str, reason: str, message: str, source: Source, field_path: str = ""

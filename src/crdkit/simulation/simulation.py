@@ -14,6 +14,7 @@ from crdkit.apimachinery.scheme.kinds import MUTATING_WEBHOOKS, VALIDATING_WEBHO
 from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.controllers.manager import ControllerSet
 from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.trace.entries import Category, Note
 from crdkit.simulation.cert_manager.controllers import cert_manager
 from crdkit.simulation.clock import Clock
 from crdkit.simulation.controllers import (
@@ -102,7 +103,9 @@ class Simulation:
                 image, container = split_pattern(pattern)
                 self.script.programs.add(PodMatcher(image=image, container=container), command)
         self.setup_warnings: dict[str, None] = {}
-        """The lines that hold for all tests: the gaps in a checkpoint, and the problems of programs at their start."""
+        """The problems of programs at their start, which hold for all tests."""
+        self.setup_gaps: dict[str, None] = {}
+        """The lines about what the objects of a checkpoint rely on, and is not simulated."""
         self._tolerated: set[str] = set()
         """The subjects of those problems, which are not waited for again."""
         self.running: SimulatedCluster | None = None
@@ -167,6 +170,24 @@ class Simulation:
         """Return the last lines of each program that has crashed, and with ``running`` of those that still run."""
         programs = self.cluster().programs
         return programs.last_output(running=running) if programs else []
+
+    def setup_problems(self) -> list[str]:
+        """Return a line for each rule of the checkpoint that has matched no pod, and each bad start of a program."""
+        return [*self.unmatched_rules(shared=True), *self.setup_warnings]
+
+    async def closing_notes(self) -> list[Note]:
+        """Return the notes that only the end of a test can give, such as those about rules that matched no pod."""
+        if self.running is None:
+            return []
+        await self.running.sync_gaps()
+        notes = [Note(Category.UNUSED_RULE, line) for line in self.unmatched_rules(shared=False)]
+        notes += [Note(Category.ASSUMPTION, line) for line in self.setup_warnings]
+        notes += [Note(Category.LIMITATION, line) for line in self.setup_gaps]
+        return [*notes, *self.running.programs.notes()] if self.running.programs else notes
+
+    def logs(self) -> dict[str, str]:
+        """Return the output of the programs, by a file name for each container."""
+        return self.running.programs.kubelet.logs.texts() if self.running and self.running.programs else {}
 
     async def advance(self, seconds: float) -> None:
         """Move the clock forward, and wait until everything that falls due has happened. Raises `ValueError`."""
@@ -235,7 +256,7 @@ class Simulation:
     def checkpoint(self) -> Checkpoint:
         """Return the state that `roll_back` restores."""
         if self.running and self.programs:  # A reset restores these Events, so they are not reported again.
-            self.setup_warnings |= dict.fromkeys(self.running.environment.recorder.gaps())
+            self.setup_gaps |= dict.fromkeys(self.running.environment.recorder.gaps())
         script = Script()
         script.copy_from(self.script)
         for _, rule in self.script.rules():
@@ -306,11 +327,15 @@ class SimulatedCluster(ControllerSet):
         with suppress(StillBusy):  # An operator may keep the controllers busy.
             await self.drain()
 
-    async def gaps(self) -> list[str]:
-        """Return a line for each object that has relied on something which is not simulated, and each unused rule."""
+    async def sync_gaps(self) -> None:
+        """Wait until the gaps that the present objects rely on have been reported."""
         for controller in self.controllers:
             if isinstance(controller, GapReporter):
                 await controller.sync()
+
+    async def gaps(self) -> list[str]:
+        """Return a line for each object that has relied on something which is not simulated, and each unused rule."""
+        await self.sync_gaps()
         return [*self.environment.recorder.gaps(), *self._simulation.unmatched_rules(shared=False)]
 
     @override

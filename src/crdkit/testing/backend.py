@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import threading
+from collections import deque
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, ParamSpec, TypeVar
 
@@ -17,6 +19,7 @@ from crdkit.apiserver.endpoints.messages import JSON, Handler, Headers, HttpRequ
 from crdkit.apiserver.registry.chunked_body import ChunkedBody
 from crdkit.apiserver.run import Address, Server, Snapshot
 from crdkit.apiserver.settings import Settings
+from crdkit.apiserver.trace.trace import Trace
 from crdkit.system import SYSTEM
 from crdkit.testing.errors import NotReady
 from crdkit.testing.webhook_router import Route, WebhookRouter
@@ -56,17 +59,18 @@ class Backend:
         self.settings = settings
         self.simulation = simulation
         self.webhook_routes: dict[str, Route] = {}
-        self.webhook_hints: set[str] = set()
-        """The remedies for the webhooks that have had no server since the last reset."""
+        self.trace = Trace()
+        self.handler_errors: deque[BaseException] = deque(maxlen=1)
+        """The last failure in a function of the test that the server has called, until `raise_handler_error`."""
         self.last_applied: dict[str, JsonObject] = {}
         """The last applied configuration by UID. kubectl uses an annotation, which is too small for large CRDs."""
         self.has_new_programs = False
         """Whether workloads or webhooks have been applied since the programs were last waited for."""
         self.in_flight: set[asyncio.Timeout] = set()
-        router = partial(WebhookRouter, self.webhook_routes, self.webhook_hints)
-        self.server = Server(settings, filters=[self._track], wrap_caller=router)
+        router = partial(WebhookRouter, self.webhook_routes, self.trace, self.handler_errors.append)
+        self.server = Server(replace(settings, trace=self.trace), filters=[self._track], wrap_caller=router)
         assert self.server.hooks is not None
-        self.injector, self.recorder = self.server.hooks.injector, self.server.hooks.recorder
+        self.injector = self.server.hooks.injector
         started: Future[Address] = Future()
         self._thread = threading.Thread(target=self._main, args=(started,), name="crdkit server", daemon=True)
         self._thread.start()
@@ -77,9 +81,19 @@ class Backend:
         self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join(TIMEOUT_SECONDS)
 
+    @property
+    def is_running(self) -> bool:
+        """Whether the server has not been stopped."""
+        return self._thread.is_alive()
+
+    def raise_handler_error(self) -> None:
+        """Raise the exception with which an exec or webhook function of the test has failed in its thread, if any."""
+        if self.handler_errors:
+            raise self.handler_errors.pop()
+
     def run(self, coroutine: Coroutine[Any, Any, T], timeout: float | None = TIMEOUT_SECONDS) -> T:
         """Run a coroutine in the server's thread and return its result, or raise `TimeoutError` after some seconds."""
-        if not self._thread.is_alive():
+        if not self.is_running:
             coroutine.close()
             raise RuntimeError("the server has stopped")
         return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(timeout)
@@ -140,7 +154,7 @@ class Backend:
     async def reset(self) -> None:
         """Restore the test server to the state saved by `checkpoint`, so that the next test starts clean.
 
-        This also cancels unfinished requests, and clears injected faults and recorded requests.
+        This also cancels unfinished requests, and clears injected faults and the trace.
         """
         self.injector.clear()
         unfinished = set(self.in_flight)
@@ -151,9 +165,8 @@ class Backend:
         await self.server.roll_back(self._checkpoint.snapshot)
         self.webhook_routes.clear()
         self.webhook_routes.update(self._checkpoint.webhook_routes)
-        self.webhook_hints.clear()
         self.last_applied = dict(self._checkpoint.last_applied)
-        self.recorder.clear()
+        self.trace.clear()
         # What the programs write at their first start is in the checkpoint, so no delay has to cover that.
         await self.wait_for_programs(skip_delays=True)
 

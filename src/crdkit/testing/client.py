@@ -229,13 +229,24 @@ class Client:
         """Wait until an object no longer exists.
 
         Raises `WaitTimeout`, showing the object and its Events, after ``timeout`` seconds. The default is the test
-        server's ``timeout`` attribute.
+        server's ``timeout`` attribute. Raises `AssertionError` at once if the object has not existed since the last
+        reset, since a misspelled name would otherwise always pass.
         """
         path = self._object_path(kind, namespace, name)
+        if not self._backend.call(self._may_have_existed, self._resolve(kind), namespace or "default", name):
+            raise AssertionError(f"cannot wait for the deletion of {kind} {name}: it has never existed")
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             if (obj := self._find(path)) is None:
                 return
         raise WaitTimeout(f"timed out waiting for the deletion of {kind} {name}\n{self._describe(obj, name)}")
+
+    def _may_have_existed(self, mapping: RESTMapping, namespace: str, name: str) -> bool:
+        registry = self._backend.server.registry
+        resource = registry.find(mapping.group, mapping.version, mapping.resource.plural)
+        if resource is None:  # An extension API server has the objects.
+            return True
+        key = resource.info.key(namespace, name)
+        return not registry.cache.missing([key]) or self._backend.trace.may_have_changed(key)
 
     def _resolve(self, kind: str) -> RESTMapping:
         """Look up a name that kubectl accepts, such as ``deploy``, and return its API group, version and resource.

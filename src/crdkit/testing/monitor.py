@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.storage.types import Event, EventKind
 from crdkit.apiserver.test_hooks.faults import Fault
-from crdkit.apiserver.test_hooks.recorder import RecordedRequest
+from crdkit.apiserver.trace.entries import AnyEntry, Change, Origin, RequestEntry
+from crdkit.apiserver.trace.trace import INTERNAL, OBJECTS
 from crdkit.simulation.kubelet.script import LogEntry
 from crdkit.simulation.supervision.restartable import Restartable
 from crdkit.testing.backend import Backend
@@ -21,17 +23,13 @@ from crdkit.testing.server import Server
 if TYPE_CHECKING:
     from crdkit.simulation.programs.kubelet import ProgramKubelet
 
-_OBJECTS: Final = "/registry/"
-_INTERNAL: Final = "/registry/crdkit/"
-"""The server's own records, such as its signing key, which no client sees."""
-
 
 class Observation(NamedTuple):
     """The events on a server since the last observation."""
 
     changes: list[tuple[str, JsonObject | None]]
     """The storage key and the new content of each object that was written, or None if it was deleted."""
-    requests: list[RecordedRequest]
+    requests: list[RequestEntry]
     """The requests that clients have completed over the network."""
     is_busy: bool
     """Whether a request other than a watch is being handled, or a built-in controller has work."""
@@ -63,29 +61,32 @@ class Monitor:
         assert backend.simulation is not None
         self._backend, self._simulation = backend, backend.simulation
         self._cache = backend.server.registry.cache
-        self._changes: list[tuple[str, bytes]] = []
+        self._entries: list[AnyEntry] = []
         backend.call(self._subscribe)
 
     def _subscribe(self) -> None:
-        self._changes = [(entry.key, entry.value) for entry in self._cache.list(_OBJECTS).entries]
-        self._cache.subscribe(_OBJECTS, lambda event: self._changes.append((event.key, event.value)))
+        existing = [entry for entry in self._cache.list(OBJECTS).entries if not entry.key.startswith(INTERNAL)]
+        self._entries += [Change(Event(EventKind.PUT, item.key, item.value, item.revision, None)) for item in existing]
+        self._backend.trace.listeners.append(self._entries.append)
 
     def poll(self) -> Observation:
-        """Return what has happened since the last call, and clear the recorded requests.
+        """Return the entries that the server's trace has got since the last call, and free its memory.
 
         The changes of the first call include every object that exists.
         """
 
-        def take() -> tuple[list[tuple[str, bytes]], list[RecordedRequest], bool]:
-            changes, self._changes = self._changes, []
-            requests = [request for request in self._backend.recorder.recent if not request.in_process]
-            self._backend.recorder.clear()
+        def take() -> tuple[list[AnyEntry], bool]:
+            entries = self._entries.copy()
+            self._entries.clear()
+            self._backend.trace.clear()
             has_work = any(controller.queue.is_busy for controller in self._simulation.cluster().controllers)
-            return changes, requests, has_work or bool(self._backend.in_flight)
+            return entries, has_work or bool(self._backend.in_flight)
 
-        changes, requests, is_busy = self._backend.call(take)
-        objects = [(key, data) for key, data in changes if not key.startswith(_INTERNAL)]
-        return Observation([(key, json.decode(data) if data else None) for key, data in objects], requests, is_busy)
+        entries, is_busy = self._backend.call(take)
+        events = [entry.event for entry in entries if isinstance(entry, Change)]
+        changes = [(event.key, json.decode(event.value) if event.value else None) for event in events]
+        requests = [entry for entry in entries if isinstance(entry, RequestEntry) and entry.origin is Origin.NETWORK]
+        return Observation(changes, requests, is_busy)
 
     @property
     def revision(self) -> int:

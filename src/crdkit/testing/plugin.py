@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 # ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
+import os
+import time
 import warnings
 from collections.abc import Generator
 from contextlib import ExitStack
@@ -17,6 +19,7 @@ from crdkit.testing.errors import NotReady, Rejected, SimulationWarning, UnusedF
 if TYPE_CHECKING:
     from pathlib import Path
 
+    from crdkit.testing.reports import TestTrace  # noqa: F401 (the type of a stash key)
     from crdkit.testing.server import Server
 
 _OPTION_NAMES: Final = "In pytest, --exec is the ini option crdkit_exec, and --exec-allow is crdkit_exec_allow."
@@ -25,6 +28,11 @@ _SERVER: Final = pytest.StashKey["Server"]()
 _VERSION_WARNINGS: Final = pytest.StashKey[list[str]]()
 _START_FAILURE: Final = pytest.StashKey[str]()
 _REDIRECTION: Final = pytest.StashKey[ExitStack]()
+_TRACE: Final = pytest.StashKey["TestTrace"]()
+_RUN: Final = pytest.StashKey[tuple[float, int]]()
+"""The start time and the ID of pytest's main process, which name the default trace file."""
+_DOUBTS: Final = "crdkit_doubts"
+"""The attribute of the report of a test that has passed."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -32,6 +40,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     early = "start the test server before collection, and point all Kubernetes clients at it"
     parser.getgroup("crdkit").addoption("--crdkit-autostart", action="store_true", help=early)
     parser.addini("crdkit_autostart", early, type="bool")
+    trace_file = "where to write the trace of the API server, also for the tests that pass"
+    parser.getgroup("crdkit").addoption("--crdkit-trace-file", metavar="PATH", help=trace_file)
+    parser.addini("crdkit_trace_file", trace_file)
     parser.addini("crdkit_crds", "manifest files or directories that every `apiserver` test starts with", type="paths")
     parser.addini("crdkit_kube_version", "Kubernetes version that `apiserver` emulates")
     parser.addini("crdkit_feature_gates", "feature gates of `apiserver`, as NAME=BOOL,...")
@@ -47,7 +58,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     """With ``crdkit_autostart``, redirect clients before any ``conftest.py`` or test module creates one on import."""
-    if early_config.known_args_namespace.crdkit_autostart or early_config.getini("crdkit_autostart"):
+    if _has_autostart(early_config):
         _read_options(early_config)
         try:
             server = _session_server(early_config)
@@ -60,8 +71,23 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_configure(config: pytest.Config) -> None:
-    """Validate the ini options. Runs last, because other plugins may generate the CRD files."""
+    """Validate the options. Runs last, because other plugins may generate the CRD files."""
     _read_options(config)
+    worker_input = getattr(config, "workerinput", {})
+    config.stash[_RUN] = worker_input.get("crdkit_run") or (time.time(), os.getpid())
+    if not worker_input and (path := _chosen_trace_file(config)):
+        from crdkit.testing.traces import files
+
+        try:
+            files.clear(path)
+        except ValueError as error:
+            raise pytest.UsageError(f"crdkit_trace_file: {error}") from error
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_configure_node(node: Any) -> None:
+    """Let a worker of pytest-xdist know the run that it belongs to, so that all workers write one trace file."""
+    node.workerinput["crdkit_run"] = node.config.stash[_RUN]
 
 
 def _read_options(config: pytest.Config) -> None:
@@ -95,9 +121,18 @@ def _read_options(config: pytest.Config) -> None:
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Report an unknown Kubernetes release. A Python warning would fail a suite that turns warnings into errors."""
-    for message in config.stash.get(_VERSION_WARNINGS, []):
-        terminalreporter.write_line(f"warning: {message}", yellow=True)
+    """Report an unknown Kubernetes release, and what may make the passes hollow.
+
+    A Python warning would fail a suite that turns warnings into errors.
+    """
+    lines = [f"warning: {message}" for message in config.stash.get(_VERSION_WARNINGS, [])]
+    reports = terminalreporter.stats.get("passed", [])
+    if pairs := [pair for report in reports for pair in getattr(report, _DOUBTS, ())]:
+        from crdkit.testing.traces.summary import Doubt, render_doubts
+
+        lines += [f"crdkit: {line}" for line in render_doubts([Doubt(*pair) for pair in pairs])]
+    for line in lines:
+        terminalreporter.write_line(line, yellow=True)
 
 
 def _parse_feature_gates(value: str) -> dict[str, bool]:
@@ -148,7 +183,7 @@ def apiserver_session(pytestconfig: pytest.Config, request: pytest.FixtureReques
     """
     server = _session_server(pytestconfig)
     if server.simulates:
-        request.addfinalizer(lambda: _warn_of_simulation(server.simulation.setup_warnings()))  # noqa: PT021
+        request.addfinalizer(partial(_warn_of_setup, server))  # noqa: PT021
     return server
 
 
@@ -162,19 +197,28 @@ def apiserver(apiserver_session: Server, request: pytest.FixtureRequest) -> Serv
     apiserver_session.reset()
     if request.node.stash.get(_SERVER, None) is not apiserver_session:  # requested dynamically, or overridden
         _redirect(request.node, apiserver_session)
-    request.addfinalizer(partial(_warn_of_omissions, apiserver_session))  # noqa: PT021 (keeps the return type in the docs)
+    request.addfinalizer(partial(_warn_of_omissions, apiserver_session, request.node))  # noqa: PT021 (for the type in the docs)
     return apiserver_session
 
 
-def _warn_of_omissions(server: Server) -> None:
+def _warn_of_omissions(server: Server, item: pytest.Item) -> None:
+    """Warn about the faults and rules of a test that had no effect, and about what it may have waited for in vain."""
+    from crdkit.apiserver.trace.entries import Category
+
     for fault in server.faults.unused():
         warnings.warn(f"no request met the injected {fault}", UnusedFaultWarning, stacklevel=1)
-    if server.simulates:
-        _warn_of_simulation([*server.simulation.gaps(), *server.simulation.last_output(running=False)])
+    for doubt in item.stash[_TRACE].doubts() if server.simulates else ():
+        if doubt.sort in (Category.BLOCKED, Category.UNUSED_RULE):
+            warnings.warn(doubt.text, SimulationWarning, stacklevel=1)
 
 
-def _warn_of_simulation(lines: list[str]) -> None:
-    for line in lines:
+def _warn_of_setup(server: Server) -> None:
+    """Warn about the rules that all tests share and none has used, and about programs that started badly."""
+    from crdkit.testing.server import backend_of
+
+    backend = backend_of(server)
+    assert backend.simulation is not None
+    for line in backend.call(backend.simulation.setup_problems):
         warnings.warn(line, SimulationWarning, stacklevel=1)
 
 
@@ -182,6 +226,24 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     """Point Kubernetes clients at the test server before any fixture runs, since one may start an operator."""
     if "apiserver_session" in getattr(item, "fixturenames", ()):
         _redirect(item, _session_server(item.config))
+    elif _has_autostart(item.config):
+        _begin_trace(item, _session_server(item.config))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
+    """Fail a test if a function that it gave to the server has failed in another thread."""
+    try:
+        return (yield)
+    finally:
+        _raise_handler_error(item.config)
+
+
+def _raise_handler_error(config: pytest.Config) -> None:
+    if server := config.stash.get(_SERVER, None):
+        from crdkit.testing.server import backend_of
+
+        backend_of(server).raise_handler_error()
 
 
 @pytest.hookimpl(wrapper=True)
@@ -205,24 +267,57 @@ def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, obje
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_teardown(item: pytest.Item) -> Generator[None]:
     """Stop pointing Kubernetes clients at the test server, once the test's fixtures have been torn down."""
-    with item.stash.get(_REDIRECTION, ExitStack()):
-        return (yield)
+    try:
+        with item.stash.get(_REDIRECTION, ExitStack()):
+            return (yield)
+    finally:
+        _raise_handler_error(item.config)
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Add the last requests, rejections and output of programs to the report of a failed test."""
+    """Add what the server saw to the report of a failed test, and the doubts about a pass to that of another."""
     report = yield
-    if report.failed and (server := item.stash.get(_SERVER, None)):
-        report.sections.append(("apiserver requests", server.request_log()))
-        if server.simulates and (output := server.simulation.last_output()):
-            report.sections.append(("apiserver programs", "\n".join(output)))
+    if (trace := item.stash.get(_TRACE, None)) is None:
+        return report
+    if report.failed:
+        from crdkit.testing.traces.summary import TITLE
+
+        report.sections.append((TITLE, trace.explain()))
+    elif report.when == "call":
+        from crdkit.apiserver.trace.entries import Category
+
+        # pytest-xdist passes on only plain values. An unused rule gets a warning instead.
+        setattr(report, _DOUBTS, [list(doubt) for doubt in trace.doubts() if doubt.sort != Category.UNUSED_RULE])
+    elif report.when == "teardown" and _chosen_trace_file(item.config):
+        trace.keep()
     return report
 
 
 def _redirect(item: pytest.Item, server: Server) -> None:
     item.stash[_SERVER] = server
     item.stash.setdefault(_REDIRECTION, ExitStack()).enter_context(server.redirect_clients())
+    _begin_trace(item, server)
+
+
+def _begin_trace(item: pytest.Item, server: Server) -> None:
+    from crdkit.testing.reports import TestTrace
+    from crdkit.testing.server import backend_of
+    from crdkit.testing.traces import files
+
+    path = _chosen_trace_file(item.config) or files.default_path(*item.config.stash[_RUN])
+    item.stash[_TRACE] = TestTrace(backend_of(server), item.nodeid, path)
+
+
+def _chosen_trace_file(config: pytest.Config) -> Path | None:
+    if path := config.getoption("crdkit_trace_file"):
+        return config.invocation_params.dir / str(path)
+    path = config.getini("crdkit_trace_file")
+    return (config.inipath.parent if config.inipath else config.rootpath) / str(path) if path else None
+
+
+def _has_autostart(config: pytest.Config) -> bool:
+    return bool(config.known_args_namespace.crdkit_autostart or config.getini("crdkit_autostart"))
 
 
 def _session_server(config: pytest.Config) -> Server:
@@ -251,6 +346,6 @@ def _install(server: Server, paths: list[Path]) -> str:
         except NotReady as error:
             return f"the programs in crdkit_crds cannot become ready:\n{error}\n{_OPTION_NAMES}"
         except Rejected as error:
-            error.add_note(server.request_log())  # No test has this server yet, so no report would show its log.
+            error.add_note(server.summary())  # No test has this server yet, so no report would show it.
             raise
     return ""

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import time
+from collections import Counter
 from collections.abc import Sequence
 from typing import Any, Final, Unpack
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.apiserver.test_hooks import recorder
+from crdkit.apiserver.test_hooks.matching import decode_body, target_of
 from crdkit.apiserver.test_hooks.roles import minimal_roles
+from crdkit.apiserver.trace.entries import Category, RequestEntry
 from crdkit.testing import waiting
 from crdkit.testing.client import Client, Match
 from crdkit.testing.errors import WaitTimeout
@@ -16,6 +18,7 @@ from crdkit.testing.errors import WaitTimeout
 __tracebackhide__ = True  # pytest then points at the test's own line
 
 _SHOWN_REQUESTS: Final = 20
+_SHOWN_WRITES: Final = 5
 
 
 @record(kw_only=True)
@@ -44,23 +47,23 @@ class RecordedRequest:
     """A description of the injected fault that affected the request."""
     changed: bool
     """Whether the request created, modified or deleted an object."""
-    _recorded: recorder.RecordedRequest
+    _recorded: RequestEntry
 
     @property
     def name(self) -> str:
         """The name of the object. For a create, it is the name or generateName in the body."""
-        return self._recorded.target.name
+        return target_of(self._recorded).name
 
     @property
     def body(self) -> Any:
         """The object or patch that was sent, or None if the server read no body."""
-        return self._recorded.body
+        return decode_body(self._recorded.body, self._recorded.content_type, self._recorded.kube)
 
     def __repr__(self) -> str:
         return repr(self._recorded)
 
 
-def _public(request: recorder.RecordedRequest) -> RecordedRequest:
+def _public(request: RequestEntry) -> RecordedRequest:
     """Return the public form of the server's record of a request."""
     info = request.info
     return RecordedRequest(
@@ -72,7 +75,7 @@ def _public(request: recorder.RecordedRequest) -> RecordedRequest:
         namespace=info.namespace,
         user=request.user,
         code=request.code,
-        message=request.message,
+        message=request.short_message,
         fault=request.fault,
         changed=request.changed,
         _recorded=request,
@@ -91,12 +94,12 @@ class RecordingClient(Client):
         """
         return list(map(_public, self._recorded(match)))
 
-    def _recorded(self, match: Match) -> list[recorder.RecordedRequest]:
-        return self._backend.call(self._backend.recorder.select, self._matcher(match))
+    def _recorded(self, match: Match) -> list[RequestEntry]:
+        return self._matcher(match).select(self._backend.call(self._backend.trace.requests))
 
     def clear_requests(self) -> None:
         """Discard the requests recorded so far."""
-        self._backend.call(self._backend.recorder.clear)
+        self._backend.call(self._backend.trace.forget_requests)
 
     def wait_for_request(
         self, *, count: int = 1, timeout: float | None = None, **match: Unpack[Match]
@@ -128,7 +131,9 @@ class RecordingClient(Client):
                 seen, last_write = len(writes), time.monotonic()
             elif time.monotonic() - last_write >= quiet:
                 return
-        raise WaitTimeout(f"clients did not stop writing for {quiet:g}s\n{_section('writes', writes)}")
+        frequent = Counter(map(repr, writes)).most_common(_SHOWN_WRITES)
+        lines = [f"{count:,} of {len(writes):,} writes: {write}" for write, count in frequent]
+        raise WaitTimeout("\n  ".join([f"clients did not stop writing for {quiet:g}s", *lines]))
 
     def minimal_role(self, *, user: str | None = None, name: str = "operator", cluster_wide: bool = False) -> str:
         """Return YAML for the smallest ClusterRole and Roles that would allow the requests that clients have sent.
@@ -142,20 +147,30 @@ class RecordingClient(Client):
             raise LookupError(f"no requests were recorded for {user or 'any user'}")
         return minimal_roles(requests, name, cluster_wide=cluster_wide)
 
+    def summary(self) -> str:
+        """Return the facts that may explain a failed test, about all that has happened since the last reset.
+
+        They are those that the pytest plugin adds to the report of a failed test, in at most 30 lines.
+        """
+        from crdkit.testing.traces import live, summary  # noqa: PLC0415 (start-up time)
+
+        backend = self._backend
+        section = live.LiveSection(backend.trace, backend.settings, backend.simulation, "", first_number=0)
+        return "\n".join(summary.render(backend.run(section.capture()).summarize()))
+
     def request_log(self) -> str:
         """Return a readable list of the last 20 requests and the last 20 rejections, including the test's own writes.
 
-        It ends with the remedy for each webhook that had no server. The pytest plugin adds it to the report of a
-        failed test.
+        It ends with the remedy for each webhook that had no server.
         """
-        recent = self._backend.recorder.recent.copy()  # atomic, and possible even if the server is stuck or stopped
-        requests = [request for request in recent if request.info.is_resource or request.code >= 400]
+        trace = self._backend.trace  # These calls are possible even if the server is stuck or stopped.
+        requests = [request for request in trace.latest_requests() if request.info.is_resource or request.code >= 400]
         rejections = [request for request in requests if request.code >= 400]
-        hints = sorted(self._backend.webhook_hints.copy())
+        hints = sorted({note.message for note in trace.latest_notes() if note.category is Category.NO_SERVER})
         return "\n".join([_section("requests", requests), _section("rejections", rejections), *hints])
 
 
-def _section(title: str, requests: Sequence[recorder.RecordedRequest]) -> str:
+def _section(title: str, requests: Sequence[RequestEntry]) -> str:
     shown = requests[-_SHOWN_REQUESTS:]
     heading = f"Last {len(shown)} of {len(requests)} {title}:" if requests else f"No {title}."
     return "\n  ".join([heading, *map(repr, shown)])

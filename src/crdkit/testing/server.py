@@ -207,6 +207,7 @@ class Server(RecordingClient):
 
     def __exit__(self, *exception: object) -> None:
         self.stop()
+        self._backend.raise_handler_error()
 
     def checkpoint(self) -> None:
         """Save the current objects and webhooks as the state that `reset` returns to, so that tests can share setup.
@@ -252,6 +253,11 @@ class Server(RecordingClient):
         path = Path(kubeconfig or self.kubeconfig)
         token = yaml.read(path.read_bytes()).value["users"][0]["user"]["token"]
         return redirect_clients(Address(self.url, token, path), self.certificate_authority)
+
+
+def backend_of(server: Server) -> Backend:
+    """Return the internal side of a server that has been started, for the pytest plugin."""
+    return server._backend  # noqa: SLF001 (not a public attribute)
 
 
 def _checked_mapping(name: str, mapping: Mapping[str, T] | None, *value_types: type) -> Mapping[str, T]:

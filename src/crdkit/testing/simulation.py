@@ -77,7 +77,9 @@ class ExecRequest:
             raise ConnectionResetError("the server has stopped") from error
 
 
-async def _run_in_thread(function: Callable[[ExecRequest], int | None], session: ExecSession) -> int:
+async def _run_in_thread(
+    function: Callable[[ExecRequest], int | None], on_error: Callable[[BaseException], object], session: ExecSession
+) -> int:
     """Call a test's exec function in a thread of its own, since it may block for as long as the client stays."""
     request, result = ExecRequest(session, asyncio.get_running_loop()), Future[int]()
     result.set_running_or_notify_cancel()
@@ -88,7 +90,8 @@ async def _run_in_thread(function: Callable[[ExecRequest], int | None], session:
             code = int(function(request) or 0)
         except ConnectionError as error:
             logger.debug("the client of %s has disconnected: %s", request.command, error)
-        except BaseException:
+        except BaseException as error:
+            on_error(error)
             logger.exception("the exec function for %s failed", request.command)
         result.set_result(code)
 
@@ -123,17 +126,15 @@ class Simulation:
         """Return a line for each object that has relied on something which is not simulated, since the last reset.
 
         There is also a line for each rule that was added since the checkpoint and has matched no pod.
-        The ``apiserver`` fixture issues each as a `SimulationWarning` after the test.
         """
         return self._backend.run(self._simulation.cluster().gaps())
 
     def setup_warnings(self) -> list[str]:
-        """Return the warnings that hold for all tests, which the ``apiserver`` fixture issues once at the end.
+        """Return the warnings that hold for all tests.
 
         They name the rules of the checkpoint that have matched no pod, and what its programs do not get.
         """
-        lines = self._backend.call(self._simulation.unmatched_rules, shared=True)
-        lines += self._backend.call(list, self._simulation.setup_warnings)
+        lines = self._backend.call(lambda: [*self._simulation.setup_problems(), *self._simulation.setup_gaps])
         programs = self._simulation.programs
         return [programs.limitation, *lines] if programs and programs.limitation else lines
 
@@ -169,11 +170,11 @@ class Simulation:
         """Register a function that stands in for the commands in the matching containers which begin with ``command``.
 
         It runs in a thread, receives an `ExecRequest`, and returns the exit code, or None for 0. If it raises an
-        exception, that is logged and the exit code is 1.
+        exception, the exit code is 1, and the exception is raised again at the end of the test, or of the ``with``
+        block of the server.
         """
-        self._backend.call(
-            self._simulation.add_command, PodMatcher(**match), command, partial(_run_in_thread, function)
-        )
+        handler = partial(_run_in_thread, function, self._backend.handler_errors.append)
+        self._backend.call(self._simulation.add_command, PodMatcher(**match), command, handler)
 
     def forward(self, port: int, local_port: int, **match: Unpack[PodMatch]) -> None:
         """Connect clients that port-forward to ``port`` of the matching pods to ``local_port`` on 127.0.0.1."""

@@ -144,7 +144,7 @@ class DecodeState:
             path = _field_path(self.path) / name
             self.strict_errors[unknown_field(path, fmt.quote(str(path)))] = path
             without_map_keys = _field_path(step for step in self.path if type(step) is not str) / name
-            self.converter_errors.append(f'unknown field "{without_map_keys}"')
+            self.converter_errors.append(unknown_field(without_map_keys))
 
     def items_with_duplicates(self, obj: JsonObject, known: Container[str]) -> Iterator[tuple[str, Json]]:
         """Yield the items of the JSON object being decoded, recording a "duplicate field" error before a repeated one.

@@ -22,6 +22,7 @@ from crdkit.apiserver.registry.handlers.delete import delete_entry
 from crdkit.apiserver.registry.resource import ResourceChanged
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Event, EventKind
+from crdkit.apiserver.trace.decisions import because
 
 if TYPE_CHECKING:
     from crdkit.apiextensions.crd.model import CRD
@@ -113,7 +114,8 @@ class CRDFinalizer(Controller):
         errors: dict[str, None] = {}
         async for entry in time_sliced(self.cache.list(resource.info.prefix).entries):
             try:
-                await delete_entry(self.registry.store, resource, entry.key, DeleteOptions())
+                with because("its CRD was deleted"):
+                    await delete_entry(self.registry.store, resource, entry.key, DeleteOptions())
             except ResourceChanged:
                 return [f"the CRD of {resource.info.group_resource} changed during the deletion"]
             except StatusError as error:

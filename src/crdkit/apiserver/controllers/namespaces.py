@@ -28,6 +28,7 @@ from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.core.namespace import FINALIZER
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Event
+from crdkit.apiserver.trace.decisions import because
 
 DELETION_GRACE_SECONDS: Final = 5.0
 """Delay before a terminating namespace is emptied, as in kube-controller-manager."""
@@ -183,7 +184,8 @@ class NamespaceController(Controller):
         if not self.cache.has_prefix(prefix):
             return
         try:
-            await self.client.delete_collection(resource, name, {"propagationPolicy": BACKGROUND}, _USER)
+            with because("its Namespace was deleted"):
+                await self.client.delete_collection(resource, name, {"propagationPolicy": BACKGROUND}, _USER)
         except (StatusError, PlainTextError) as error:
             remaining.errors.append(str(error))
             return

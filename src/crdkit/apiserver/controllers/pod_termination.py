@@ -13,6 +13,7 @@ from crdkit.apimachinery.scheme.kinds import LEASE, find_kind
 from crdkit.apiserver.controllers.client import controller_user, ignore_concurrent_changes
 from crdkit.apiserver.controllers.controller import Controller, is_terminating
 from crdkit.apiserver.storage.types import Event
+from crdkit.apiserver.trace.decisions import because
 
 _POD: Final = find_kind("v1", "Pod")
 _USER: Final = controller_user("pod-garbage-collector")
@@ -42,7 +43,7 @@ class PodTerminationController(Controller):
             self.queue.add_after(key, _RECHECK_SECONDS)  # A node with a heartbeat has a kubelet to do this.
             return
         options = {"gracePeriodSeconds": 0, "preconditions": {"uid": pod["metadata"]["uid"]}}
-        with ignore_concurrent_changes():
+        with ignore_concurrent_changes(), because("no kubelet runs that would finish its deletion"):
             await self.client.delete(self.registry.resource_of(_POD), key, options, _USER)
 
     def _has_heartbeat(self, node: str) -> bool:

@@ -18,6 +18,7 @@ from crdkit.apiserver.controllers.client import ignore_concurrent_changes
 from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Event, EventKind
+from crdkit.apiserver.trace.decisions import because
 
 _TYPE: Final = "kubernetes.io/service-account-token"
 _ACCOUNT_NAME: Final = "kubernetes.io/service-account.name"
@@ -62,7 +63,8 @@ class TokenSecretController(Controller):
         account = json.decode(stored.value)["metadata"] if stored else None
         with ignore_concurrent_changes():
             if account is None or metadata["annotations"].get(_ACCOUNT_UID) not in (None, "", account["uid"]):
-                await self.client.delete(resource, key, {"preconditions": {"uid": metadata["uid"]}}, _USER)
+                with because("its ServiceAccount does not exist"):
+                    await self.client.delete(resource, key, {"preconditions": {"uid": metadata["uid"]}}, _USER)
             elif missing := await self._missing_data(secret, account):
                 secret["data"] = secret.get("data", {}) | missing
                 metadata["annotations"][_ACCOUNT_UID] = account["uid"]

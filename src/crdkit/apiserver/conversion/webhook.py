@@ -26,6 +26,7 @@ from crdkit.apiserver.conversion.metrics import (
 )
 from crdkit.apiserver.conversion.review import InvalidReview, ReviewResponse, encode_request
 from crdkit.apiserver.conversion.validation import validate_converted
+from crdkit.apiserver.trace.decisions import note_webhook_failure
 from crdkit.apiserver.webhooks.caller import Caller, CallFailed
 from crdkit.apiserver.webhooks.client_config import ClientConfig
 from crdkit.apiserver.webhooks.documents import is_large_document, select_review_version
@@ -74,7 +75,9 @@ class WebhookConverter:
             converted = await run_in_thread_if(large, validate, obj, returned[0], api_version)
             failure = SUCCESS
         except (CallFailed, InvalidReview) as error:
-            raise webhook_error(obj, f"failed: {error}") from error
+            conversion_error = webhook_error(obj, f"failed: {error}")
+            note_webhook_failure(str(conversion_error), is_ignored=False)
+            raise conversion_error from error
         finally:
             source, target = obj["apiVersion"].rpartition("/")[2], api_version.rpartition("/")[2]
             self._metrics.observe(CallLabels(self._crd_name, source, target, failure), time.perf_counter() - started)

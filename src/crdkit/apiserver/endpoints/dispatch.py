@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.meta.status import PlainTextError, StatusError
 from crdkit.apimachinery.scheme.kinds import STREAMING_SUBRESOURCES
 from crdkit.apiserver.endpoints import negotiation, rendering
 from crdkit.apiserver.endpoints.messages import JSON, MAX_BODY_BYTES, PROTOBUF, HttpRequest, HttpResponse, PathHandler
@@ -16,6 +16,7 @@ from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.registry.chunked_body import ChunkedBody
 from crdkit.apiserver.registry.request import Request, WatchResponse
 from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.trace.entries import Effects, Origin
 
 
 class Dispatcher:
@@ -43,8 +44,9 @@ class Dispatcher:
         if not request.info.is_resource:
             return await self._serve_path(request)
         api_request = _api_request(request)
-        payload = self._router.route(request, api_request)
-        request.routed = True
+        if self._registry.trace is not None:
+            request.effects = api_request.effects = Effects(Origin.TEST if request.in_process else Origin.NETWORK)
+        payload = self._route(request, api_request)
         is_write = api_request.verb not in ("get", "list", "watch")
         # A log is plain text, but kube-apiserver negotiates as for an object, and so rejects Accept: text/plain.
         if api_request.subresource in STREAMING_SUBRESOURCES and api_request.subresource != "log":
@@ -68,6 +70,16 @@ class Dispatcher:
         if not result.body:
             return HttpResponse(b"", result.code)
         return HttpResponse(await render_body(request, result.body, media), result.code, media.type)
+
+    def _route(self, request: HttpRequest, api_request: Request) -> Payload:
+        try:
+            payload = self._router.route(request, api_request)
+        except (StatusError, PlainTextError) as error:
+            if request.effects is not None:
+                request.effects.is_unserved = error.code == 404
+            raise
+        request.routed = True
+        return payload
 
     async def _serve_path(self, request: HttpRequest) -> HttpResponse:
         for handler in self._path_handlers:

@@ -16,6 +16,7 @@ from crdkit.apiserver.endpoints.request_info import RequestInfo
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.registry.chunked_body import ChunkedBody
 from crdkit.apiserver.registry.request import Query
+from crdkit.apiserver.trace.entries import Effects
 
 JSON: Final = "application/json"
 YAML: Final = "application/yaml"
@@ -96,6 +97,8 @@ class HttpRequest:
     audit_annotations: dict[str, str] = field(default_factory=dict)
     audit_bodies: dict[str, bytes | ChunkedBody] | None = None
     """Collects ``requestObject`` and ``responseObject`` as JSON, if the audit log wants them."""
+    effects: Effects | None = None
+    """Collects what the server does for the request, if it has a trace."""
 
     @property
     def in_process(self) -> bool:

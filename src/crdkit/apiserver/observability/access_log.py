@@ -7,32 +7,41 @@ from datetime import UTC, datetime
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import GroupResource
-from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
-from crdkit.apiserver.observability.log_writer import MAX_USER_AGENT_LENGTH, LogWriter
+from crdkit.apiserver.observability.log_writer import LogWriter
+from crdkit.apiserver.trace.entries import AnyEntry, RequestEntry
 
 
 class AccessLog(LogWriter):
-    """Logs the user, target, status code and latency of each request."""
+    """Logs the user, target, status code and latency of each request, and of each write of a controller."""
 
     def __init__(self) -> None:
         super().__init__(_write_stderr)
 
-    def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
-        """Write the access log line for a request that took ``seconds``, without waiting for the output."""
-        info, user = request.info, request.authenticated_user
+    def add(self, entry: AnyEntry) -> None:
+        """Write the line for an entry of the trace if it is a request, without waiting for the output."""
+        if not isinstance(entry, RequestEntry):
+            return
+        info = entry.info
         resource = f"{GroupResource(info.group, info.resource)}/{info.subresource}".rstrip("/")
         fields = {
-            "user": user.name if user else "",
-            "agent": request.headers.get(b"user-agent")[:MAX_USER_AGENT_LENGTH],
-            "verb": info.verb or request.method,
-            "resource": resource if info.is_resource else request.path,
-            "object": f"{info.namespace}/{info.name}".strip("/"),
+            "user": entry.user,
+            "agent": entry.agent,
+            "verb": info.verb,
+            "resource": resource if info.is_resource else info.path,
+            "object": f"{info.namespace}/{entry.name}".strip("/"),
             "version": info.version,
-            "code": str(response.code),
-            "ms": f"{seconds * 1000:.1f}",
-            "audit-id": request.audit_id,
+            "code": str(entry.code),
+            "ms": f"{entry.seconds * 1000:.1f}",
+            "audit-id": entry.audit_id,
         }
-        timestamp = datetime.now(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+        optional = {
+            "impersonator": entry.impersonator,
+            "dropped": ",".join(entry.effects.dropped),
+            "ignored": ",".join(entry.effects.ignored),
+            "warnings": str(len(entry.warnings) or ""),
+        }
+        fields |= {name: value for name, value in optional.items() if value}
+        timestamp = datetime.fromtimestamp(entry.time, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
         pairs = " ".join(f"{name}={_quote(value)}" for name, value in fields.items())
         self.put(f"{timestamp} {pairs}\n".encode())
 

@@ -18,6 +18,7 @@ from crdkit.apimachinery.scheme.types import json_fields
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.registry.strategy import copy_field
+from crdkit.apiserver.trace.decisions import note_ignored
 
 METADATA_PATH: Final = ROOT / "metadata"
 
@@ -68,6 +69,9 @@ def copy_system_fields(new: JsonObject, old: JsonObject) -> None:
 
 def reset_metadata(new: JsonObject, old: JsonObject) -> None:
     """Give the object ``new`` the metadata of ``old``, except for managedFields."""
+    for name in ("labels", "annotations", "finalizers", "ownerReferences"):
+        if name in new["metadata"]:
+            note_ignored(METADATA_PATH / name, new["metadata"][name], old["metadata"].get(name))
     managed_fields = new["metadata"].get("managedFields")
     new["metadata"] = dict(old["metadata"])
     set_managed_fields(new, managed_fields)

@@ -18,6 +18,7 @@ from crdkit.apiserver.registry.admission import AdmissionChain, RequestAdmission
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.registry.strategy import Strategy
+from crdkit.apiserver.trace.decisions import note_name
 
 Build: TypeAlias = Callable[[WriteContext, JsonObject | None], Awaitable[JsonObject]]
 """Builds the new object from the old one: decodes, patches or applies, prunes, defaults and updates managedFields."""
@@ -36,6 +37,7 @@ async def prepare_write(
 
     new = await build(ctx, old)
     if old is None:
+        note_name(new["metadata"].get("name") or new["metadata"].get("generateName") or "")
         strategy.check_create_allowed(ctx, new["metadata"].get("name") or ctx.request.name)
     new = await admission.mutate(new)
     if old is not None:

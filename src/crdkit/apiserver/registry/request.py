@@ -13,6 +13,7 @@ from urllib.parse import parse_qs
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.auth.user import ANONYMOUS, User
 from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.trace.entries import Effects
 
 
 class Query(dict[str, Sequence[str]]):
@@ -79,6 +80,8 @@ class Request:
     response_format: ResponseFormat = OBJECT_FORMAT
     changed: bool = False
     """Whether the request has created, modified or deleted its object."""
+    effects: Effects | None = field(default=None, kw_only=True)
+    """Collects what the server does for a client's request, if it has a trace."""
     charged_quotas: frozenset[str] = frozenset()
     """The storage keys of the ResourceQuotas that already count this write, in case it has to start again."""
 

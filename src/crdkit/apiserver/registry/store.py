@@ -30,6 +30,9 @@ from crdkit.apiserver.registry.responses import response_formats
 from crdkit.apiserver.registry.responses.list_cache import ListCache
 from crdkit.apiserver.registry.responses.watch_events import EventCache
 from crdkit.apiserver.storage.types import ABSENT, Conflict, Entry, Precondition, Revision
+from crdkit.apiserver.trace.decisions import note_name
+from crdkit.apiserver.trace.entries import Subject
+from crdkit.apiserver.trace.trace import Trace
 
 _MAX_NAME_ATTEMPTS: Final = 8
 """The maximum number of names that a create with ``generateName`` tries."""
@@ -38,13 +41,14 @@ _MAX_NAME_ATTEMPTS: Final = 8
 class Store:
     """Commits writes for all resources, and holds the storage, admission chain and caches that their handlers share."""
 
-    def __init__(self, cluster: Cluster, kube: KubeVersion, admission: AdmissionChain) -> None:
+    def __init__(self, cluster: Cluster, kube: KubeVersion, admission: AdmissionChain, trace: Trace | None) -> None:
         self.cluster = cluster
         self.cache = cluster.cache
         self.kube = kube
         self.admission = admission
         self.lists = ListCache()
         self.events = EventCache()
+        self._trace = trace
 
     async def write(self, endpoint: Endpoint, request: Request, options: WriteOptions, build: Build) -> Response:
         """Admit, validate and store a new or updated object, and return the API response.
@@ -91,6 +95,7 @@ class Store:
         limits.check_size(key, encoded.data, expected)
         write = _guarded(resource, guards, key, partial(self.cache.put, key, encoded.data, expected=expected))
         revision = await (resource.serializations.track_write(key, encoded, write) if canonical else write)
+        self._claim(resource.info, key, revision)
         return Entry(key, encoded.data, revision)
 
     async def remove(self, resource: Resource, entry: Entry, obj: JsonObject) -> Revision:
@@ -101,8 +106,13 @@ class Store:
         """
         delete = partial(self.cache.delete, entry.key, expected=entry.revision)
         revision = await _guarded(resource, (), entry.key, delete)
+        self._claim(resource.info, entry.key, revision)
         await resource.main.strategy.after_delete(self.cluster, obj)
         return revision
+
+    def _claim(self, info: ResourceInfo, key: str, revision: Revision) -> None:
+        if self._trace is not None:
+            self._trace.claim(revision, Subject(info.kind, *info.split_key(key), info.group, info.plural))
 
     async def _attempt(self, ctx: WriteContext, endpoint: Endpoint, build: Build, entry: Entry | None) -> Response:
         try:
@@ -118,6 +128,7 @@ class Store:
     async def _create(self, ctx: WriteContext, endpoint: Endpoint, new: JsonObject) -> bytes:
         meta = new["metadata"]
         key = ctx.info.key(meta.get("namespace") or "", meta["name"])
+        note_name(meta["name"])
         claimed_revision = 0
         if resource_version := meta.pop("resourceVersion", None):
             with suppress(ValueError):  # kube-apiserver ignores a malformed resourceVersion on create.

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypeAlias
 
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import GroupResource, conflict
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
@@ -14,6 +15,7 @@ from crdkit.apiserver.registry.delete_options import BACKGROUND, DeleteOptions, 
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, TableColumn, build_table
 from crdkit.apiserver.registry.tables.table import Table
+from crdkit.apiserver.trace.decisions import note_ignored
 
 FieldGetter: TypeAlias = Callable[[JsonObject], str]
 
@@ -158,6 +160,12 @@ def copy_field(target: JsonObject, source: JsonObject, name: str) -> None:
         target[name] = source[name]
     else:
         target.pop(name, None)
+
+
+def ignore_field(new: JsonObject, old: JsonObject, name: str) -> None:
+    """Discard a write's change to a top-level field that its endpoint does not write, and record that."""
+    note_ignored(ROOT / name, new.get(name), old.get(name))
+    copy_field(new, old, name)
 
 
 def equal_except(first: JsonObject, second: JsonObject, *ignored: str) -> bool:

@@ -15,6 +15,7 @@ from crdkit.apiserver.aggregation.client import ExtensionClient
 from crdkit.apiserver.aggregation.remote_apis import RemoteAPIs
 from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.conversion.factory import ConverterFactory
+from crdkit.apiserver.registry import tracing
 from crdkit.apiserver.registry.admission import AdmissionChain
 from crdkit.apiserver.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 from crdkit.apiserver.registry.handlers import create, delete, get, listing, patch, update, watch
@@ -35,6 +36,7 @@ from crdkit.apiserver.resources.bootstrap.seeding import seed
 from crdkit.apiserver.resources.builtin.resource import BuiltinResource
 from crdkit.apiserver.resources.policy_params import Params
 from crdkit.apiserver.storage.cache import Cache
+from crdkit.apiserver.trace.trace import Trace
 
 _MAX_ATTEMPTS: Final = 20
 """The maximum number of attempts for a request whose CRD or namespace changes while it is in progress."""
@@ -74,10 +76,10 @@ class Registry:
     """All built-in and custom resources of one server.
 
     ``controllers`` says whether the built-in controllers run. Without ``extensions``, as in the offline checkers, no
-    extension API server is called.
+    extension API server is called. A ``trace`` gets the writes of controllers, and what each request has done.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 (independent parts)
         self,
         cache: Cache,
         kube: KubeVersion,
@@ -87,8 +89,10 @@ class Registry:
         conversion: ConverterFactory | None = None,
         extensions: ExtensionClient | None = None,
         options: ClusterOptions = DEFAULT_OPTIONS,
+        trace: Trace | None = None,
     ) -> None:
         self.cache = cache
+        self.trace = trace
         self.kube = kube
         self.options = options
         self.controllers = controllers
@@ -109,7 +113,7 @@ class Registry:
         self.admission = Admission(
             cache, kube, conversion.caller, self.access_control.authorizer, source=Params(cache, self.find_kind)
         )
-        self.store = Store(self, kube, AdmissionChain(self.admission, AdmissionPlugins(self).for_endpoint))
+        self.store = Store(self, kube, AdmissionChain(self.admission, AdmissionPlugins(self).for_endpoint), trace)
         self._crd_controllers: CRDReconciler | None = None
         self._sweeper: asyncio.Task[None] | None = None
 
@@ -196,6 +200,11 @@ class Registry:
         The request is retried if its CRD or namespace changes meanwhile. Raises `StatusError` for an API error, or
         `PlainTextError` (404) for an unknown resource.
         """
+        if self.trace is None:
+            return await self._handle(request)
+        return await tracing.handle(self.trace, request, self._handle)
+
+    async def _handle(self, request: Request) -> Response | WatchResponse:
         earlier_warnings = len(request.warnings)
         for _ in range(_MAX_ATTEMPTS):
             try:

@@ -11,15 +11,16 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.offload import SMALL_YAML, run_in_thread_if
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import GroupResource, StatusError, conflict, failure
+from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.request_info import RequestInfo
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
+from crdkit.apiserver.observability.request_tracer import FAULT_ANNOTATION, allows_stale
 from crdkit.apiserver.registry.handlers import resource_version
 from crdkit.apiserver.registry.request import Query
 from crdkit.apiserver.registry.responses.watch_events import event_line
 from crdkit.apiserver.test_hooks.matching import RequestMatcher, with_created_name
 
-AUDIT_ANNOTATION: Final = "crdkit/injected-fault"
 MAX_FAULTS: Final = 1000
 MAX_DELAY_SECONDS: Final = 3600
 _MESSAGE: Final = "injected fault"
@@ -151,7 +152,8 @@ class FaultInjector:
         return response
 
     async def _matching(self, request: HttpRequest) -> list[Fault]:
-        info, active = request.info, [fault for fault in self.faults if fault.active]
+        info: RequestAttributes = request.info
+        active = [fault for fault in self.faults if fault.active]
         if info.verb == "create" and any(fault.matcher.name for fault in active):
             body = await request.read_body()
             content_type = request.headers.get(b"content-type")
@@ -162,14 +164,9 @@ class FaultInjector:
         return [fault for fault in matching if not fault.stale or allows_stale(request)]
 
 
-def allows_stale(request: HttpRequest) -> bool:
-    """Return whether a request is a list that a real cluster may serve from an outdated cache."""
-    return request.info.verb == "list" and request.query.first("resourceVersion") == "0"
-
-
 async def _inject(fault: Fault, call_next: Handler, request: HttpRequest) -> HttpResponse:
     fault.hits += 1
-    request.audit_annotations[AUDIT_ANNOTATION] = str(fault)
+    request.audit_annotations[FAULT_ANNOTATION] = str(fault)
     await request.read_body()  # so that it is recorded, and still available if the client gives up
     await asyncio.sleep(fault.delay)
     if fault.code:
@@ -185,7 +182,7 @@ async def _inject(fault: Fault, call_next: Handler, request: HttpRequest) -> Htt
     finally:
         if not is_lost:  # Nothing was committed, so the fault waits for the next request.
             fault.hits -= 1
-            del request.audit_annotations[AUDIT_ANNOTATION]
+            del request.audit_annotations[FAULT_ANNOTATION]
     if is_lost:
         if fault.on_drop is not None:
             fault.on_drop()

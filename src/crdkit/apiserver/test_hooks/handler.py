@@ -16,9 +16,10 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.endpoints.messages import YAML, HttpResponse
 from crdkit.apiserver.test_hooks.control import ControlHandler, check_types
 from crdkit.apiserver.test_hooks.faults import Fault, FaultInjector
-from crdkit.apiserver.test_hooks.matching import RequestMatcher
-from crdkit.apiserver.test_hooks.recorder import RecordedRequest, RecordingOverflow, RequestRecorder
+from crdkit.apiserver.test_hooks.matching import RequestMatcher, target_of
 from crdkit.apiserver.test_hooks.roles import minimal_roles
+from crdkit.apiserver.trace.entries import RequestEntry
+from crdkit.apiserver.trace.trace import Trace, TraceOverflow
 
 _MATCHER_TYPES: Final = {field.name: (str,) for field in fields(RequestMatcher)}
 _FAULT_TYPES: Final[Mapping[str, tuple[type, ...]]] = {
@@ -35,15 +36,15 @@ _FAULT_TYPES: Final[Mapping[str, tuple[type, ...]]] = {
 class HooksHandler(ControlHandler):
     """Serves the HTTP API under ``/crdkit/`` for injecting faults and reading recorded requests."""
 
-    def __init__(self) -> None:
+    def __init__(self, trace: Trace) -> None:
         self.injector = FaultInjector()
-        self.recorder = RequestRecorder()
+        self._trace = trace
 
     @override
     async def route(self, method: str, path: str, parameters: JsonObject) -> HttpResponse | None:
         try:
             return await self._route(method, path, parameters)
-        except RecordingOverflow as error:
+        except TraceOverflow as error:
             raise StatusError(failure(410, "Expired", str(error))) from error
 
     async def _route(self, method: str, path: str, parameters: JsonObject) -> HttpResponse | None:
@@ -54,17 +55,20 @@ class HooksHandler(ControlHandler):
             case "GET", "faults":
                 check_types(parameters, {})
                 result["items"] = [_describe_fault(fault) for fault in self.injector.faults]
-            case "DELETE", "faults" | "requests":
+            case "DELETE", "faults":
                 check_types(parameters, {})
-                (self.injector if path == "faults" else self.recorder).clear()
+                self.injector.clear()
+            case "DELETE", "requests":
+                check_types(parameters, {})
+                self._trace.forget_requests()
             case "POST", "watches/close" | "watches/expire":
                 result["ended"] = self.injector.end_watches(_parse_matcher(parameters), expire=path == "watches/expire")
             case "GET", "requests":
-                requests = self.recorder.select(_parse_matcher(parameters))
+                requests = _parse_matcher(parameters).select(self._trace.requests())
                 result["items"] = [_describe_request(request) async for request in time_sliced(requests)]
             case "GET", "role":
                 cluster_wide = parameters.pop("clusterWide", False) in (True, "true")
-                requests = self.recorder.select(_parse_matcher(parameters))
+                requests = _parse_matcher(parameters).select(self._trace.requests())
                 roles = await run_in_thread(minimal_roles, requests, "operator", cluster_wide=cluster_wide)
                 return HttpResponse(roles.encode(), content_type=YAML)
             case _:
@@ -88,7 +92,12 @@ def _describe_fault(fault: Fault) -> JsonObject:
     return selected | {name: getattr(fault, name) for name in (*_FAULT_TYPES, "hits")}
 
 
-def _describe_request(request: RecordedRequest) -> JsonObject:
-    info = request.target
+def _describe_request(request: RequestEntry) -> JsonObject:
+    info = target_of(request)
     target = {name: getattr(info, name) for name in _MATCHER_TYPES if name != "user"} | {"changed": request.changed}
-    return target | {"user": request.user, "code": request.code, "message": request.message, "fault": request.fault}
+    return target | {
+        "user": request.user,
+        "code": request.code,
+        "message": request.short_message,
+        "fault": request.fault,
+    }

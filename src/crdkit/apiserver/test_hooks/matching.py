@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import replace
 from fnmatch import fnmatchcase
 from typing import Any, Final
@@ -11,8 +12,9 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.protobuf import envelope
+from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.endpoints.messages import PROTOBUF
-from crdkit.apiserver.endpoints.request_info import RequestInfo
+from crdkit.apiserver.trace.entries import Origin, RequestEntry
 
 WRITE_VERBS: Final = ("create", "update", "patch", "delete", "deletecollection")
 _VERBS: Final = ("get", "list", "watch", *WRITE_VERBS, "write")
@@ -27,7 +29,7 @@ def decode_body(body: bytes, content_type: str, kube: KubeVersion) -> Any:
     return yaml.read(body).value if "yaml" in content_type else json.decode(body)
 
 
-def with_created_name(info: RequestInfo, body: bytes, content_type: str, kube: KubeVersion) -> RequestInfo:
+def with_created_name(info: RequestAttributes, body: bytes, content_type: str, kube: KubeVersion) -> RequestAttributes:
     """Give a create request, whose URL has no name, the name or else the generateName in its body."""
     if info.verb != "create" or info.name:
         return info
@@ -36,6 +38,11 @@ def with_created_name(info: RequestInfo, body: bytes, content_type: str, kube: K
     except ValueError:  # The handler reports a malformed body.
         return info
     return replace(info, name=string_at(obj, "metadata", "name") or string_at(obj, "metadata", "generateName"))
+
+
+def target_of(request: RequestEntry) -> RequestAttributes:
+    """Return the attributes of a request in the trace. A create has the name or generateName in its body."""
+    return with_created_name(request.info, request.body, request.content_type, request.kube)
 
 
 @record(slots=False, kw_only=True)
@@ -61,7 +68,7 @@ class RequestMatcher:
         if self.verb not in (None, *_VERBS):
             raise ValueError(f"unknown verb {self.verb!r}: expected one of {', '.join(_VERBS)}")
 
-    def matches(self, info: RequestInfo, user: str) -> bool:
+    def matches(self, info: RequestAttributes, user: str) -> bool:
         """Return whether a request by the named user matches."""
         return (
             (info.is_resource if self.path is None else info.path == self.path)
@@ -73,3 +80,10 @@ class RequestMatcher:
             and (self.name is None or fnmatchcase(info.name, self.name))
             and self.user in (None, user)
         )
+
+    def select(self, requests: Iterable[RequestEntry]) -> list[RequestEntry]:
+        """Return the requests from the network that match."""
+        sent = (request for request in requests if request.origin is Origin.NETWORK)
+        return [
+            request for request in sent if self.matches(target_of(request) if self.name else request.info, request.user)
+        ]

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.test_hooks.recorder import RecordedRequest
+from crdkit.apiserver.trace.entries import RequestEntry
 
 
 class _Permission(NamedTuple):
@@ -18,7 +18,7 @@ class _Permission(NamedTuple):
     verb: str
 
 
-def minimal_roles(requests: Iterable[RecordedRequest], name: str, *, cluster_wide: bool = False) -> str:
+def minimal_roles(requests: Iterable[RequestEntry], name: str, *, cluster_wide: bool = False) -> str:
     """Return the YAML of the smallest RBAC roles, all called ``name``, that allow the recorded requests.
 
     Cluster-wide requests go into a ClusterRole. Each namespace gets a Role for what the ClusterRole does not cover,
@@ -43,7 +43,7 @@ def minimal_roles(requests: Iterable[RecordedRequest], name: str, *, cluster_wid
     return "---\n".join(yaml.encode(role).decode() for role in roles)
 
 
-def _permissions(request: RecordedRequest) -> Iterator[_Permission]:
+def _permissions(request: RequestEntry) -> Iterator[_Permission]:
     info = request.info
     if not info.verb or info.resource.startswith("selfsubject"):  # Every user may review their own access.
         return

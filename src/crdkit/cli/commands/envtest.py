@@ -23,7 +23,7 @@ _SERVER_OPTIONS: Final = [option for option in serve.params if option.opts[0] in
 
 @click.command(
     cls=options.WrapperCommand,
-    described={*options.COMMON, "--controllers"},
+    described={*options.COMMON, "--controllers", "--trace-file"},
     epilog=options.examples(
         "envtest -- go test ./...",
         "envtest --kube-version 1.34 --controllers -- make test",
@@ -65,13 +65,15 @@ def envtest(
     """Run envtest or fabric8 kube-api-test suites with crdkit in place of kube-apiserver and etcd.
 
     The server options apply to every server that the tests start. The exit status is that of COMMAND, or 1
-    if it succeeds without starting crdkit.
+    if it succeeds without starting crdkit. After a failure, crdkit prints what the servers saw.
     """
     reporting.require_unix("envtest")
     from crdkit.testing.envtest import assets, runner  # noqa: PLC0415 (needs fcntl)
 
     if print_path == bool(command):
         raise click.UsageError("expected either --path or a command after --, as in: crdkit envtest -- go test ./...")
+    if print_path and values["trace_file"]:
+        raise click.UsageError("--trace-file needs a command")
     given = [argument for argument in click.get_current_context().meta["arguments"] if argument not in _OWN_FLAGS]
     version = _choose_version(kube_version, command)
     arguments = list(_server_arguments(given))
@@ -82,9 +84,9 @@ def envtest(
         if print_path:
             click.echo(stand_ins.install(default_cache_directory() / "envtest"))
         else:
-            raise SystemExit(
-                runner.run(command, stand_ins, functools.partial(click.echo, err=True), allow_unused=allow_unused)
-            )
+            report = functools.partial(click.echo, err=True)
+            status = runner.run(command, stand_ins, report, allow_unused=allow_unused, trace_file=values["trace_file"])
+            raise SystemExit(status)
     except OSError as error:
         raise click.ClickException(f"{error.filename}: {error.strerror}" if error.filename else str(error)) from error
 
@@ -104,7 +106,7 @@ def _choose_version(option: str | None, command: Sequence[str]) -> str:
 
 
 def _server_arguments(arguments: Sequence[str]) -> Iterator[str]:
-    """Yield the arguments for the servers, without ``--kube-version``.
+    """Yield the arguments for the servers, without ``--kube-version`` and ``--trace-file``.
 
     File names are made absolute, since Go runs each package's tests in its own directory.
     """
@@ -112,9 +114,10 @@ def _server_arguments(arguments: Sequence[str]) -> Iterator[str]:
     remaining = iter(arguments)
     for argument in remaining:
         name, equals, value = argument.partition("=")
-        if name in names:
+        if name in ("--kube-version", "--trace-file"):
+            if not equals:
+                next(remaining)
+        elif name in names:
             yield f"{name}={Path(value if equals else next(remaining)).absolute()}"
-        elif name != "--kube-version":
+        else:
             yield argument
-        elif not equals:
-            next(remaining)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import os
+import time
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, Final, cast
 
 import click
 
@@ -26,6 +28,8 @@ from crdkit.simulation.supervision.command import run_in_foreground
 from crdkit.simulation.supervision.environment import client_environment
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 from crdkit.system import SYSTEM
+from crdkit.testing.traces import files, summary
+from crdkit.testing.traces.live import Capture, LiveSection
 
 if TYPE_CHECKING:
     from crdkit.apiserver.settings import Settings
@@ -33,10 +37,13 @@ if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
     from crdkit.testing.envtest.kind.installation import StandIn
 
+_NOT_STARTED: Final = (126, 127)
+"""The exit statuses of a command that could not be started."""
+
 
 @click.command(
     cls=options.WrapperCommand,
-    described={*options.COMMON, "--data-dir"},
+    described={*options.COMMON, "--data-dir", "--trace-file"},
     epilog=options.examples(
         "run config/crd -- pytest",
         "run --simulate -- helm install web ./chart --wait",
@@ -73,7 +80,8 @@ def run(  # noqa: PLR0913 (one parameter per option)
 ) -> None:
     """Start a temporary API server, apply the manifests in each PATH, and run COMMAND with KUBECONFIG set.
 
-    When COMMAND ends, the server and every process that COMMAND started are stopped.
+    When COMMAND ends, the server and every process that COMMAND started are stopped. If it has failed, crdkit prints
+    what the server saw.
 
     The exit status is that of COMMAND. It is 2 if a manifest cannot be applied or a program cannot become ready, and 1
     if COMMAND succeeds although no container has matched any --exec.
@@ -93,18 +101,24 @@ def run(  # noqa: PLR0913 (one parameter per option)
     manifests = _read(paths, reading) if paths else ()
 
     async def job(simulation: Simulation | None, kind: StandIn | None, server: Server, address: Address) -> int:
+        assert server.trace is not None
+        section = LiveSection(server.trace, settings, simulation, str(Path.cwd()), first_number=0)
         if kind:
             await kind.install(address.kubeconfig)
-        if failure := await _prepare(server, simulation, manifests):
-            return failure
+        if not await _prepare(server, simulation, manifests):
+            if simulation and simulation.programs:  # Without programs, the findings above say it all.
+                _explain(await section.capture(), flags.trace_file)
+            return reporting.EXIT_CANNOT_RUN
         status = await _run_command(command, address.kubeconfig, in_cluster, is_temporary=not flags.data_dir)
-        return await _summarize(simulation, status)
+        return await _conclude(section, simulation, flags.trace_file, status)
 
     with serving.configured(flags, temporary=True, programs=programs) as settings:
         components = cast("SimulatedComponents | None", settings.components)
         simulation = components.simulation if components else None
         kind = _kind_stand_in(settings) if fake_kind else None
-        status = process.run_job(kind.settings if kind else settings, partial(job, simulation, kind))
+        report = partial(click.echo, err=True)
+        traced = serving.with_trace(kind.settings if kind else settings, lambda line: report(f"crdkit run: {line}"))
+        status = process.run_job(traced, partial(job, simulation, kind))
     if status is None:
         raise click.Abort
     raise SystemExit(status)
@@ -129,38 +143,50 @@ def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
     ]
 
 
-async def _summarize(simulation: Simulation | None, status: int) -> int:
-    """Report what was not simulated and what the programs in pods last wrote, and return the exit status."""
-    if simulation and simulation.running:
-        for output in simulation.last_output(running=status not in (0, 126, 127)):
-            reporting.warn(f"crdkit run: {output}")
-        await _report_gaps(simulation)
-        if status == 0 and simulation.programs and not simulation.has_matched_program():
-            reporting.warn("crdkit run: no container had an image that --exec names, so none of the programs was run")
-            return 1
+async def _conclude(section: LiveSection, simulation: Simulation | None, trace_file: Path | None, status: int) -> int:
+    """Report what the server saw if the command has failed, or else only the doubts. Return the exit status."""
+    if status in _NOT_STARTED:
+        return status
+    if status != 0:
+        _explain(await section.capture(), trace_file)
+        return status
+    for line in summary.render_doubts(await section.doubts()):
+        click.echo(f"crdkit run: {line}", err=True)
+    if trace_file and simulation and simulation.programs:
+        files.save_logs(files.log_directory(trace_file), (await section.capture()).logs)
+    if simulation and simulation.programs and not simulation.has_matched_program():
+        reporting.warn("crdkit run: no container had an image that --exec names, so none of the programs was run")
+        return 1
     return status
 
 
-async def _report_gaps(simulation: Simulation) -> None:
-    for line in (*simulation.setup_warnings, *await simulation.cluster().gaps()):
-        reporting.warn(f"crdkit run: warning: {line}")
+def _explain(capture: Capture, trace_file: Path | None) -> None:
+    """Print the summary, and save the logs and the trace. The server itself writes the trace to ``trace_file``."""
+    path = trace_file or files.default_path(time.time(), os.getpid())
+    try:
+        if not (trace_file and trace_file.exists()):
+            files.append(path, capture.lines)
+        footer = [*files.save_logs(files.log_directory(path), capture.logs), files.location(path)]
+    except OSError as error:
+        footer = [files.failure(path, error)]
+    click.echo("\n".join([f"crdkit run: {summary.TITLE}", *summary.render(capture.summarize(), footer)]), err=True)
 
 
-async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> int:
-    """Install the manifests. Return 0, or an exit status after reporting why the command cannot run."""
+async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
+    """Install the manifests. Return whether the command can run, after reporting why if it cannot."""
     applier = Applier(server.registry, FieldValidation.STRICT, webhooks=True)
     if not (simulation and simulation.programs):
-        is_applied = not manifests or await _apply(applier, manifests)
-    else:
-        from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
+        return not manifests or await _apply(applier, manifests)
+    from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
 
-        try:
-            is_applied = await _apply_with_programs(applier, simulation, manifests, server.registry.kube)
-        except NotReady as error:
-            await _report_gaps(simulation)
-            reporting.warn(f"crdkit run: the programs cannot become ready, so the command was not run:\n{error}")
-            return reporting.EXIT_CANNOT_RUN
-    return 0 if is_applied else await _summarize(simulation, reporting.EXIT_CANNOT_RUN)
+    try:
+        return await _apply_with_programs(applier, simulation, manifests, server.registry.kube)
+    except NotReady as error:
+        reporting.warn(f"crdkit run: the programs cannot become ready, so the command was not run:\n{error}")
+        return False
+    finally:
+        for line in simulation.setup_warnings:
+            reporting.warn(f"crdkit run: warning: {line}")
 
 
 async def _apply_with_programs(
@@ -212,6 +238,6 @@ async def _apply(applier: Applier, manifests: Sequence[Input]) -> bool:
 
 async def _run_command(command: Sequence[str], kubeconfig: Path, in_cluster: bool | None, *, is_temporary: bool) -> int:
     environment = client_environment(kubeconfig, kubeconfig.with_name("cache"), patch_python=in_cluster is None)
-    files, variables = (in_cluster and write_service_account(str(kubeconfig))) or ("", {})
+    account_files, variables = (in_cluster and write_service_account(str(kubeconfig))) or ("", {})
     temporary = kubeconfig.parent if is_temporary else None
-    return await run_in_foreground(command, environment | variables, temporary=temporary, service_account=files)
+    return await run_in_foreground(command, environment | variables, temporary=temporary, service_account=account_files)

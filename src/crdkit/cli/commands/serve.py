@@ -43,7 +43,8 @@ def serve(*, flags: ServerFlags, ui: bool, ui_port: int | None, output: str, rea
     """
     if ui_port is not None and not ui:
         raise click.UsageError("--ui-port needs --ui")
-    is_envtest = bool(click.get_current_context().obj)  # Only the stand-in for kube-apiserver sets that.
+    report = click.get_current_context().obj  # Only the stand-in for kube-apiserver sets that.
+    is_envtest = bool(report)
     if is_envtest:
         flags.shutdown_timeout = _ENVTEST_SHUTDOWN_SECONDS
     with _removing(ready_file), serving.configured(flags) as settings:
@@ -52,7 +53,7 @@ def serve(*, flags: ServerFlags, ui: bool, ui_port: int | None, output: str, rea
         console = serving.create_console(ui_port) if ui else None
         describe = serving.introduction if is_envtest else _banner  # Under envtest, this goes to a test's log.
         run(
-            settings,
+            serving.with_trace(settings, report) if ui or (is_envtest and flags.trace_file) else settings,
             lambda address: _announce(
                 address, console, ready_file, None if output == "json" else describe(address, settings, console)
             ),

@@ -50,7 +50,7 @@ def ui(
             threading.Thread(target=webbrowser.open, args=(console.sign_in_url(),), daemon=True).start()
 
     with serving.configured(flags, temporary=True) as settings:
-        process.run(settings, on_ready, console.serve)
+        process.run(serving.with_trace(settings), on_ready, console.serve)
 
 
 def _read(paths: tuple[str, ...], reading: ReadOptions) -> WatchedFiles:

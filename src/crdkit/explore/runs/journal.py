@@ -15,8 +15,8 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.run import ADMIN
-from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
-from crdkit.apiserver.test_hooks.recorder import RecordedRequest
+from crdkit.apiserver.test_hooks.matching import WRITE_VERBS, target_of
+from crdkit.apiserver.trace.entries import RequestEntry
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import IDENTIFIER, changed_paths, flatten, without_bookkeeping, without_times
@@ -79,7 +79,7 @@ class Journal:
         self.last_update = 0.0
         """The time in the run of the last call of `update`."""
         self.requests: list[Request] = []
-        """The operator's requests, apart from those about Events and locks."""
+        """The operator's requests, apart from the allowed ones about Events and locks."""
         self.changes: list[Change] = []
         self.messages: dict[tuple[ObjectKey, str], Message] = {}
         """The first time of each message, by its object and text."""
@@ -177,10 +177,10 @@ class Journal:
                 placeholders[identifier] = f"{OUTDATED}{noun} of a {self._kinds_of_identifiers[identifier]}>"
         return placeholders
 
-    def _on_request(self, recorded: RecordedRequest, locks: set[ObjectKey]) -> None:
-        """Record a request of the operator. For a lock, note only that it was written, unless a Lease is forbidden."""
-        info = recorded.target
-        if info.resource == "events":
+    def _on_request(self, recorded: RequestEntry, locks: set[ObjectKey]) -> None:
+        """Record a request of the operator, unless it is about an Event or a lock and is allowed."""
+        info = target_of(recorded)
+        if info.resource == "events" and recorded.denial is None:
             return
         kind = self._kind_of(info.resource, info.group)
         namespace = "" if kind == keys.NAMESPACE else info.namespace
@@ -201,7 +201,7 @@ class Journal:
             code=recorded.code,
             changed=recorded.changed,
             user=recorded.user,
-            message=recorded.message,
+            message=recorded.short_message,
             allows_stale=recorded.allows_stale,
             fault=recorded.fault,
         )

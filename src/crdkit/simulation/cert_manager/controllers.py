@@ -33,6 +33,7 @@ from crdkit.apimachinery.scheme.kinds import (
 )
 from crdkit.apiserver.aggregation.remote_apis import API_SERVICE
 from crdkit.apiserver.auth.user import MASTERS
+from crdkit.apiserver.trace.entries import Category
 from crdkit.apiserver.webhooks.caller import Caller, WebhookResponse
 from crdkit.apiserver.webhooks.client_config import ClientConfig
 from crdkit.apiserver.webhooks.services import ServiceResolver
@@ -151,7 +152,7 @@ class _Issuance(Reconciler):
         if string_at(obj, "spec", "privateKey", "rotationPolicy") == "Never":  # Each issuance generates a new key.
             ignored.append(SPEC / "privateKey" / "rotationPolicy")
         for path in ignored:
-            self.warn(obj, NOT_SIMULATED, f"{path} is not simulated: it has no effect")
+            self.warn(obj, NOT_SIMULATED, f"{path} is not simulated: it has no effect", Category.LIMITATION)
         if errors := schema.validate(pruned):
             raise ValueError(errors[0].text(self.registry.kube))
         return dict(pruned["spec"])

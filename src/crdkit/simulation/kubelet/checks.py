@@ -9,7 +9,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation import gaps
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.kubelet import admission
-from crdkit.simulation.kubelet.containers import describe_pod
+from crdkit.simulation.kubelet.containers import Container, describe_pod
 from crdkit.simulation.objects import CLAIM, NODE, POD, VOLUME, claims_of, namespace_of, uid_of
 from crdkit.simulation.placement import occupies_node
 
@@ -31,6 +31,15 @@ def probes_missing_port(container: JsonObject) -> bool:
         for probe in ("startupProbe", "readinessProbe")
         for action in ("httpGet", "tcpSocket")
     )
+
+
+def command_gap(container: Container) -> gaps.Gap | None:
+    """Return the gap that a container relies on because its command does not run, if the outcome depends on that."""
+    if container.role == "regular" and container.policy != "Always":
+        return gaps.COMPLETION
+    if not (container.spec.get("command") or container.spec.get("args")) or container.role == "ephemeral":
+        return None
+    return gaps.INIT_COMMAND if container.role == "init" else gaps.SERVER_COMMAND
 
 
 def neighbors_of(pod: JsonObject, informers: Informers) -> list[JsonObject]:

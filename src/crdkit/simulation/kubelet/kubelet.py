@@ -22,7 +22,7 @@ from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, SECRET
 from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.apiserver.storage.types import Event
-from crdkit.simulation import gaps
+from crdkit.apiserver.trace.entries import Category
 from crdkit.simulation.kubelet import admission, checks, dependencies, images, lifecycle, pod_status, simulated
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.containers import (
@@ -44,6 +44,14 @@ from crdkit.simulation.recorder import NOT_SIMULATED, MissingRule, Source
 _POD_NETWORK: Final = IPv4Network("240.128.0.0/9")
 _REJECTION_SECONDS: Final = 1.0
 """How long a workload's pod waits for its rejection. Its controller replaces it, and would otherwise never rest."""
+_PROBES: Final = {"startupProbe", "readinessProbe", "livenessProbe"}
+_IMAGE_ASSUMPTION: Final = (
+    "every image counts as pulled; the rule or crdkit/simulate annotation pending,reason=ImagePullBackOff changes that"
+)
+_PROBE_ASSUMPTION: Final = "probes pass without running; the rule or crdkit/simulate annotation unready changes that"
+_SHUTDOWN_ASSUMPTION: Final = (
+    "a deleted pod stops at once; the rule or crdkit/simulate annotation running,shutdown=30s changes that"
+)
 
 
 class Obstacle(NamedTuple):
@@ -270,7 +278,9 @@ class PodKubelet(Machine):
         # The tool ko replaces such a name with that of the image which it builds, and a program stands in for that.
         if image.startswith("ko://") and self.script.programs.newest_first(pod, container.spec):
             return ""
-        return images.name_fault(image)
+        if message := images.name_fault(image):
+            self.note(pod, Category.BLOCKED, f"the container {container.name} cannot start: {message}")
+        return message
 
     def _stop_for_invalid_image(self, pod: JsonObject, container: Container, message: str) -> State:
         state = self.stop_container(pod, container, has_turn=True)
@@ -316,9 +326,17 @@ class PodKubelet(Machine):
             start_times[container.name] = now
         started = start_times.get(container.name) or seconds_of(pod["status"].get("startTime"))
         behavior = self._behavior_of(pod, container)
-        if behavior is DEFAULT_BEHAVIOR and container.role == "regular" and container.policy != "Always":
-            gaps.COMPLETION.report(self, pod)
+        if behavior is DEFAULT_BEHAVIOR:
+            self._report_assumptions(pod, container)
         return simulated.next_state(container, behavior, started, now)
+
+    def _report_assumptions(self, pod: JsonObject, container: Container) -> None:
+        """Report what is assumed about a container for which no rule or annotation has chosen a behavior."""
+        if gap := checks.command_gap(container):
+            gap.report(self, pod)
+        self.note(pod, Category.ASSUMPTION, _IMAGE_ASSUMPTION)
+        if container.spec.keys() & _PROBES:
+            self.note(pod, Category.ASSUMED_SUCCESS, _PROBE_ASSUMPTION)
 
     def is_starting_container(self, pod: JsonObject) -> bool:
         """Return whether a container of a pod is being launched, or has yet to pass its postStart hook."""
@@ -327,6 +345,8 @@ class PodKubelet(Machine):
     def stop_container(self, pod: JsonObject, container: Container, *, has_turn: bool) -> State:
         """Return the next state of a container of a pod that ends. A sidecar gets no signal until it ``has_turn``."""
         behavior = self._behavior_of(pod, container)
+        if behavior.shutdown is None and container.state.name == "running" and is_deleted(pod):
+            self.note(pod, Category.ASSUMPTION, _SHUTDOWN_ASSUMPTION)
         return simulated.stopping_state(pod, container, behavior, self.clock.now(), has_turn=has_turn)
 
     def follow_log(self, pod: JsonObject, container: Container, *, previous: bool) -> Iterator[list[LogEntry]]:

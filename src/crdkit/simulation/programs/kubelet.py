@@ -36,7 +36,7 @@ from crdkit.simulation.objects import (
 from crdkit.simulation.programs import omissions
 from crdkit.simulation.programs.containers.actions import Target
 from crdkit.simulation.programs.containers.container import ProgramContainer
-from crdkit.simulation.programs.containers.output import FinishedOutputs
+from crdkit.simulation.programs.containers.output import FinishedOutputs, Logs
 from crdkit.simulation.programs.containers.process import Context, Process
 from crdkit.simulation.programs.containers.restarts import Restarts
 from crdkit.simulation.programs.crashes import Crashes
@@ -60,6 +60,7 @@ class ProgramKubelet(PodKubelet):
         self.sandboxes = sandboxes
         self.restarts = Restarts()
         self.crashes = Crashes()
+        self.logs = Logs()
         self.skip_delays = asyncio.Event()
         """Set while readiness and startup probes need not wait for their initial delay."""
         self._finished_outputs = FinishedOutputs()
@@ -288,6 +289,8 @@ class ProgramKubelet(PodKubelet):
         will_restart = container.restarts_after(1)
         context = Context(target, grace_period(pod), will_restart, self.clock, self.skip_delays, on_change, report)
         process = Process(launch, context)
+        # A file name has at most 255 bytes.
+        self.logs.add(f"{namespace_of(pod)}_{name_of(pod)[-100:]}_{container.name}.log", process.output)
         if self.restarts.supervised is not None and container.restarts_after(0):
             self.restarts.supervised.append(process)
         return process

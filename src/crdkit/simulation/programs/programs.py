@@ -6,6 +6,8 @@ from collections.abc import Awaitable, Callable, Collection, Iterator
 from typing import Final
 
 from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse
+from crdkit.apiserver.trace import entries
+from crdkit.apiserver.trace.entries import Category, Note
 from crdkit.apiserver.webhooks.client_config import Service
 from crdkit.simulation.kubelet.script import Script
 from crdkit.simulation.programs import webhooks
@@ -79,9 +81,21 @@ class RunningPrograms:
         if running:
             reports += self._running_reports()
         reports += [problem.description for problem in problems.start_problems(self.kubelet)]
+        return [*reports, *self._failed_routes()]
+
+    def notes(self) -> Iterator[Note]:
+        """Yield a note for each program that has crashed or cannot start, and for what programs could not reach."""
+        for report in self.last_output(running=False):
+            title, *details = report.split("\n    ")
+            yield Note(Category.CRASH, title, details=details)
+        for key in self._sandboxes.open:
+            if (pod := self.kubelet.objects.at(key)) is not None:
+                for sentence in hints.unreachable_names(self.kubelet, pod):
+                    yield Note(Category.NO_SERVER, sentence, entries.subject_of(pod))
+
+    def _failed_routes(self) -> Iterator[str]:
         for route, reason in self._sandboxes.node.failed_routes.items():
-            reports.append(f"--exec-allow {route.name}:{route.port} leads to {route.host}:{route.host_port}: {reason}")
-        return reports
+            yield f"--exec-allow {route.name}:{route.port} leads to {route.host}:{route.host_port}: {reason}"
 
     def _running_reports(self) -> Iterator[str]:
         for key, sandbox in self._sandboxes.open.items():

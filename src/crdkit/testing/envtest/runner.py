@@ -15,10 +15,10 @@ from pathlib import Path
 from typing import Final, TextIO
 
 from crdkit.simulation.supervision.command import Command, forwarded_signals
-from crdkit.testing.envtest import advice
+from crdkit.testing.envtest import advice, parts
 from crdkit.testing.envtest.assets import Assets, environment
 from crdkit.testing.envtest.project import find_project
-from crdkit.testing.envtest.stand_in import POLL_SECONDS
+from crdkit.testing.envtest.stand_in import POLL_SECONDS, TRACE_SUFFIX
 
 STOP_TIMEOUT_SECONDS: Final = 20.0
 EXIT_UNUSED: Final = 1
@@ -29,12 +29,19 @@ crdkit envtest: the suite downloaded kube-apiserver {version}, so tests ran agai
   Pass --kube-version {version}."""
 
 
-def run(command: Sequence[str], assets: Assets, report: Callable[[str], object], *, allow_unused: bool) -> int:
+def run(
+    command: Sequence[str],
+    assets: Assets,
+    report: Callable[[str], object],
+    *,
+    allow_unused: bool,
+    trace_file: Path | None = None,
+) -> int:
     """Run a test command with crdkit in place of envtest's kube-apiserver and etcd, and return its exit status.
 
     If signal N killed the command, the status is 128 + N. A command that never starts the API server fails, unless
     ``allow_unused`` is set, and so does one that downloads a real server. ``report`` is called with each message
-    for the user.
+    for the user. The traces of all servers are joined in ``trace_file``, or after a failure in the cache directory.
     """
     with tempfile.TemporaryDirectory(prefix="crdkit-envtest-") as temporary, contextlib.ExitStack() as stack:
         directory = Path(temporary)
@@ -48,7 +55,10 @@ def run(command: Sequence[str], assets: Assets, report: Callable[[str], object],
         log.relay_until(lambda: child.poll() is not None)
         log.finish()
         downloaded = assets.downloaded_versions(directory)
-    status = child.wait()
+        status = child.wait()
+        if log.server_started:
+            for line in parts.conclude(sorted(directory.glob(f"*{TRACE_SUFFIX}")), trace_file, has_failed=status != 0):
+                report(line)
     if downloaded:
         report(_DOWNLOADED.format(version=downloaded[0]))
         return status or EXIT_UNUSED

@@ -19,6 +19,7 @@ PARENT_VARIABLE: Final = "CRDKIT_ENVTEST_PARENT"
 """The ID of the test process. The shell script records it, since the process may exit while Python starts."""
 LOG_VARIABLE: Final = "CRDKIT_ENVTEST_LOG"
 """The run log of ``crdkit envtest -- COMMAND``. Stand-ins lock it while they run, and exit when it is deleted."""
+TRACE_SUFFIX: Final = ".trace"
 POLL_SECONDS: Final = 0.1
 _WATCHDOG_SECONDS: Final = 1.0
 """The time between checks for a test process that has crashed. Each check interrupts the server."""
@@ -61,6 +62,12 @@ class StandIn:
             ):
                 output.write(line)
                 return
+
+    def trace_file(self) -> Path | None:
+        """Return where ``crdkit envtest -- COMMAND`` expects this server's trace, or None without that command."""
+        return (
+            Path(self._log_path).with_name(f"{time.time_ns()}-{os.getpid()}{TRACE_SUFFIX}") if self._log_path else None
+        )
 
     def _terminate_after_run(self) -> None:
         while os.getppid() == self._parent and (self._log is None or Path(self._log_path).exists()):

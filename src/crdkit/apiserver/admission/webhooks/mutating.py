@@ -54,8 +54,8 @@ async def run_mutating_webhooks(
             if await run_in_thread_if(expensive, _apply_patch, webhook, response, working, context.kube):
                 reinvocation.record_change()
         except WebhookError as error:
-            if not webhook.ignores_failures:
-                raise internal_error(str(error)) from error
+            if rejection := webhook.failure(error):
+                raise rejection from error
         reinvocation.record_invocation(webhook, webhook.spec)
     try:
         await working.write_back()

@@ -56,7 +56,7 @@ class _Call(NamedTuple):
         try:
             await self.webhook.call(caller, self.attributes, self.matched, self.objects, mutating=False)
         except WebhookError as error:
-            return None if self.webhook.ignores_failures else internal_error(str(error))
+            return self.webhook.failure(error)
         except StatusError as error:
             return error
         return None

@@ -7,7 +7,7 @@ from functools import cached_property
 
 from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.apimachinery.meta.offload import run_in_thread, run_in_thread_if
-from crdkit.apimachinery.meta.status import StatusError, bad_request, forbidden
+from crdkit.apimachinery.meta.status import StatusError, bad_request, forbidden, internal_error
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.uids import new_uid
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -23,6 +23,7 @@ from crdkit.apiserver.admission.webhooks.review import (
     decode_response,
     encode_request,
 )
+from crdkit.apiserver.trace.decisions import note_webhook_failure
 from crdkit.apiserver.webhooks.caller import Caller, CallFailed, CallSkipped, UnresolvedService
 from crdkit.apiserver.webhooks.client_config import ClientConfig
 from crdkit.apiserver.webhooks.documents import DocumentError, is_large_document, select_review_version
@@ -99,6 +100,7 @@ class Webhook:
             )
         except CallSkipped as error:
             warning = f"skipped the admission webhook {quote(self.name)}, whose {error}"
+            note_webhook_failure(warning, is_ignored=True)
             if not self._was_skipped:  # Many clients ignore warnings.
                 logger.warning("%s", warning)
                 self._was_skipped = True
@@ -110,6 +112,11 @@ class Webhook:
             raise WebhookError(self.name, f"failed to call webhook: {error}") from error
         except InvalidResponse as error:
             raise WebhookError(self.name, f"received invalid webhook response: {error}") from error
+
+    def failure(self, error: WebhookError) -> StatusError | None:
+        """Record a failed call, and return the error that rejects the request, or None if failurePolicy is Ignore."""
+        note_webhook_failure(str(error), is_ignored=self.ignores_failures)
+        return None if self.ignores_failures else internal_error(str(error))
 
     def _denial(self, result: JsonObject) -> StatusError:
         """Build the error to send to the client when this webhook denies a request with the Status ``result``."""

@@ -38,11 +38,14 @@ from crdkit.apiserver.registry.encoding.serialization import decode_metadata
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Entry, Event, EventKind
+from crdkit.apiserver.trace.decisions import because
+from crdkit.apiserver.trace.entries import Category, Note, Subject
 
 logger = logging.getLogger(__name__)
 
 _COMPONENT: Final = "garbage-collector-controller"
 USER: Final = controller_user("generic-garbage-collector")
+_MAX_DESCRIBED_OWNERS: Final = 10
 REACTION_SECONDS: Final = 0.12
 """About how much longer kube-controller-manager takes to remove a dependent than this collector would.
 
@@ -117,11 +120,13 @@ class GarbageCollector(Controller):
         try:
             match decision:
                 case Delete():
-                    await self._delete(entry, metadata, decision)
+                    await self._delete_with_reason(entry, metadata, decision)
                 case RemoveOwners(uids):
-                    await self._remove_owners(key, uids)
+                    with because("one of its owners does not exist"):
+                        await self._remove_owners(key, uids)
                 case RemoveFinalizer():
-                    await self._remove_finalizer(entry, metadata, decision)
+                    with because(f"{metadata['name']} was deleted with the finalizer {decision.finalizer}"):
+                        await self._remove_finalizer(entry, metadata, decision)
         except _NotServed as error:
             self._wait_for_crd(error.group, key)
         except PlainTextError:  # the CRD stopped being served during the request
@@ -161,6 +166,22 @@ class GarbageCollector(Controller):
             await self.client.write("create", EVENT, event, USER)
         except StatusError as error:
             logger.info("an Event about %s was rejected: %s", key, error)
+
+    async def _delete_with_reason(self, entry: Entry, metadata: JsonObject, decision: Delete) -> None:
+        """Delete an object, and record in the trace what has become of its owners."""
+        if self.registry.trace is None:
+            await self._delete(entry, metadata, decision)
+            return
+        namespace = metadata.get("namespace", "")
+        references = metadata["ownerReferences"][:_MAX_DESCRIBED_OWNERS]
+        reason = ", and ".join(self._owners.describe_absence(reference, namespace) for reference in references)
+        is_expected = any(self._owners.was_deleted(reference, namespace) for reference in references)
+        subject = Subject(self._resource(entry.key).info.kind, namespace, metadata["name"])
+        with because(reason):
+            await self._delete(entry, metadata, decision)
+        if not is_expected:
+            uids = [reference.get("uid", "") for reference in references]
+            self.registry.trace.add(Note(Category.NO_OWNER, reason, subject, uids))
 
     async def _delete(self, entry: Entry, metadata: JsonObject, decision: Delete) -> None:
         resource, references = self._resource(entry.key), metadata["ownerReferences"]

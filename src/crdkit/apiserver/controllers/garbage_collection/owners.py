@@ -45,6 +45,24 @@ class OwnerResolver:
         names = {entry.key.removeprefix(NAMESPACE.prefix) for entry in self._cache.list(NAMESPACE.prefix).entries}
         return any(self._state_in(location, name, reference) is not OwnerState.ABSENT for name in names - {namespace})
 
+    def was_deleted(self, reference: JsonObject, namespace: str) -> bool:
+        """Return whether the owner in an ownerReference is known to be deleted, or to be in foreground deletion."""
+        is_waiting = self.state(reference, namespace) is OwnerState.WAITING
+        return is_waiting or self._index.saw_deletion(reference.get("uid", ""))
+
+    def describe_absence(self, reference: JsonObject, namespace: str) -> str:
+        """Return why the owner in an ownerReference does not count, such as ``its owner Job a was deleted``."""
+        owner = f"{reference.get('kind')} {reference.get('name')}"
+        location = self._kinds.locate(reference.get("apiVersion", ""), reference.get("kind", ""))
+        if location is None or self.was_deleted(reference, namespace):
+            return f"its owner {owner} was deleted"
+        if self.is_elsewhere(reference, namespace):
+            return f"its owner {owner} is in another namespace"
+        if entry := self._cache.get(location.key(namespace, reference.get("name", ""))):
+            uid = decode_metadata(entry.value).get("uid")
+            return f'its ownerReference has the UID "{reference.get("uid")}", but {owner} has "{uid}"'
+        return f"its owner {owner} does not exist"
+
     def _state_in(self, location: Location, namespace: str, reference: JsonObject) -> OwnerState:
         entry = self._cache.get(location.key(namespace, reference.get("name", "")))
         if entry is None:

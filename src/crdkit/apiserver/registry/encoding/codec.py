@@ -12,7 +12,7 @@ from functools import cached_property
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.scheme.decode_errors import DecodeError, converter_message
+from crdkit.apimachinery.scheme.decode_errors import DecodeError, UnknownField, converter_message
 from crdkit.apimachinery.scheme.type_meta import read_type_meta
 from crdkit.apiserver.managedfields.manager import FieldManager
 from crdkit.apiserver.managedfields.typed.schema import Type
@@ -20,6 +20,7 @@ from crdkit.apiserver.registry.encoding import bodies
 from crdkit.apiserver.registry.encoding.applied_values import NO_APPLIED_VALUES, AppliedValues
 from crdkit.apiserver.registry.options import IGNORE, STRICT, WriteOptions
 from crdkit.apiserver.registry.request import Request
+from crdkit.apiserver.trace.decisions import note_dropped
 
 
 class ObjectDecodeError(Exception):
@@ -141,10 +142,13 @@ def apply_field_validation(strict_errors: Sequence[str], request: Request, optio
     With ``Strict``, return the message with which the caller must reject the request. With ``Warn``, add the errors
     to the request's warnings. A result of None means that the request may proceed.
     """
-    if not strict_errors or options.field_validation == IGNORE:
+    if not strict_errors:
         return None
     if options.field_validation == STRICT:
         return "strict decoding error: " + ", ".join(strict_errors)
+    note_dropped(error.path for error in strict_errors if isinstance(error, UnknownField))
+    if options.field_validation == IGNORE:
+        return None
     for error in strict_errors:
         is_yaml = error.startswith(bodies.YAML_ERRORS_HEADER)
         request.warnings += [line.strip() for line in error.split("\n")[1:]] if is_yaml else [error]

@@ -89,7 +89,7 @@ class BuiltinCodec(Codec):
             raise self.body_error(body, str(error)) from error
         if body.api_version != self.api_version and (body.api_version, body.kind) not in _OLDER_BODIES:
             raise bodies.wrong_version(body.api_version, self.api_version)
-        if strict:
+        if request.content_type != bodies.PROTOBUF:
             self.report_strict_errors(decoded.strict_errors, body, request, options)
         return obj
 

@@ -34,11 +34,12 @@ from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.metadata import METADATA_PATH, reset_metadata
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.registry.store import Store
-from crdkit.apiserver.registry.strategy import FieldGetter, Strategy, copy_field
+from crdkit.apiserver.registry.strategy import FieldGetter, Strategy, copy_field, ignore_field
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.gated_fields import drop_disabled_fields
 from crdkit.apiserver.resources.builtin.rules import Check, Scope
 from crdkit.apiserver.resources.builtin.updates import immutable_fields
+from crdkit.apiserver.trace.decisions import note_ignored
 
 
 class MetadataRules(NamedTuple):
@@ -209,7 +210,7 @@ class BuiltinStrategy(Strategy):
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if old is None:
             if self.has_status and not self.keeps_status_on_create:
-                new.pop("status", None)
+                ignore_field(new, {}, "status")
                 new |= deep_copy(self._empty_status)
             if self.tracks_generation:
                 new["metadata"]["generation"] = 1
@@ -217,6 +218,7 @@ class BuiltinStrategy(Strategy):
             self.prepare_for_create(new)
             return
         if self.has_status:
+            note_ignored(STATUS, new.get("status"), old.get("status"))
             new["status"] = deep_copy(old.get("status", {}))
         drop_disabled_fields(self.kind.type_name, new, old, self.kube)
         self.prepare_for_update(new, old)
@@ -292,7 +294,7 @@ class SubresourceStrategy(Strategy):
             elif name.startswith("metadata."):
                 copy_field(new["metadata"], old["metadata"], name.removeprefix("metadata."))
             else:
-                copy_field(new, old, name)
+                ignore_field(new, old, name)
         drop_disabled_fields(self.parent.kind.type_name, new, old, self.kube)
         self.prepare_for_update(new, old)
 

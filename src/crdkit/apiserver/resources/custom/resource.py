@@ -9,6 +9,7 @@ from typing_extensions import override
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.status import unknown
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
@@ -23,6 +24,7 @@ from crdkit.apiserver.resources.custom.conversion_calls import ConversionCalls
 from crdkit.apiserver.resources.custom.scale import CustomScaleEndpoint
 from crdkit.apiserver.resources.custom.strategy import CustomStatusStrategy, CustomStrategy, FindCRD
 from crdkit.apiserver.storage.types import Entry, Precondition, Revision
+from crdkit.apiserver.trace.decisions import note_dropped
 
 
 class CustomResource(Resource):
@@ -86,14 +88,16 @@ class CustomResource(Resource):
 
     @override
     async def decode(self, value: bytes) -> JsonObject:
-        return await self._convert_and_prune(self._decode_stored(value), self.served)
+        converted, _ = await self._convert_and_prune(self._decode_stored(value), self.served)
+        return converted
 
     @override
     async def encode(self, obj: JsonObject) -> Encoded:
         if not self.served.storage:
             copy: JsonObject = json.decode(json.encode(obj))
             copy["metadata"].pop("resourceVersion", None)
-            obj = await self._convert_and_prune(copy, self.crd.storage_version)
+            obj, pruned = await self._convert_and_prune(copy, self.crd.storage_version)
+            note_dropped(pruned)
         return self.serializations.encode(obj)
 
     @override
@@ -148,16 +152,15 @@ class CustomResource(Resource):
         obj["metadata"].setdefault("generation", 1)
         return obj
 
-    async def _convert_and_prune(self, obj: JsonObject, version: CRDVersion) -> JsonObject:
+    async def _convert_and_prune(self, obj: JsonObject, version: CRDVersion) -> tuple[JsonObject, list[FieldPath]]:
         """Convert a custom resource to ``version``, and prune it by that version's schema.
 
-        The input may be modified. Raises `StatusError` if the conversion fails.
+        Returns the result and the pruned fields. The input may be modified. Raises `StatusError` on failure.
         """
         try:
-            converted, _ = await convert_and_prune(self._converter, obj, version)
+            return await convert_and_prune(self._converter, obj, version)
         except (ConversionFailed, ValueError) as error:
             raise unknown(str(error)) from error
-        return converted
 
     async def _convert_for_managed_fields(self, obj: JsonObject, api_version: str) -> JsonObject:
         if obj.keys() == {"apiVersion", "kind"}:  # Apply has pruned everything else; webhooks never get such an object.

@@ -21,7 +21,7 @@ from crdkit.apimachinery.meta.validation import names, objectmeta
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.metadata import METADATA_PATH, reset_metadata
-from crdkit.apiserver.registry.strategy import FieldGetter, Strategy, copy_field, equal_except
+from crdkit.apiserver.registry.strategy import FieldGetter, Strategy, equal_except, ignore_field
 from crdkit.apiserver.registry.tables.jsonpath import JSONPath, JSONPathError
 from crdkit.apiserver.registry.tables.printer_columns import custom_table
 from crdkit.apiserver.registry.tables.table import Table
@@ -72,7 +72,7 @@ class CustomStrategy(Strategy):
     @override
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if self._version.has_status:
-            copy_field(new, old or {}, "status")
+            ignore_field(new, old or {}, "status")
         if old is None:
             new["metadata"]["generation"] = 1
         elif not equal_except(new, old, "metadata") or (ctx.applied and ctx.applied.changes_content(new)):
@@ -156,7 +156,7 @@ class CustomStatusStrategy(CustomStrategy):
         if any(self._validate_type(new)):
             ctx.canonical = False  # An object that names another type was not pruned by this version's schema.
         for name in (new.keys() | old.keys()) - {"metadata", "status"}:
-            copy_field(new, old, name)
+            ignore_field(new, old, name)
         reset_metadata(new, old)
 
     @override

@@ -15,6 +15,7 @@ MAX_LOG_BYTES: Final = 10 * 1024 * 1024
 MAX_FINISHED_BYTES: Final = 20 * 1024 * 1024
 """How much is kept for all programs that have exited. Beyond that, the oldest keep only `TAIL_BYTES`."""
 TAIL_BYTES: Final = 4096
+_MAX_LOGGED_RUNS: Final = 200
 _ENTRY_BYTES: Final = 200
 """The memory that an entry takes apart from its text."""
 _COLOR: Final = re.compile(rb"\x1b\[[0-9;:]*+[mK]")
@@ -70,6 +71,24 @@ class Output:
         if self._entries:
             self._entries = deque([self._entries[-1]._replace(text=self.tail())])
             self.size = len(self._entries[0].text) + _ENTRY_BYTES
+
+
+class Logs:
+    """The output of the latest programs, also of those whose pods are gone."""
+
+    def __init__(self) -> None:
+        self._runs: deque[tuple[str, Output]] = deque(maxlen=_MAX_LOGGED_RUNS)
+
+    def add(self, name: str, output: Output) -> None:
+        """Add the output of a run of a program, under the name of a file that all its runs share."""
+        self._runs.append((name, output))
+
+    def texts(self) -> dict[str, str]:
+        """Return the output so far, by the name of its file."""
+        texts: dict[str, str] = {}
+        for name, output in self._runs:
+            texts[name] = texts.get(name, "") + plain_text(output.tail(MAX_LOG_BYTES))
+        return texts
 
 
 class FinishedOutputs:

@@ -9,13 +9,14 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.registry.metadata import reset_metadata
-from crdkit.apiserver.registry.strategy import copy_field
+from crdkit.apiserver.registry.strategy import ignore_field
 from crdkit.apiserver.resources.builtin.strategy import SubresourceStrategy
 from crdkit.apiserver.resources.core.pod.validation.spec import validate_pod
+from crdkit.apiserver.trace.decisions import note_ignored
 
 WHOLE_POD: Final = ROOT.key("")
 """How kube-apiserver prints the empty field path of an error about the whole pod."""
@@ -36,9 +37,10 @@ class SpecUpdateStrategy(SubresourceStrategy, ABC):
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
         reset_metadata(new, old)
-        copy_field(new, old, "status")
+        ignore_field(new, old, "status")
         requested, new["spec"] = new["spec"], deep_copy(old["spec"])
         self.copy_changes(new["spec"], requested)
+        note_ignored(SPEC, requested, new["spec"])
         self.parent.prepare_for_update(new, old)
         if self.parent.changes_generation(new, old):
             new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1

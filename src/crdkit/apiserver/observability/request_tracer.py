@@ -1,0 +1,63 @@
+"""Adds the HTTP requests of a server to its trace."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.apiserver.auth.user import ANONYMOUS
+from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
+from crdkit.apiserver.observability.log_writer import MAX_USER_AGENT_LENGTH
+from crdkit.apiserver.trace.entries import Effects, Origin, RequestEntry
+from crdkit.apiserver.trace.trace import Trace
+
+FAULT_ANNOTATION: Final = "crdkit/injected-fault"
+"""The audit annotation that describes the fault which was injected into a request."""
+_NO_EFFECTS: Final = Effects()
+
+
+class RequestTracer:
+    """An observer that makes an entry in a trace of each finished request."""
+
+    def __init__(self, trace: Trace) -> None:
+        self._trace = trace
+
+    def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
+        """Add a request to the trace, unless it is a GET in this process. A test that waits sends 50 a second."""
+        if request.in_process and request.method == "GET":
+            return
+        origin = _origin(request)
+        authenticated = request.authenticated_user
+        decision = request.decision
+        entry = RequestEntry(
+            info=request.info,
+            origin=origin,
+            user=request.user.name if authenticated else "",
+            impersonator=authenticated.name if authenticated and authenticated is not request.user else "",
+            agent=request.headers.get(b"user-agent")[:MAX_USER_AGENT_LENGTH],
+            code=response.code,
+            status=response.status,
+            warnings=request.warnings,
+            effects=request.effects or _NO_EFFECTS,
+            changed=request.changed,
+            denial=decision.reason if decision and not decision.allowed else None,
+            seconds=seconds,
+            audit_id=request.audit_id,
+            fault=request.audit_annotations.get(FAULT_ANNOTATION, ""),
+            allows_stale=allows_stale(request),
+        )
+        if origin is Origin.NETWORK and isinstance(request.body, bytes) and request.body:
+            entry.content_type = request.headers.get(b"content-type")
+            entry.kube = request.kube
+            entry.body = request.body
+        self._trace.add(entry)
+
+
+def allows_stale(request: HttpRequest) -> bool:
+    """Return whether a request is a list that a real cluster may serve from an outdated cache."""
+    return request.info.verb == "list" and request.query.first("resourceVersion") == "0"
+
+
+def _origin(request: HttpRequest) -> Origin:
+    if not request.routed and request.authenticated_user in (None, ANONYMOUS):
+        return Origin.STRANGER
+    return Origin.TEST if request.in_process else Origin.NETWORK

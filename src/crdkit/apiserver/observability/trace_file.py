@@ -1,0 +1,133 @@
+"""Writes the trace of a server to a file while it runs, so that the file is usable even if the server is killed."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+import time
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain, takewhile
+from pathlib import Path
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.directories import write_private
+from crdkit.apiserver.observability.trace_format import HEADER, LineEncoder, encode_line, redact_line
+from crdkit.apiserver.trace.entries import AnyEntry, Change
+from crdkit.apiserver.trace.retention import Kept
+from crdkit.apiserver.trace.secrets import Redactor
+from crdkit.apiserver.trace.trace import Excerpt, Trace
+
+logger = logging.getLogger(__name__)
+
+FLUSH_SECONDS: Final = 0.1
+MAX_GROWTH_BYTES: Final = 64 * 1024 * 1024
+"""When this much has been appended, the file is written again with only the entries that the trace still has."""
+_MAX_PENDING: Final = 5000
+_STOP_SECONDS: Final = 10.0
+
+
+def section_lines(
+    description: JsonObject, excerpt: Excerpt, redactor: Redactor, encoder: LineEncoder | None = None
+) -> Iterator[bytes]:
+    """Yield the first line of a section, with the fields in ``description``, and a line for each entry."""
+    yield encode_line({"type": "section", **description, "omitted": excerpt.omitted}, redactor)
+    yield from (encoder or LineEncoder()).encode(excerpt.entries, redactor)
+
+
+def end_line() -> bytes:
+    """Return the last line of a section."""
+    return b'{"type":"end","time":%.3f}\n' % time.time()
+
+
+class TraceFile:
+    """Keeps a file with mode 0600 up to date with a trace. ``description`` has the fields of its section.
+
+    If the file cannot be written, that is logged once, and the server goes on without it.
+    """
+
+    def __init__(self, trace: Trace, path: Path, description: JsonObject) -> None:
+        self._trace = trace
+        self._path = path
+        self._description = description
+        self._encoder = LineEncoder()
+        self._pending: list[AnyEntry] = []
+        self._needs_rewrite = True
+        self._growth = 0
+        self._first_redactor: Redactor | None = None
+        self._wake = asyncio.Event()
+        self._is_closing = False
+        trace.listeners.append(self._on_entry)
+        self._task = asyncio.create_task(self._run(), name="trace file")
+
+    async def close(self) -> None:
+        """Write the remaining entries and end the section."""
+        self._is_closing = True
+        self._wake.set()
+        await asyncio.wait([self._task], timeout=_STOP_SECONDS)
+
+    def _on_entry(self, entry: AnyEntry) -> None:
+        if len(self._pending) >= _MAX_PENDING:  # The disk is slow, and only the trace itself has bounded memory.
+            self._pending.clear()
+            self._needs_rewrite = True
+        self._pending.append(entry)
+        self._wake.set()
+
+    async def _run(self) -> None:
+        try:
+            await self._flush()
+            while not self._is_closing:
+                await self._wake.wait()
+                await asyncio.sleep(FLUSH_SECONDS)
+                await self._flush()
+            await self._flush()
+            await asyncio.to_thread(self._finish, self._trace.secrets.redactor())
+        except OSError as error:
+            logger.warning("cannot write the trace to %s: %s", self._path, error.strerror)
+        finally:
+            self._trace.listeners.remove(self._on_entry)
+            self._pending.clear()
+
+    async def _flush(self) -> None:
+        redactor = self._trace.secrets.redactor()
+        self._wake.clear()
+        if self._needs_rewrite or self._growth > MAX_GROWTH_BYTES:
+            self._needs_rewrite = False
+            self._pending = []
+            await asyncio.to_thread(self._rewrite, self._trace.excerpt(), redactor)
+            return
+        ready = list(takewhile(self._is_complete, self._pending))
+        del self._pending[: len(ready)]
+        if self._pending:
+            self._wake.set()
+        await asyncio.to_thread(self._append, ready, redactor)
+
+    def _is_complete(self, entry: AnyEntry) -> bool:
+        """Return whether an entry can be written. A change gets its writer a moment after the commit, if at all."""
+        if not isinstance(entry, Change) or entry.subject is not None:
+            return True
+        return self._is_closing or abs(time.time() - entry.time) > FLUSH_SECONDS
+
+    def _rewrite(self, excerpt: Excerpt, redactor: Redactor) -> None:
+        self._encoder = LineEncoder()
+        self._growth = 0
+        self._first_redactor = redactor
+        write_private(self._path, chain([HEADER], section_lines(self._description, excerpt, redactor, self._encoder)))
+
+    def _append(self, entries: Sequence[AnyEntry], redactor: Redactor) -> None:
+        self._append_lines(self._encoder.encode(map(Kept, entries), redactor))
+
+    def _append_lines(self, lines: Iterable[bytes]) -> None:
+        with open(self._path, "ab", opener=lambda path, flags: os.open(path, flags & ~os.O_CREAT)) as file:
+            self._growth += file.write(b"".join(lines))
+
+    def _finish(self, redactor: Redactor) -> None:
+        """End the section, and hide the values that became secrets after they had been written elsewhere."""
+        self._append_lines([end_line()])
+        if redactor is self._first_redactor:
+            return
+        with self._path.open("rb") as file:
+            next(file)
+            lines = [redact_line(line[:-1], redactor) + b"\n" for line in file]
+        write_private(self._path, [HEADER, *lines])

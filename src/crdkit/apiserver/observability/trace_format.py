@@ -1,0 +1,200 @@
+"""Encodes the entries of a trace as the lines of a trace file, without secrets.
+
+``docs/reference/traces.md`` describes the format.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from typing import Final
+
+import orjson
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import mapping_at
+from crdkit.apimachinery.scheme.kinds import SECRET
+from crdkit.apiserver.managedfields.manager_names import manager_name
+from crdkit.apiserver.storage.types import Revision
+from crdkit.apiserver.trace.entries import Change, Note, RequestEntry, subject_of
+from crdkit.apiserver.trace.retention import Kept
+from crdkit.apiserver.trace.secrets import Redactor
+
+FORMAT: Final = "crdkit-trace"
+VERSION: Final = 1
+HEADER: Final = json.encode({"format": FORMAT, "version": VERSION}) + b"\n"
+HIDDEN_MESSAGE: Final = "(hidden, since it may quote a secret)"
+_MAX_MESSAGE_LENGTH: Final = 2000
+_MAX_WARNINGS: Final = 20
+_FIXED_FIELDS: Final = ("type", "operation", "category", "origin", "verb")
+"""The fields of a line whose values are ours, and so cannot be a secret."""
+_SECRET_ENDPOINTS: Final = (("secrets", ""), ("tokenreviews", ""), ("serviceaccounts", "token"))
+_PLAIN_REASONS: Final = ("NotFound", "AlreadyExists", "Conflict", "Unauthorized")
+_PLAIN_CAUSES: Final = ("FieldValueRequired", "FieldValueForbidden", "FieldValueTooLong", "NamespaceTerminating")
+_PLAIN_FIELDS: Final = ("type", "metadata.name", "metadata.labels", "metadata.ownerReferences")
+"""The errors with these reasons, causes or fields quote none of a Secret's values."""
+
+
+class LineEncoder:
+    """Encodes the entries of one section in order. It may run in any thread."""
+
+    def __init__(self) -> None:
+        self._revisions: dict[str, Revision] = {}
+        """The last revision of each object that the earlier lines have."""
+
+    def encode(self, entries: Iterable[Kept], redactor: Redactor) -> Iterator[bytes]:
+        """Yield a line for each entry."""
+        for entry, repeats in entries:
+            if isinstance(entry, Change):
+                fields = self._change_fields(entry, redactor)
+            elif isinstance(entry, Note):
+                fields = _note_fields(entry)
+            else:
+                fields = _request_fields(entry, redactor)
+            fields["time"] = round(entry.time, 3)
+            fields["repeats"] = repeats
+            yield encode_line(fields, redactor)
+
+    def _change_fields(self, change: Change, redactor: Redactor) -> JsonObject:
+        event = change.event
+        previous = event.previous
+        operation = "create" if previous is None else "update"
+        subject = change.subject or subject_of(json.decode(event.value or (previous.value if previous else b"")))
+        fields: JsonObject = {
+            "type": "change",
+            "operation": operation if event.value else "delete",
+            "key": event.key,
+            "revision": event.revision,
+            **subject._asdict(),
+            **(change.writer._asdict() if change.writer else {}),
+            "reason": change.reason,
+        }
+        known_revision = self._revisions.pop(event.key, None)
+        if previous is not None and previous.revision != known_revision:
+            fields["previous"] = _stored_object(event.key, previous.value, redactor)
+        if event.value:
+            fields["object"] = _stored_object(event.key, event.value, redactor)
+            self._revisions[event.key] = event.revision
+        return fields
+
+
+def encode_line(fields: JsonObject, redactor: Redactor) -> bytes:
+    """Return the line with the fields that are not empty, after hiding the secrets in it."""
+    fields = {name: value for name, value in fields.items() if value}
+    try:
+        line = orjson.dumps(fields)
+    except orjson.JSONEncodeError:  # A path or a header was not UTF-8.
+        line = json.encode({name: _decoded(value) for name, value in fields.items()})
+    return redact_line(line, redactor) + b"\n"
+
+
+def _decoded(value: Json) -> Json:
+    return json.decode(orjson.dumps(value)) if isinstance(value, orjson.Fragment) else value
+
+
+def redact_line(line: bytes, redactor: Redactor) -> bytes:
+    """Return the JSON of a line with placeholders for the secrets in its strings."""
+    if not redactor.may_hide(line):
+        return line
+    hide = redactor.for_data(line)
+    fields = json.decode(line)
+    for name in ("object", "previous"):
+        mapping_at(fields, name, "metadata").pop("managedFields", None)  # Their keys contain values.
+    for name in fields.keys() - _FIXED_FIELDS:
+        fields[name] = _with_hidden_strings(fields[name], hide)
+    return json.encode(fields)
+
+
+def _with_hidden_strings(value: Json, hide: Callable[[str], str]) -> Json:
+    """Apply a function to the strings in a value. Keys stay, since a password can be a word such as ``status``."""
+    if isinstance(value, dict):
+        return {name: _with_hidden_strings(item, hide) for name, item in value.items()}
+    if isinstance(value, list):
+        return [_with_hidden_strings(item, hide) for item in value]
+    return hide(value) if isinstance(value, str) else value
+
+
+def _stored_object(key: str, stored: bytes, redactor: Redactor) -> Json:
+    if key.startswith(SECRET.prefix):
+        return redactor.secret(json.decode(stored))
+    return orjson.Fragment(stored)
+
+
+def _note_fields(note: Note) -> JsonObject:
+    subject = note.subject._asdict() if note.subject else {}
+    return {
+        "type": "note",
+        "category": note.category.value,
+        **subject,
+        "message": note.message,
+        "details": note.details,
+    }
+
+
+def _request_fields(request: RequestEntry, redactor: Redactor) -> JsonObject:
+    info = request.info
+    effects = request.effects
+    fields: JsonObject = {
+        "type": "request",
+        "origin": request.origin.value,
+        "user": request.user,
+        "impersonator": request.impersonator,
+        "client": manager_name("", request.agent),
+        "manager": effects.writer.manager if effects.writer else "",
+        "verb": info.verb,
+        "group": info.group,
+        "version": info.version,
+        "resource": info.resource,
+        "subresource": info.subresource,
+        "namespace": "" if (info.group, info.resource) == ("", "namespaces") else info.namespace,
+        "name": request.name,
+        "path": info.path if effects.is_unserved or not info.is_resource else "",
+        "unserved": effects.is_unserved,
+        "code": request.code,
+        "seconds": round(request.seconds, 4),
+        "revisions": effects.revisions,
+        "dropped": effects.dropped,
+        "ignored": effects.ignored,
+        "fault": request.fault,
+    }
+    if request.status or request.warnings or effects.webhook_failures:
+        fields |= _messages(request, redactor)
+    return fields
+
+
+def _messages(request: RequestEntry, redactor: Redactor) -> JsonObject:
+    """Return the fields of a request's line that say what was wrong with it."""
+    status = request.status or {}
+    info = request.info
+    # The values in a rejected Secret are in no stored object, so the redactor does not know them.
+    is_secret = (info.resource, info.subresource) in _SECRET_ENDPOINTS and info.verb in ("create", "update", "patch")
+
+    def shown(message: str) -> str:
+        # A secret is found only if it is whole, so the message is cut afterwards.
+        return HIDDEN_MESSAGE if is_secret else redactor.text(message)[:_MAX_MESSAGE_LENGTH]
+
+    message = request.message
+    if is_secret and status and request.denial is None and status.get("reason") not in _PLAIN_REASONS:
+        message = ", ".join(map(_plain_cause, _causes(status))) or HIDDEN_MESSAGE
+    failures = request.effects.webhook_failures
+    return {
+        "reason": status.get("reason"),
+        "message": redactor.text(message)[:_MAX_MESSAGE_LENGTH],
+        "causes": sorted({cause.get("reason", "") for cause in _causes(status)} - {""}),
+        "denied": request.denial is not None,
+        "denialReason": request.denial,
+        "warnings": [shown(warning) for warning in request.warnings[:_MAX_WARNINGS]],
+        "failedWebhooks": [shown(failure.message) for failure in failures if not failure.is_ignored],
+        "ignoredWebhooks": [shown(failure.message) for failure in failures if failure.is_ignored],
+    }
+
+
+def _causes(status: JsonObject) -> list[JsonObject]:
+    return mapping_at(status, "details").get("causes") or []
+
+
+def _plain_cause(cause: JsonObject) -> str:
+    """Return a cause of the rejection of a Secret, without any value from its data."""
+    field = cause.get("field", "")
+    is_plain = cause.get("reason") in _PLAIN_CAUSES or field.startswith(_PLAIN_FIELDS)
+    return f"{field}: {cause.get('message') if is_plain else HIDDEN_MESSAGE}".removeprefix(": ")

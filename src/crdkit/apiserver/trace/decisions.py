@@ -1,0 +1,73 @@
+"""The functions with which the code that makes a decision adds it to the trace of the current request.
+
+They find the request through a context variable, which also reaches worker threads. Without a trace they do nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from itertools import islice
+from typing import Final
+
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.types import Json
+from crdkit.apiserver.trace.entries import Effects, WebhookFailure
+
+MAX_ITEMS: Final = 20
+"""How many dropped fields, ignored fields and failed webhook calls are kept for one request."""
+_MAX_COMPARED_VALUES: Final = 2000
+_MAX_PATH_LENGTH: Final = 500
+_MAX_MESSAGE_LENGTH: Final = 20_000
+
+current_effects: Final[ContextVar[Effects | None]] = ContextVar("effects", default=None)
+current_reason: Final = ContextVar("reason", default="")
+
+
+@contextmanager
+def because(reason: str) -> Iterator[None]:
+    """Give the changes that a controller makes in a ``with`` block a reason, such as ``its owner was deleted``."""
+    token = current_reason.set(reason)
+    try:
+        yield
+    finally:
+        current_reason.reset(token)
+
+
+def note_name(name: str) -> None:
+    """Record the name of the object that the request creates."""
+    if effects := current_effects.get():
+        effects.name = name[:_MAX_PATH_LENGTH]
+
+
+def note_dropped(fields: Iterable[FieldPath]) -> None:
+    """Record that fields were removed from the request's object because its schema lacks them."""
+    if effects := current_effects.get():
+        effects.dropped = _extended(effects.dropped, fields)
+
+
+def note_ignored(path: FieldPath, sent: Json, kept: Json) -> None:
+    """Record that a write had the value ``sent`` at a path, and that the endpoint keeps the value ``kept`` instead.
+
+    Only the fields that would have changed count. Empty and zero values do not, since Go clients always send them.
+    """
+    effects = current_effects.get()
+    if effects and sent and sent != kept:
+        values = islice(paths.scalars(sent), _MAX_COMPARED_VALUES)
+        changed = (path.join(inner) for inner, value in values if value and value != paths.get(kept, inner))
+        effects.ignored = _extended(effects.ignored, changed)
+
+
+def note_webhook_failure(message: str, *, is_ignored: bool) -> None:
+    """Record that a call of a webhook has failed, and whether the request goes on without it."""
+    effects = current_effects.get()
+    if effects and len(effects.webhook_failures) < MAX_ITEMS:
+        effects.webhook_failures += (WebhookFailure(message[:_MAX_MESSAGE_LENGTH], is_ignored),)
+
+
+def _extended(known: tuple[str, ...], fields: Iterable[FieldPath]) -> tuple[str, ...]:
+    """Return some paths together with those of more fields. A write that is retried reports the same ones again."""
+    texts = [paths.format_path(paths.any_items(path))[:_MAX_PATH_LENGTH] for path in islice(fields, MAX_ITEMS)]
+    return tuple(dict.fromkeys([*known, *texts]))[:MAX_ITEMS]

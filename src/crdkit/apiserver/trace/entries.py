@@ -1,0 +1,194 @@
+"""The three types of entry in a trace: a request, a change of an object, and a note."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Sequence
+from dataclasses import field
+from typing import Final, NamedTuple, TypeAlias
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.apiserver.auth.attributes import RequestAttributes
+from crdkit.apiserver.storage.types import Event, Revision
+
+_SHORT_MESSAGE_LENGTH: Final = 500
+
+
+class Origin(enum.StrEnum):
+    """Where a request came from."""
+
+    NETWORK = "network"
+    TEST = "test"
+    """A direct call in the server's process, such as one of a test through the methods of its server."""
+    SERVER = "server"
+    """The server's own controllers and admission plugins, or the simulation."""
+    STRANGER = "stranger"
+    """A client without valid credentials that has not reached any resource. Anyone can send such requests."""
+
+
+class Subject(NamedTuple):
+    """The names of an object. ``group`` and ``resource`` are empty where only the kind is known."""
+
+    kind: str
+    namespace: str
+    name: str
+    group: str = ""
+    resource: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.kind} {self.namespace}/{self.name}" if self.namespace else f"{self.kind} {self.name}"
+
+
+class Writer(NamedTuple):
+    """The user and the field manager of a write, and the endpoint that it went to."""
+
+    user: str
+    manager: str
+    verb: str
+    subresource: str
+    origin: Origin
+
+
+class WebhookFailure(NamedTuple):
+    """A call of a webhook that failed. With ``is_ignored``, the request went on without the webhook."""
+
+    message: str
+    is_ignored: bool
+
+
+@record(frozen=False, eq=False)
+class Effects:
+    """What the server did for one request, beyond what the response shows."""
+
+    origin: Origin = Origin.SERVER
+    is_unserved: bool = False
+    """Whether the URL names a resource, version or subresource that is not served."""
+    writer: Writer | None = None
+    name: str = ""
+    """The name of the object in a create, whose URL has none."""
+    revisions: list[Revision] = field(default_factory=list)
+    """The revisions of the changes that the request made."""
+    dropped: tuple[str, ...] = ()
+    """The paths of the fields that were removed because the schema lacks them."""
+    ignored: tuple[str, ...] = ()
+    """The paths of the fields whose new values were discarded because the endpoint does not write them."""
+    webhook_failures: tuple[WebhookFailure, ...] = ()
+
+
+@record(frozen=False, eq=False)
+class Entry:
+    """The base class of the entries of a trace."""
+
+    number: int = field(init=False, default=0)
+    """The position in the trace."""
+    time: float = field(init=False, default=0)
+    """When the entry was added, in Unix seconds."""
+
+
+@record(frozen=False, eq=False, kw_only=True)
+class RequestEntry(Entry):
+    """A request that has been handled."""
+
+    info: RequestAttributes
+    origin: Origin
+    user: str
+    """The name of the effective user, who may be an impersonated one."""
+    agent: str
+    """The User-Agent header."""
+    code: int
+    status: JsonObject | None
+    """The Status of the response, if the request was rejected."""
+    warnings: Sequence[str]
+    effects: Effects
+    changed: bool
+    """Whether the request created, modified or deleted its own object."""
+    impersonator: str = ""
+    """The name of the authenticated user, if that is another one."""
+    denial: str | None = None
+    """The authorizer's reason, which can be empty, if it has denied the request."""
+    seconds: float = 0
+    audit_id: str = ""
+    fault: str = ""
+    """A description of the injected fault, if any."""
+    allows_stale: bool = False
+    """Whether this is a list with ``resourceVersion=0``, which a real cluster may serve from an outdated cache."""
+    content_type: str = ""
+    kube: KubeVersion = DEFAULT
+    body: bytes = b""
+    """The body from a client on the network, for the assertions of tests. It never reaches a file."""
+
+    def __repr__(self) -> str:
+        sender = "the test" if self.origin is Origin.TEST else self.user
+        line = f"{self.code} {self.info.verb} {self.info.path} by {sender}"
+        if self.fault:
+            line += f" [injected {self.fault}]"
+        return f"{line}: {self.short_message}" if self.message else line
+
+    @property
+    def short_message(self) -> str:
+        """The beginning of the error message."""
+        return self.message[:_SHORT_MESSAGE_LENGTH]
+
+    @property
+    def message(self) -> str:
+        """The error message, or the empty string."""
+        return self.status.get("message", "") if self.status else ""
+
+    @property
+    def name(self) -> str:
+        """The name of the object, also for a create that the server has decoded."""
+        return self.info.name or self.effects.name
+
+
+@record(frozen=False, eq=False)
+class Change(Entry):
+    """A write or deletion in storage. It has no ``subject`` if no request or controller of this server has made it."""
+
+    event: Event
+    subject: Subject | None = None
+    writer: Writer | None = None
+    reason: str = ""
+    """Why a controller has made the change, such as ``its Namespace was deleted``."""
+
+
+class Category(enum.StrEnum):
+    """What a note is about."""
+
+    NO_OWNER = "noOwner"
+    """The garbage collector has deleted an object, although it has not seen the deletion of an owner."""
+    BLOCKED = "blocked"
+    """Something will not happen, so that a test may wait in vain."""
+    NO_SERVER = "noServer"
+    """Nothing stands behind a name that a webhook configuration or a program uses."""
+    UNUSED_RULE = "unusedRule"
+    """A rule for the simulation has matched no pod."""
+    ASSUMED_SUCCESS = "assumedSuccess"
+    """A command or a probe has succeeded without being run."""
+    ASSUMPTION = "assumption"
+    """The simulation has used a default that a rule can change."""
+    LIMITATION = "limitation"
+    """Something that an object asks for has no effect."""
+    CRASH = "crash"
+    """A program has failed."""
+
+
+@record(frozen=False, eq=False)
+class Note(Entry):
+    """A decision of a controller or of the simulation that no change shows."""
+
+    category: Category
+    message: str
+    subject: Subject | None = None
+    details: Sequence[str] = ()
+    """Further lines, such as the last output of a program. For `Category.NO_OWNER`, the UIDs of the owners."""
+
+
+AnyEntry: TypeAlias = RequestEntry | Change | Note
+
+
+def subject_of(obj: JsonObject) -> Subject:
+    """Return the kind, namespace and name of an object."""
+    metadata = obj["metadata"]
+    return Subject(obj.get("kind", ""), metadata.get("namespace", ""), metadata.get("name", ""))

@@ -1,0 +1,139 @@
+"""`Trace`, which collects the entries about one server."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from typing import Final, NamedTuple, cast
+
+from crdkit.apimachinery.scheme.kinds import SECRET
+from crdkit.apiserver.storage.cache import Cache
+from crdkit.apiserver.storage.types import Event, Revision
+from crdkit.apiserver.trace import retention
+from crdkit.apiserver.trace.decisions import current_effects, current_reason
+from crdkit.apiserver.trace.entries import AnyEntry, Change, Note, Origin, RequestEntry, Subject
+from crdkit.apiserver.trace.retention import Archive, Kept, Window
+from crdkit.apiserver.trace.secrets import SecretValues
+
+OBJECTS: Final = "/registry/"
+INTERNAL: Final = "/registry/crdkit/"
+"""The prefix of the server's own records, such as its signing key, which no client sees."""
+
+
+class TraceOverflow(RuntimeError):
+    """The trace has reached its memory limit and discarded old requests, so results would be incomplete."""
+
+
+class Excerpt(NamedTuple):
+    """The entries that a trace still has for some period, in order. It lacks ``omitted`` others altogether."""
+
+    entries: Sequence[Kept]
+    omitted: int
+
+
+class Trace:
+    """The requests, changes and notes of a server, in bounded memory. Use it only on the server's event loop.
+
+    Without ``keeps_entries``, it only passes requests and notes to its listeners, as the access log needs.
+    """
+
+    def __init__(self, *, keeps_entries: bool = True) -> None:
+        self.keeps_entries = keeps_entries
+        self.listeners: list[Callable[[AnyEntry], object]] = []
+        """The functions that get each new entry. They must not block or raise. A change gets its writer later."""
+        self.secrets = SecretValues()
+        self.next_number = 0
+        self.clear()
+
+    def clear(self) -> None:
+        """Discard all entries."""
+        # The clients' requests have their own window, so that a busy simulation cannot make `requests` incomplete.
+        self._requests = Window()
+        self._others = Window()
+        self._archive = Archive()
+        self._unclaimed: dict[Revision, Change] = {}
+        self._first_request = self.next_number
+
+    def follow(self, cache: Cache) -> None:
+        """Add an entry for each change of an object from now on."""
+        if self.keeps_entries:
+            for entry in cache.list(SECRET.prefix).entries:
+                self.secrets.add_secret(entry.value)
+            cache.subscribe(OBJECTS, self._on_event)
+
+    def _on_event(self, event: Event) -> None:
+        if event.key.startswith(INTERNAL):
+            return
+        if event.value and event.key.startswith(SECRET.prefix):
+            self.secrets.add_secret(event.value)
+        change = self._unclaimed[event.revision] = Change(event)
+        self.add(change)
+
+    def claim(self, revision: Revision, subject: Subject) -> None:
+        """Attribute the change with a revision to the current request, and give it the current reason."""
+        if (change := self._unclaimed.pop(revision, None)) is None:
+            return
+        change.reason = current_reason.get()
+        if effects := current_effects.get():
+            change.writer = effects.writer
+            effects.revisions.append(revision)
+        change.subject = subject
+
+    def add(self, entry: AnyEntry) -> None:
+        """Add an entry, which gets the next number and the current time."""
+        entry.number = self.next_number
+        entry.time = time.time()
+        self.next_number += 1
+        if self.keeps_entries:
+            self._keep(entry)
+        for listener in self.listeners:
+            listener(entry)
+
+    def _keep(self, entry: AnyEntry) -> None:
+        origin = entry.origin if isinstance(entry, RequestEntry) else Origin.SERVER
+        if origin is Origin.STRANGER:
+            self._archive.add(entry)
+            return
+        window = self._others if origin is Origin.SERVER else self._requests
+        for removed in window.add(entry):
+            if isinstance(removed, Change):
+                self._unclaimed.pop(removed.event.revision, None)
+            self._archive.add(removed)
+
+    def excerpt(self, first_number: int = 0) -> Excerpt:
+        """Return the entries that are kept, from the one with some number on."""
+        entries = [*self._archive, *map(Kept, self._requests.entries), *map(Kept, self._others.entries)]
+        selected = [kept for kept in entries if kept.entry.number >= first_number]
+        selected.sort(key=lambda kept: kept.entry.number)
+        is_complete = len(selected) == self.next_number - first_number
+        return Excerpt(selected, 0 if is_complete else self._archive.omitted)
+
+    def changes(self, prefix: str) -> list[Change]:
+        """Return the changes that are kept for the storage keys with a prefix, oldest first."""
+        entries = [*(kept.entry for kept in self._archive), *self._others.entries]
+        changes = [entry for entry in entries if isinstance(entry, Change) and entry.event.key.startswith(prefix)]
+        return sorted(changes, key=lambda change: change.number)
+
+    def may_have_changed(self, key: str) -> bool:
+        """Return whether the trace has a change of the object at a storage key, or may have discarded one."""
+        return bool(self._archive.omitted) or any(change.event.key == key for change in self.changes(key))
+
+    def latest_requests(self) -> list[RequestEntry]:
+        """Return the requests of clients and tests since `forget_requests` that are still kept. Any thread may."""
+        requests = cast("list[RequestEntry]", list(self._requests.entries.copy()))
+        return [request for request in requests if request.number >= self._first_request]
+
+    def latest_notes(self) -> list[Note]:
+        """Return the notes that have not been thinned out. Any thread may."""
+        return [entry for entry in self._others.entries.copy() if isinstance(entry, Note)]
+
+    def requests(self) -> list[RequestEntry]:
+        """Return all requests of clients and tests since `forget_requests`. Raises `TraceOverflow`."""
+        if self._requests.first_number > self._first_request:
+            limit = retention.WINDOW_BYTES >> 20
+            raise TraceOverflow(f"more than {limit} MiB of requests were recorded; clear them more often")
+        return self.latest_requests()
+
+    def forget_requests(self) -> None:
+        """Leave the requests so far out of the results of `requests`. They stay in the trace."""
+        self._first_request = self.next_number

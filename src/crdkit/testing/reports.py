@@ -1,0 +1,59 @@
+"""Explains the tests of a pytest session: the summary of each failed test, and one trace file for all of them."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from pathlib import Path
+from typing import Final
+
+from crdkit.testing.backend import Backend
+from crdkit.testing.traces import files, summary
+from crdkit.testing.traces.live import Capture, LiveSection
+
+_RESPONSE_SECONDS: Final = 30.0
+_MAX_NAME_LENGTH: Final = 100
+
+
+class TestTrace:
+    """The part of a test server's trace from the start of the test ``title`` on, and the file at ``path`` for it."""
+
+    __test__ = False  # pytest would collect a class with this name.
+
+    def __init__(self, backend: Backend, title: str, path: Path) -> None:
+        self._backend = backend
+        self._title = title
+        self._path = path
+        self._section = LiveSection(backend.trace, backend.settings, backend.simulation, title)
+        self._footer: list[str] | None = None
+
+    def explain(self) -> str:
+        """Return the summary for a test that has failed, after saving its trace."""
+        try:
+            capture = self._backend.run(self._section.capture(), _RESPONSE_SECONDS)
+        except (TimeoutError, RuntimeError):
+            return "There is no summary, because the server has stopped or does not respond."
+        if self._footer is None:  # The teardown of a test that has failed can fail too.
+            self._footer = self._save(capture, files.MAX_FILE_BYTES)
+        return "\n".join(summary.render(capture.summarize(), self._footer))
+
+    def keep(self) -> None:
+        """Save the trace of a test that has not failed. Half of the file is reserved for those that do."""
+        if self._footer is None and self._backend.is_running:
+            capture = self._backend.run(self._section.capture(), _RESPONSE_SECONDS)
+            self._footer = self._save(capture, files.MAX_FILE_BYTES // 2)
+
+    def doubts(self) -> list[summary.Doubt]:
+        """Return what may make the pass of the test hollow."""
+        return self._backend.run(self._section.doubts()) if self._backend.is_running else []
+
+    def _save(self, capture: Capture, limit: int) -> list[str]:
+        """Write the files of the test, and return the lines that say where they are."""
+        try:
+            files.append(self._path, capture.lines, limit=limit)
+        except OSError as error:
+            return [files.failure(self._path, error)]
+        readable = re.sub(r"[^\w.-]+", "-", self._title, flags=re.ASCII)[-_MAX_NAME_LENGTH:]
+        digest = hashlib.sha256(self._title.encode(errors="replace")).hexdigest()[:8]
+        directory = files.log_directory(self._path) / f"{readable}-{digest}"
+        return [*files.save_logs(directory, capture.logs), files.location(self._path)]

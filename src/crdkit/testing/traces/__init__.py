@@ -1,0 +1,1 @@
+"""Reads, summarizes and saves the traces of servers, to explain a failed test."""
