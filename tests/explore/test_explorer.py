@@ -91,6 +91,21 @@ def test_a_step_that_a_webhook_denies_at_first_is_tried_again(scenario: Path) ->
     assert (result.returncode, Path("denied").exists()) == (0, True), result.stdout + result.stderr
 
 
+def test_a_forbidden_event_is_an_error(scenario: Path) -> None:
+    rbac = "apiVersion: rbac.authorization.k8s.io/v1, metadata: {name: toy}"
+    rule = "{apiGroups: [''], resources: [configmaps, secrets], verbs: ['*']}"
+    role = "{apiGroup: rbac.authorization.k8s.io, kind: Role, name: toy}"
+    setup = [
+        "{apiVersion: v1, kind: ServiceAccount, metadata: {name: toy}}",
+        f"{{{rbac}, kind: Role, rules: [{rule}]}}",
+        f"{{{rbac}, kind: RoleBinding, roleRef: {role}, subjects: [{{kind: ServiceAccount, name: toy}}]}}",
+    ]
+    scenario.write_text(f"serviceAccount: toy\nsetup: [{', '.join(setup)}]\n{SCENARIO}{WAIT}")
+    result = explore("no-events", "--only=reference")
+    assert result.returncode == 1, result.stdout + result.stderr
+    assert 'cannot create resource "events"' in result.stdout
+
+
 def test_a_correct_operator_passes(scenario: Path) -> None:
     scenario.write_text(f"{SCENARIO}{WAIT}- run: test -f scenario.yaml\n")
     result = explore("none", "--only=faults:kill")

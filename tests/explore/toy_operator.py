@@ -44,6 +44,8 @@ def reconcile(metadata):
     while BUG == "failing":
         print("ERROR: no database")
         time.sleep(0.1)
+    if BUG == "no-events":
+        send("POST", "events", {"metadata": {"name": name}}, allow=403)
     if BUG == "finalizer":
         send("PATCH", path, {"metadata": {"finalizers": ["example.com/slow"]}})
     secret = {"metadata": {"name": name}, "stringData": {"password": os.urandom(8).hex()}}

@@ -14,7 +14,7 @@ def run_pytest(directory: Path, *options: str, **environment: str) -> subprocess
     return subprocess.run(
         command,
         cwd=directory,
-        env=os.environ | {"PYTEST_ADDOPTS": ""} | environment,
+        env=os.environ | {"PYTEST_ADDOPTS": "", "XDG_CACHE_HOME": str(directory / ".cache")} | environment,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,

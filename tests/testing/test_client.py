@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from crdkit.testing import Rejected, Server, WaitTimeout
-from tests.support.testing.kites import CRD, KITES, kite
+from tests.support.testing.kites import CRD, KITE, KITES, kite
 
 
 @pytest.mark.parametrize(
@@ -83,3 +83,12 @@ def test_timeout_shows_the_last_state_and_related_events(server: Server) -> None
         server.wait_for("Kite", "a", lambda obj: obj["status"]["flying"], timeout=0)
     assert str(raised.value).endswith("    lines: 2\nEvents:\n  Warning NoWind: a")
     assert "managedFields" not in str(raised.value)
+
+
+def test_wait_for_deletion_fails_for_an_object_that_never_existed(server: Server) -> None:
+    server.apply(KITE)
+    server.delete("Kite", "a")
+    server.wait_for_deletion("Kite", "a")
+    for name, namespace in (("typo", "default"), ("a", "kube-public")):
+        with pytest.raises(AssertionError, match=f"deletion of Kite {name}: it has never existed"):
+            server.wait_for_deletion("Kite", name, namespace=namespace)

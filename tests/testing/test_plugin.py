@@ -93,7 +93,7 @@ def test_failure_report_shows_the_test_and_the_requests(tmp_path: Path) -> None:
     output = run_pytest(tmp_path).stdout
     assert "test_rejected.py:2: Rejected" in output
     assert ".py:" not in output.replace("test_rejected.py:", "")
-    assert 'Last 1 of 1 rejections:\n  404 delete /api/v1/nodes/a by the test: nodes "a" not found' in output
+    assert "  404 delete nodes a by crdkit-testing (admin): nobody created it" in output
 
 
 @pytest.mark.slow
@@ -106,7 +106,7 @@ def test_what_is_not_simulated_appears_in_the_report(tmp_path: Path) -> None:
         "    apiserver.apply(header | {'spec': spec})\n"
     )
     output = run_pytest(tmp_path).stdout
-    assert "SimulationWarning: Ingress web: An ingress controller is not simulated" in output
+    assert "SimulationWarning: Ingress default/web: An ingress controller is not simulated" in output
     assert "1 passed, 1 warning" in output
 
 
@@ -124,7 +124,7 @@ def test_programs_and_rules(tmp_path: Path) -> None:
     (tmp_path / "rules.yaml").write_text("[{behavior: fail, image: typo}]")
     (tmp_path / "test_it.py").write_text(PROGRAM_TESTS)
     output = run_pytest(tmp_path).stdout
-    assert "pod default/a container a exited with 3\n    bye" in output
+    assert "pod default/a container a exited with 3\n    | bye" in output
     assert "no pod matched the behavior rule for image=typo" in output
     assert "--exec rule" not in output
 

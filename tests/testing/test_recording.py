@@ -7,7 +7,8 @@ from collections.abc import Iterator
 import httpx2
 import pytest
 
-from crdkit.apiserver.test_hooks import recorder
+from crdkit.apiserver.trace import retention
+from crdkit.apiserver.trace.trace import TraceOverflow
 from crdkit.testing import Server, WaitTimeout
 from tests.support.testing.kites import KITE, KITES, kite
 
@@ -46,9 +47,9 @@ def test_detects_a_hot_loop(server: Server, http: httpx2.Client, monkeypatch: py
 
 
 def test_overflow_is_an_error(server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(recorder, "MAX_BYTES", 5000)
+    monkeypatch.setattr(retention, "WINDOW_BYTES", 5000)
     http.post(KITES, json=kite(color="x" * 5000))
-    with pytest.raises(recorder.RecordingOverflow):
+    with pytest.raises(TraceOverflow):
         server.requests()
     server.clear_requests()
     assert server.requests() == []

@@ -82,3 +82,16 @@ async def test_service_on_the_event_loop_of_the_test(apiserver: Server) -> None:
     finally:
         await runner.cleanup()
     assert applied["spec"] == {"color": "/convert"}
+
+
+def test_failed_assertion_in_a_function_is_raised_when_the_server_stops() -> None:
+    def check(request: AdmissionRequest) -> None:
+        assert request.user == "somebody else"
+
+    def use_server() -> None:
+        with Server() as server:
+            server.webhooks.validate("Namespace", check)
+            assert server.request("POST", "/api/v1/namespaces", {"metadata": {"name": "a"}}).code == 500
+
+    with pytest.raises(AssertionError, match="somebody else"):
+        use_server()

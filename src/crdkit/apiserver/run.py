@@ -223,9 +223,7 @@ class Server:
         from crdkit.apiserver.observability.request_tracer import RequestTracer
 
         settings = self._settings
-        trace.follow(self._cache)
-        for token in (self._address.token, *settings.tokens):
-            trace.secrets.add(token)
+        trace.follow(self._cache, [self._address.token, *settings.tokens])
         self._observers.append(RequestTracer(trace))
         if settings.trace_file is not None:
             from crdkit.apiserver.observability.trace_file import TraceFile

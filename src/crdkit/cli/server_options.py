@@ -227,8 +227,8 @@ _SECTIONS: Final = (
             "--trace-file",
             type=options.FILE,
             callback=_trace_file,
-            help="Write the trace to this file, also if the run passes. Open it with `crdkit ui`.  "
-            "[default: only after a failed run, in the cache directory]",
+            help="Keep the trace of what happens on the server in this file, which `crdkit ui` opens. "
+            "Without this, run and envtest keep one only after a failure.",
         ),
         click.option("--access-log", is_flag=True, help="Log each request to standard error."),
         click.option(

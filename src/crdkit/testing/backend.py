@@ -81,11 +81,6 @@ class Backend:
         self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join(TIMEOUT_SECONDS)
 
-    @property
-    def is_running(self) -> bool:
-        """Whether the server has not been stopped."""
-        return self._thread.is_alive()
-
     def raise_handler_error(self) -> None:
         """Raise the exception with which an exec or webhook function of the test has failed in its thread, if any."""
         if self.handler_errors:
@@ -93,7 +88,7 @@ class Backend:
 
     def run(self, coroutine: Coroutine[Any, Any, T], timeout: float | None = TIMEOUT_SECONDS) -> T:
         """Run a coroutine in the server's thread and return its result, or raise `TimeoutError` after some seconds."""
-        if not self.is_running:
+        if not self._thread.is_alive():
             coroutine.close()
             raise RuntimeError("the server has stopped")
         return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(timeout)
@@ -166,7 +161,7 @@ class Backend:
         self.webhook_routes.clear()
         self.webhook_routes.update(self._checkpoint.webhook_routes)
         self.last_applied = dict(self._checkpoint.last_applied)
-        self.trace.clear()
+        self.trace.restart(self.server.registry.cache)
         # What the programs write at their first start is in the checkpoint, so no delay has to cover that.
         await self.wait_for_programs(skip_delays=True)
 

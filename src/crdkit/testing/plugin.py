@@ -197,7 +197,8 @@ def apiserver(apiserver_session: Server, request: pytest.FixtureRequest) -> Serv
     apiserver_session.reset()
     if request.node.stash.get(_SERVER, None) is not apiserver_session:  # requested dynamically, or overridden
         _redirect(request.node, apiserver_session)
-    request.addfinalizer(partial(_warn_of_omissions, apiserver_session, request.node))  # noqa: PT021 (for the type in the docs)
+    warn = partial(_warn_of_omissions, apiserver_session, request.node)
+    request.addfinalizer(warn)  # noqa: PT021 (keeps the return type in the docs)
     return apiserver_session
 
 
@@ -283,7 +284,10 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     if report.failed:
         from crdkit.testing.traces.summary import TITLE
 
-        report.sections.append((TITLE, trace.explain()))
+        if item.config.getoption("showcapture", "all") != "all" and hasattr(report.longrepr, "addsection"):
+            report.longrepr.addsection(TITLE, trace.explain())  # type: ignore[union-attr]  # Sections are hidden.
+        else:
+            report.sections.append((TITLE, trace.explain()))
     elif report.when == "call":
         from crdkit.apiserver.trace.entries import Category
 

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import hashlib
 import re
+from collections.abc import Coroutine
 from pathlib import Path
-from typing import Final
+from typing import Any, Final, TypeVar
 
 from crdkit.testing.backend import Backend
 from crdkit.testing.traces import files, summary
 from crdkit.testing.traces.live import Capture, LiveSection
+
+T = TypeVar("T")
 
 _RESPONSE_SECONDS: Final = 30.0
 _MAX_NAME_LENGTH: Final = 100
@@ -29,9 +32,7 @@ class TestTrace:
 
     def explain(self) -> str:
         """Return the summary for a test that has failed, after saving its trace."""
-        try:
-            capture = self._backend.run(self._section.capture(), _RESPONSE_SECONDS)
-        except (TimeoutError, RuntimeError):
+        if (capture := self._ask_server(self._section.capture())) is None:
             return "There is no summary, because the server has stopped or does not respond."
         if self._footer is None:  # The teardown of a test that has failed can fail too.
             self._footer = self._save(capture, files.MAX_FILE_BYTES)
@@ -39,13 +40,19 @@ class TestTrace:
 
     def keep(self) -> None:
         """Save the trace of a test that has not failed. Half of the file is reserved for those that do."""
-        if self._footer is None and self._backend.is_running:
-            capture = self._backend.run(self._section.capture(), _RESPONSE_SECONDS)
+        if self._footer is None and (capture := self._ask_server(self._section.capture())):
             self._footer = self._save(capture, files.MAX_FILE_BYTES // 2)
 
     def doubts(self) -> list[summary.Doubt]:
         """Return what may make the pass of the test hollow."""
-        return self._backend.run(self._section.doubts()) if self._backend.is_running else []
+        return self._ask_server(self._section.doubts()) or []
+
+    def _ask_server(self, coroutine: Coroutine[Any, Any, T]) -> T | None:
+        """Return the result of a coroutine, or None if the server cannot run it. An exception would end the session."""
+        try:
+            return self._backend.run(coroutine, _RESPONSE_SECONDS)
+        except (TimeoutError, RuntimeError):
+            return None
 
     def _save(self, capture: Capture, limit: int) -> list[str]:
         """Write the files of the test, and return the lines that say where they are."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import threading
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -14,7 +15,10 @@ from crdkit.apiserver.endpoints.messages import HttpResponse
 from crdkit.apiserver.observability.access_log import AccessLog
 from crdkit.apiserver.observability.audit_log import AuditLog
 from crdkit.apiserver.observability.log_writer import LogWriter, RotatingFile
+from crdkit.apiserver.observability.request_tracer import RequestTracer
 from crdkit.apiserver.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
+from crdkit.apiserver.trace.entries import Effects
+from crdkit.apiserver.trace.trace import Trace
 from crdkit.cli.main import main
 from tests.support.apiserver.client import KITES, get_request
 from tests.support.waiting import wait_until
@@ -24,13 +28,26 @@ TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z")
 
 def test_access_log_format(capfdbinary: pytest.CaptureFixture[bytes]) -> None:
     log = AccessLog()
-    log.observe(get_request(agent=b"curl 8"), HttpResponse(b"", 200), 0.0123)
-    log.observe(get_request("/version", agent=b'two words\n"\xff'), HttpResponse(b"", 403), 0.5)
+    trace = Trace(keeps_entries=False)
+    trace.listeners.append(log.add)
+    get, version, create = (
+        get_request(agent=b"curl 8"),
+        get_request("/version", agent=b'two words\n"\xff'),
+        get_request(KITES),
+    )
+    create.info = replace(create.info, verb="create")
+    create.user = User("bob")
+    create.effects = Effects(name="b", dropped=("spec.x", "spec.y"))
+    create.warnings += ['unknown field "spec.x"', 'unknown field "spec.y"']
+    for request, code, seconds in ((get, 200, 0.0123), (version, 403, 0.5), (create, 201, 0)):
+        request.abort_connection = lambda: None
+        RequestTracer(trace).observe(request, HttpResponse(b"", code), seconds)
     log.close()
     lines = TIME.sub("<time>", capfdbinary.readouterr().err.decode()).splitlines()
     assert lines == [
         '<time> user=alice agent="curl 8" verb=get resource=kites.example.com object=default/a version=v1 code=200 ms=12.3 audit-id=1-2-3',
         '<time> user=alice agent="two words\\n\\"\\ufffd" verb=get resource=/version object="" version="" code=403 ms=500.0 audit-id=1-2-3',
+        '<time> user=bob agent="kubectl/v1.36.0 (linux/amd64)" verb=create resource=kites.example.com object=default/b version=v1 code=201 ms=0.0 audit-id=1-2-3 impersonator=alice dropped=spec.x,spec.y warnings=2',
     ]
 
 

@@ -79,7 +79,7 @@ FILE_OPTIONS = [param.opts[0] for param in PARAMETERS if isinstance(param.type, 
 
 
 @pytest.mark.parametrize("separator", [" ", "="])
-@pytest.mark.parametrize("option", sorted({"--audit-policy-file", "--token-file", *FILE_OPTIONS}))
+@pytest.mark.parametrize("option", sorted({"--audit-policy-file", "--token-file", *FILE_OPTIONS} - {"--trace-file"}))
 def test_server_options_are_passed_on_with_absolute_paths(option: str, separator: str, tmp_path: Path) -> None:
     policy = "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}"
     (tmp_path / "a=b").write_text("[]" if option == "--simulation-rules" else policy)

@@ -19,6 +19,7 @@ from tests.support.waiting import TIMEOUT, wait_until
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs setsid and adoption of orphans")
 RUN = (sys.executable, "-m", "crdkit", "run")
 CONFIG_MAP = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {color: red}}"
+NO_FACTS = "crdkit run: what the API server saw\nThe server saw no .*\nTrace: .*\n"
 CLIENT = """
 import json, os, ssl, base64, urllib.request
 config = json.load(open(os.environ["KUBECONFIG"]))
@@ -45,6 +46,7 @@ def isolated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     (tmp_path / "tmp").mkdir()
     monkeypatch.setenv("TMPDIR", str(tmp_path / "tmp"))
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "192.0.2.1")
     Path("in.yaml").write_text(CONFIG_MAP)
     Path("client.py").write_text(CLIENT)
@@ -64,7 +66,8 @@ def test_only_hooks_for_installation_are_applied() -> None:
 
 def test_the_command_sees_the_manifests_and_decides_the_status() -> None:
     result = run("in.yaml", "--", sys.executable, "client.py")
-    assert (result.returncode, result.stdout, result.stderr) == (7, "red None\n", "")
+    assert (result.returncode, result.stdout) == (7, "red None\n")
+    assert re.fullmatch(NO_FACTS, result.stderr)
     assert not any(Path("tmp").iterdir())
 
 
@@ -87,13 +90,13 @@ def test_the_configuration_file_cannot_open_the_server_to_others() -> None:
     assert "unknown key 'run'" in run("--", "true").stderr
 
 
-def test_gaps_of_the_simulation_are_printed() -> None:
+def test_gaps_of_the_simulation_are_printed_after_a_failure() -> None:
     spread = "[{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule}]"
     spec = f"{{containers: [{{name: a, image: a}}], topologySpreadConstraints: {spread}}}"
     Path("in.yaml").write_text(f"{{apiVersion: v1, kind: Pod, metadata: {{name: web}}, spec: {spec}}}")
-    result = run("--simulate", "in.yaml", "--", "true")
-    assert result.returncode == 0
-    assert re.search("crdkit run: warning: Pod .*web", result.stderr)
+    gap = "Pod default/web: A hard topology spread constraint is not simulated"
+    assert gap in run("--simulate", "in.yaml", "--", "false").stderr
+    assert gap not in run("--simulate", "in.yaml", "--", "true").stderr
 
 
 @pytest.mark.slow
@@ -139,4 +142,5 @@ def test_webhook_configuration_is_applied_after_the_other_manifests() -> None:
     )
     command = [*RUN, "hook.yaml", "in.yaml", "--", sys.executable, "client.py"]
     result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=TIMEOUT)
-    assert (result.returncode, result.stdout.split()[0], result.stderr) == (7, "red", "")
+    assert (result.returncode, result.stdout.split()[0]) == (7, "red")
+    assert re.fullmatch(NO_FACTS, result.stderr)

@@ -85,10 +85,11 @@ def test_summary_shows_crashes_and_unused_programs() -> None:
     file = write("in.yaml", pod(shell("echo broken; exit 1"), initContainers=[shell("true", "first", image="shell:2")]))
     result = run(SHELL, "--exec=typo=sh", file, script="kubectl wait pod app --for jsonpath={.status.phase}=Failed")
     assert result.stderr.splitlines() == [
+        "crdkit run: no pod matched the --exec rule for image=typo; pods have the images shell:1, shell:2",
         "crdkit run: pod default/app container main exited with 1",
-        "    broken",
-        "crdkit run: warning: no pod matched the --exec rule for image=typo; pods have the images shell:1, shell:2",
     ]
+    result = run(SHELL, file, script="kubectl wait pod app --for jsonpath={.status.phase}=Failed; false")
+    assert "Programs that failed:\n  pod default/app container main exited with 1\n    | broken\n" in result.stderr
 
 
 def test_run_fails_if_no_container_has_matched_any_program() -> None:
@@ -228,5 +229,5 @@ def test_ordinary_user_gets_the_identity_and_one_warning() -> None:
     script = "kubectl exec app -- sh -c 'id -u; id -g; grep CapBnd /proc/self/status; test -w /proc/sys/vm/swappiness'"
     result = run(SHELL, file, script=script, prefix=("unshare", "-U", "--map-user=1000", "--map-group=1000"))
     assert (result.returncode, result.stdout.split()) == (1, ["101", "103", "CapBnd:", "0" * 16])
-    (warning,) = [line for line in result.stderr.splitlines() if "warning" in line]
+    (warning,) = [line for line in result.stderr.splitlines() if "is not simulated" in line]
     assert "File ownership without root" in warning

@@ -26,8 +26,8 @@ HEADER: Final = json.encode({"format": FORMAT, "version": VERSION}) + b"\n"
 HIDDEN_MESSAGE: Final = "(hidden, since it may quote a secret)"
 _MAX_MESSAGE_LENGTH: Final = 2000
 _MAX_WARNINGS: Final = 20
-_FIXED_FIELDS: Final = ("type", "operation", "category", "origin", "verb")
-"""The fields of a line whose values are ours, and so cannot be a secret."""
+_FIXED_FIELDS: Final = ("type", "operation", "category", "origin", "verb", "kind", "group", "resource", "subresource")
+"""The fields of a line whose values are terms of ours or of the API. One can equal a secret only by chance."""
 _SECRET_ENDPOINTS: Final = (("secrets", ""), ("tokenreviews", ""), ("serviceaccounts", "token"))
 _PLAIN_REASONS: Final = ("NotFound", "AlreadyExists", "Conflict", "Unauthorized")
 _PLAIN_CAUSES: Final = ("FieldValueRequired", "FieldValueForbidden", "FieldValueTooLong", "NamespaceTerminating")

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
 from typing import TypeAlias
 
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import GroupResource, conflict
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.apiserver.registry.context import Cluster, WriteContext
 from crdkit.apiserver.registry.delete_options import BACKGROUND, DeleteOptions, with_propagation_finalizer
@@ -80,6 +81,15 @@ class Strategy:
 
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         """Reset the fields of ``new`` that clients cannot set through this endpoint, and set its generation."""
+
+    def ignore_field(self, new: JsonObject, old: JsonObject, name: str) -> None:
+        """Discard a write's change to a top-level field that this endpoint does not write, and record that."""
+        note_ignored(ROOT / name, new.get(name), old.get(name), partial(self.defaults_of, new, name))
+        copy_field(new, old, name)
+
+    def defaults_of(self, obj: JsonObject, name: str) -> Sequence[Json]:
+        """Return the values that a top-level field of ``obj`` would have had if the client had left it out or empty."""
+        return ()
 
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         """Return the validation errors of ``new``. ``old`` is None on create. May run in a worker thread."""
@@ -160,12 +170,6 @@ def copy_field(target: JsonObject, source: JsonObject, name: str) -> None:
         target[name] = source[name]
     else:
         target.pop(name, None)
-
-
-def ignore_field(new: JsonObject, old: JsonObject, name: str) -> None:
-    """Discard a write's change to a top-level field that its endpoint does not write, and record that."""
-    note_ignored(ROOT / name, new.get(name), old.get(name))
-    copy_field(new, old, name)
 
 
 def equal_except(first: JsonObject, second: JsonObject, *ignored: str) -> bool:

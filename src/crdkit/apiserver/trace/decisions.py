@@ -5,7 +5,7 @@ They find the request through a context variable, which also reaches worker thre
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from itertools import islice
@@ -48,16 +48,20 @@ def note_dropped(fields: Iterable[FieldPath]) -> None:
         effects.dropped = _extended(effects.dropped, fields)
 
 
-def note_ignored(path: FieldPath, sent: Json, kept: Json) -> None:
+def note_ignored(path: FieldPath, sent: Json, kept: Json, defaults: Callable[[], Sequence[Json]] = tuple) -> None:
     """Record that a write had the value ``sent`` at a path, and that the endpoint keeps the value ``kept`` instead.
 
     Only the fields that would have changed count. Empty and zero values do not, since Go clients always send them.
+    Nor do those in ``defaults()``, the values that the path gets by default, since the client may not have sent them.
     """
     effects = current_effects.get()
-    if effects and sent and sent != kept:
-        values = islice(paths.scalars(sent), _MAX_COMPARED_VALUES)
-        changed = (path.join(inner) for inner, value in values if value and value != paths.get(kept, inner))
-        effects.ignored = _extended(effects.ignored, changed)
+    if not effects or not sent or sent == kept:
+        return
+    values = islice(paths.scalars(sent), _MAX_COMPARED_VALUES)
+    changed = [(inner, value) for inner, value in values if value and value != paths.get(kept, inner)]
+    for default in defaults() if changed else ():
+        changed = [(inner, value) for inner, value in changed if value != paths.get(default, inner)]
+    effects.ignored = _extended(effects.ignored, (path.join(inner) for inner, _ in changed))
 
 
 def note_webhook_failure(message: str, *, is_ignored: bool) -> None:

@@ -20,6 +20,8 @@ MAX_BYTES: Final = 16 * 1024 * 1024
 """The limit on the remembered values. Beyond it, the oldest are forgotten."""
 _VALUE_BYTES: Final = 1000
 """The cost of a value apart from its text, which also limits the size of the pattern that finds the values."""
+_COMMON_WORDS: Final = ("secret", "secrets", "password", "username", "database", "default", "example", "localhost")
+"""What the Secrets of tests often hold. Hiding these words in every name and message would protect nothing."""
 _SAMPLE_LENGTH: Final = 16
 _PLAIN_RUN: Final = re.compile(r"[ !#-%'-;=?-\[\]-~]+")
 """Characters that JSON never escapes."""
@@ -109,21 +111,25 @@ def _sample(value: str) -> bytes:
 class SecretValues:
     """The values that the Secrets of a server have had, and its static tokens. Use it on the server's event loop."""
 
-    def __init__(self) -> None:
+    def __init__(self, tokens: Iterable[str] = ()) -> None:
+        self._tokens = [token for token in tokens if len(token) >= MIN_LENGTH]
+        self._key = os.urandom(32)
+        self.clear()
+
+    def clear(self) -> None:
+        """Forget the values of Secrets."""
         self._values: dict[str, None] = {}
         self._size = 0
-        self._key = os.urandom(32)
         self._redactor: Redactor | None = None
 
     def redactor(self) -> Redactor:
         """Return a redactor for the values that are known now. It is the same one until more become known."""
         if self._redactor is None:
-            self._redactor = Redactor(self._values, self._key)
+            self._redactor = Redactor([*self._tokens, *self._values], self._key)
         return self._redactor
 
-    def add(self, value: str) -> None:
-        """Remember a secret value."""
-        if len(value) < MIN_LENGTH or value in self._values:
+    def _add(self, value: str) -> None:
+        if value in self._values:
             return
         self._values[value] = None
         self._size += len(value) + _VALUE_BYTES
@@ -136,7 +142,7 @@ class SecretValues:
     def add_secret(self, stored: bytes) -> None:
         """Remember the values of a Secret, given its JSON."""
         for value in _spellings(json.decode(stored)):
-            self.add(value)
+            self._add(value)
 
 
 def _spellings(secret: JsonObject) -> Iterator[str]:
@@ -145,5 +151,5 @@ def _spellings(secret: JsonObject) -> Iterator[str]:
     for encoded in filter(None, mapping_at(secret, "data").values()):
         text = base64.b64decode(encoded).decode(errors="replace").strip()
         # The user in postgres-credentials is often postgres, and the Secret of a token has the name of its namespace.
-        if len(text) >= MIN_LENGTH and text not in public:
+        if len(text) >= MIN_LENGTH and text not in public and text.lower() not in _COMMON_WORDS:
             yield from (text, encoded, json.encode(text).decode()[1:-1])

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple, cast
 
 from crdkit.apimachinery.scheme.kinds import SECRET
@@ -54,12 +54,19 @@ class Trace:
         self._unclaimed: dict[Revision, Change] = {}
         self._first_request = self.next_number
 
-    def follow(self, cache: Cache) -> None:
-        """Add an entry for each change of an object from now on."""
+    def follow(self, cache: Cache, tokens: Iterable[str]) -> None:
+        """Add an entry for each change of an object from now on. ``tokens`` are the server's static tokens."""
+        self.secrets = SecretValues(tokens)
         if self.keeps_entries:
-            for entry in cache.list(SECRET.prefix).entries:
-                self.secrets.add_secret(entry.value)
+            self.restart(cache)
             cache.subscribe(OBJECTS, self._on_event)
+
+    def restart(self, cache: Cache) -> None:
+        """Discard all entries, and forget the values of the Secrets that no longer exist."""
+        self.clear()
+        self.secrets.clear()
+        for entry in cache.list(SECRET.prefix).entries:
+            self.secrets.add_secret(entry.value)
 
     def _on_event(self, event: Event) -> None:
         if event.key.startswith(INTERNAL):

@@ -22,8 +22,8 @@ def conclude(parts: Sequence[Path], trace_file: Path | None, *, has_failed: bool
     if not has_failed:
         problems = _join(parts, trace_file) if trace_file else []
         return [f"crdkit envtest: {line}" for line in (*summary.render_doubts(summary.doubts(sections)), *problems)]
-    if not sections:
-        return ["crdkit envtest: no server has written a trace, so there is no summary"]
+    if not sections:  # A server that could not start has already said why.
+        return []
     path = trace_file or files.default_path(time.time(), os.getpid())
     footer = _join(parts, path) or [files.location(path)]
     return [f"crdkit envtest: {summary.TITLE}", *summary.render(summary.summarize(sections), footer)]

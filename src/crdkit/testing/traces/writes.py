@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import mapping_at
+from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.checkers.comparison import compare
 from crdkit.testing.traces import facts
 from crdkit.testing.traces.facts import Fact, described, endpoint_of, grouped, listed, targets, times, writer_of
@@ -26,7 +26,6 @@ _SAMPLE: Final = 40
 _PERIODIC: Final = ("leases", "events")
 """The resources that are meant to be written again and again."""
 _COUNTERS: Final = ("managedFields", "resourceVersion", "generation")
-_RECREATION: Final = "its existence"
 
 
 def without_effect(sections: Sequence[Section]) -> list[Fact]:
@@ -58,42 +57,58 @@ def _losses(request: Request) -> Iterator[tuple[Request, str]]:
 
 class _Loop(NamedTuple):
     changes: Sequence[Change]
-    fields: list[str]
+    writers: Sequence[str]
+    effect: str
 
 
 def loops(sections: Sequence[Section]) -> list[Fact]:
     """Return a fact for each object that clients did not stop writing. Those with the same fields share one."""
-    found = [loop for section in sections for history in facts.histories(section) if (loop := _loop(history, section))]
-    found.sort(key=lambda loop: -sum(change.count for change in loop.changes))
+    found = [loop for section in sections for history in facts.histories(section) for loop in _loops(history, section)]
+    found.sort(key=lambda loop: -_count(loop.changes))
     result = []
-    for group in grouped(((loop.changes[0].kind, *sorted(loop.fields)), loop) for loop in found):
-        changes, fields = group[0]
+    for group in grouped(((loop.changes[0].kind, loop.effect), loop) for loop in found):
+        changes, writers, effect = group[0]
         subject = facts.with_others(described(changes[0]), (loop.changes[0].key for loop in group))
-        writers = listed(map(writer_of, changes[-_SAMPLE:]))
-        period = f"{sum(change.count for change in changes):,} changes in {changes[-1].time - changes[0].time:.1f}s"
-        effect = "it is deleted and created again" if _RECREATION in fields else f"they change {listed(fields)}"
-        result.append(Fact(f"{subject}: {period} by {writers}; {effect}", changes[0]))
+        period = f"{_count(changes):,} changes in {changes[-1].time - changes[0].time:.1f}s"
+        result.append(Fact(f"{subject}: {period} by {listed(writers)}; {effect}", changes[0]))
     return result + [fact for section in sections for fact in _idle_loops(section)]
 
 
-def _loop(history: Sequence[Change], section: Section) -> _Loop | None:
-    changes = [change for change in history if not change.is_by_server]
-    count = sum(change.count for change in changes)
-    if count < _MIN_WRITES or changes[0].resource in _PERIODIC:
-        return None
-    end = section.end if history[-1].object else history[-1].time
-    updates = [change for change in changes if change.object] or changes
-    interval = (changes[-1].time - changes[0].time) / count
-    if count < _MANY_WRITES and end - updates[-1].time > max(_MIN_PAUSE_SECONDS, _PAUSE_INTERVALS * interval):
-        return None
-    counts = Counter(field for change in changes[-_SAMPLE:] for field in _changed_fields(change))
-    fields = [field for field, number in counts.most_common() if number >= min(_MIN_WRITES, len(changes) - 1)]
-    return _Loop(changes, fields) if fields else None
+def _count(changes: Sequence[Change]) -> int:
+    return sum(change.count for change in changes)
+
+
+def _loops(history: Sequence[Change], section: Section) -> Iterator[_Loop]:
+    """Yield the loops in the history of a name. The tests of a suite often use one name for several objects."""
+    if _count(history) < _MIN_WRITES or history[0].resource in _PERIODIC:
+        return
+    creations = [change for change in history if change.operation == "create" and not change.is_by_server]
+    if len(creations) >= _MANY_WRITES:
+        yield _Loop(history, [writer_of(change) for change in history[-_SAMPLE:]], "it is deleted and created again")
+    for life in grouped((string_at(change.object or change.previous, "metadata", "uid"), change) for change in history):
+        updates = [change for change in life if change.operation == "update" and not change.is_by_server]
+        if _is_endless(updates, section.end if life[-1].object else life[-1].time):
+            yield from _field_loops(updates)
+
+
+def _is_endless(updates: Sequence[Change], end: float) -> bool:
+    count = _count(updates)
+    if count < _MIN_WRITES:
+        return False
+    interval = (updates[-1].time - updates[0].time) / count
+    return count >= _MANY_WRITES or end - updates[-1].time <= max(_MIN_PAUSE_SECONDS, _PAUSE_INTERVALS * interval)
+
+
+def _field_loops(updates: Sequence[Change]) -> Iterator[_Loop]:
+    """Yield a loop if the last updates of an object change the same fields again and again."""
+    sample = [(change, _changed_fields(change)) for change in updates[-_SAMPLE:]]
+    counts = Counter(field for _, fields in sample for field in fields)
+    if repeated := {field for field, count in counts.items() if count >= min(_MIN_WRITES, len(sample))}:
+        writers = [writer_of(change) for change, fields in sample if fields & repeated]
+        yield _Loop(updates, writers, f"they change {listed(sorted(repeated))}")
 
 
 def _changed_fields(change: Change) -> set[str]:
-    if change.operation != "update":
-        return {_RECREATION}
     differences = compare(_without_counters(change.previous), _without_counters(change.object))
     fields = {paths.format_path(paths.any_items(difference.path)) for difference in differences}
     return fields or {"only metadata.managedFields"}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from typing_extensions import override
@@ -14,7 +14,8 @@ from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import BudgetExceeded
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import items_at
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.delete_options import DeleteOptions
 from crdkit.apiserver.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, build_table, column
@@ -37,6 +38,14 @@ class CustomResourceDefinitionStrategy(BuiltinStrategy):
     @override
     def set_defaults(self, obj: JsonObject) -> None:
         defaulting.set_defaults(obj)
+
+    @override
+    def defaults_of(self, obj: JsonObject, name: str) -> Sequence[Json]:
+        if name != "status":
+            return super().defaults_of(obj, name)
+        # Every new CRD has this default, and its schemas are too large to copy for that.
+        versions = items_at(obj, "spec", "versions")
+        return [{"storedVersions": [version["name"] for version in versions if version.get("storage")]}]
 
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final, NamedTuple
 
@@ -16,7 +16,7 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, STATUS
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.status import GroupResource, conflict, invalid
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names, objectmeta
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.scheme.decoding import decode, normalize
@@ -34,12 +34,11 @@ from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.metadata import METADATA_PATH, reset_metadata
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.registry.store import Store
-from crdkit.apiserver.registry.strategy import FieldGetter, Strategy, copy_field, ignore_field
+from crdkit.apiserver.registry.strategy import FieldGetter, Strategy, copy_field
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.gated_fields import drop_disabled_fields
 from crdkit.apiserver.resources.builtin.rules import Check, Scope
 from crdkit.apiserver.resources.builtin.updates import immutable_fields
-from crdkit.apiserver.trace.decisions import note_ignored
 
 
 class MetadataRules(NamedTuple):
@@ -210,7 +209,7 @@ class BuiltinStrategy(Strategy):
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if old is None:
             if self.has_status and not self.keeps_status_on_create:
-                ignore_field(new, {}, "status")
+                self.ignore_field(new, {}, "status")
                 new |= deep_copy(self._empty_status)
             if self.tracks_generation:
                 new["metadata"]["generation"] = 1
@@ -218,12 +217,18 @@ class BuiltinStrategy(Strategy):
             self.prepare_for_create(new)
             return
         if self.has_status:
-            note_ignored(STATUS, new.get("status"), old.get("status"))
+            self.ignore_field(new, old, "status")
             new["status"] = deep_copy(old.get("status", {}))
         drop_disabled_fields(self.kind.type_name, new, old, self.kube)
         self.prepare_for_update(new, old)
         if self.tracks_generation and self.changes_generation(new, old):
             new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
+
+    @override
+    def defaults_of(self, obj: JsonObject, name: str) -> Sequence[Json]:
+        probe = deep_copy(obj | {name: normalize(self.kind.type_name, {}, kube=self.kube).get(name, {})})
+        self.set_defaults(probe)
+        return [probe[name]]
 
     @cached_property
     def _empty_status(self) -> JsonObject:
@@ -294,9 +299,13 @@ class SubresourceStrategy(Strategy):
             elif name.startswith("metadata."):
                 copy_field(new["metadata"], old["metadata"], name.removeprefix("metadata."))
             else:
-                ignore_field(new, old, name)
+                self.ignore_field(new, old, name)
         drop_disabled_fields(self.parent.kind.type_name, new, old, self.kube)
         self.prepare_for_update(new, old)
+
+    @override
+    def defaults_of(self, obj: JsonObject, name: str) -> Sequence[Json]:
+        return self.parent.defaults_of(obj, name)
 
     @override
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, TypeAlias
 
@@ -16,12 +16,12 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import StatusError, failure, forbidden
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names, objectmeta
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.metadata import METADATA_PATH, reset_metadata
-from crdkit.apiserver.registry.strategy import FieldGetter, Strategy, equal_except, ignore_field
+from crdkit.apiserver.registry.strategy import FieldGetter, Strategy, equal_except
 from crdkit.apiserver.registry.tables.jsonpath import JSONPath, JSONPathError
 from crdkit.apiserver.registry.tables.printer_columns import custom_table
 from crdkit.apiserver.registry.tables.table import Table
@@ -72,11 +72,18 @@ class CustomStrategy(Strategy):
     @override
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if self._version.has_status:
-            ignore_field(new, old or {}, "status")
+            self.ignore_field(new, old or {}, "status")
         if old is None:
             new["metadata"]["generation"] = 1
         elif not equal_except(new, old, "metadata") or (ctx.applied and ctx.applied.changes_content(new)):
             new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
+
+    @override
+    def defaults_of(self, obj: JsonObject, name: str) -> Sequence[Json]:
+        probes: list[JsonObject] = [{}, {name: {}}]
+        for probe in probes:
+            self._version.compiled.apply_defaults(probe)
+        return [probe.get(name) for probe in probes]
 
     @override
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
@@ -156,7 +163,7 @@ class CustomStatusStrategy(CustomStrategy):
         if any(self._validate_type(new)):
             ctx.canonical = False  # An object that names another type was not pruned by this version's schema.
         for name in (new.keys() | old.keys()) - {"metadata", "status"}:
-            ignore_field(new, old, name)
+            self.ignore_field(new, old, name)
         reset_metadata(new, old)
 
     @override

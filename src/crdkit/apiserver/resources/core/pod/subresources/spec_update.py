@@ -13,7 +13,6 @@ from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.registry.metadata import reset_metadata
-from crdkit.apiserver.registry.strategy import ignore_field
 from crdkit.apiserver.resources.builtin.strategy import SubresourceStrategy
 from crdkit.apiserver.resources.core.pod.validation.spec import validate_pod
 from crdkit.apiserver.trace.decisions import note_ignored
@@ -37,7 +36,7 @@ class SpecUpdateStrategy(SubresourceStrategy, ABC):
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
         reset_metadata(new, old)
-        ignore_field(new, old, "status")
+        self.ignore_field(new, old, "status")
         requested, new["spec"] = new["spec"], deep_copy(old["spec"])
         self.copy_changes(new["spec"], requested)
         note_ignored(SPEC, requested, new["spec"])

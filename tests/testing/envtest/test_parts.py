@@ -1,0 +1,64 @@
+"""The summary and the one trace of a suite with several servers."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from crdkit.testing.traces import reading
+from tests.support import ROOT
+
+SUITE: Final = """
+import os, pathlib, sys, time
+from contextlib import ExitStack
+from tests.support.testing.control_plane import ControlPlane
+
+assets = pathlib.Path(os.environ["KUBEBUILDER_ASSETS"])
+for name in ("stopped", "killed"):
+    directory = pathlib.Path(sys.argv[1], name)
+    directory.mkdir()
+    with ExitStack() as cleanup:
+        plane = ControlPlane(directory, cleanup)
+        plane.assets = assets
+        plane.start_etcd()
+        server = plane.start_apiserver()
+        plane.admin.get("/api/v1/pods", headers={"Impersonate-User": "system:serviceaccount:a:b"})
+        while not any('"denied"' in part.read_text() for part in assets.glob(f"*-{server.pid}.trace")):
+            time.sleep(0.05)
+        if name == "stopped":
+            server.terminate()
+            server.wait()
+sys.exit(int(sys.argv[2]))
+"""
+
+
+def run_suite(directory: Path, status: int, *options: str) -> list[str]:
+    command = [sys.executable, "-m", "crdkit", "envtest", *options, "--", sys.executable, "-c", SUITE]
+    result = subprocess.run([*command, directory, str(status)], cwd=ROOT, capture_output=True, text=True, check=False)
+    assert result.returncode == status, result.stderr
+    return result.stderr.splitlines()[1:]
+
+
+@pytest.fixture(autouse=True)
+def private_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+
+
+def test_failed_suite_gets_one_summary_and_one_trace(tmp_path: Path) -> None:
+    title, _, rejection, omissions, location = run_suite(tmp_path, 3)
+    assert title == "crdkit envtest: what the API server saw"
+    assert rejection.startswith("  403 list pods by python-httpx2 (system:serviceaccount:a:b), 2 times: it lacks")
+    assert omissions == "Left out: the last moments of a server that did not stop normally."
+    sections = reading.read(Path(location.removeprefix("Trace: crdkit ui ")))
+    assert [section.is_complete for section in sections] == [True, False]
+    assert sections[0].of_type(reading.Request)[-1].impersonator == "tester"
+
+
+def test_option_keeps_the_trace_of_a_passing_suite(tmp_path: Path) -> None:
+    lines = run_suite(tmp_path, 0, "--trace-file", str(tmp_path / "trace"))
+    assert lines == ["crdkit envtest: requests of a ServiceAccount stayed forbidden: a/b may not list pods"]
+    assert len(reading.read(tmp_path / "trace")) == 2

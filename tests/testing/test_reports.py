@@ -1,0 +1,107 @@
+"""What the pytest plugin prints and saves for failed and passing tests."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from crdkit.testing.traces import reading
+from tests.support.pytest_process import run_pytest
+
+pytestmark = pytest.mark.slow
+
+TESTS: Final = """
+import pytest
+from kubernetes import client
+
+JOB = '''
+apiVersion: batch/v1
+kind: Job
+metadata: {name: migrate}
+spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: db, resources: {limits: {cpu: 1}}}]}}}
+'''
+
+@pytest.mark.parametrize("name", ["first", "second"])
+def test_fails(apiserver, name):
+    apiserver.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "date": {}}, strict=False)
+    assert "date" in apiserver.get("ConfigMap", name)
+
+@pytest.mark.parametrize("attempt", [1, 2])
+def test_passes(apiserver, attempt):
+    apiserver.apply(JOB)
+    apiserver.wait_for("Job", "migrate", "Complete")
+    with apiserver.redirect_clients(apiserver.kubeconfig_for("default")), pytest.raises(client.ApiException):
+        client.EventsV1Api().list_namespaced_event("default")
+"""
+HANDLERS: Final = """
+import pytest
+from kubernetes import client, stream
+from crdkit.testing import Rejected
+
+POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "x"}]}}
+
+def test_exec(apiserver):
+    def handler(request):
+        assert request.command == ["expected"]
+
+    apiserver.simulation.exec(handler)
+    apiserver.apply(POD)
+    apiserver.wait_for("Pod", "p", "Ready")
+    stream.stream(client.CoreV1Api().connect_get_namespaced_pod_exec, "p", "default", command=["wrong"], stdout=True)
+
+def test_webhook(apiserver):
+    apiserver.webhooks.validate("Pod", lambda request: pytest.fail("not this pod"))
+    with pytest.raises(Rejected):
+        apiserver.apply(POD)
+
+def test_next_is_not_affected(apiserver):
+    apiserver.apply(POD)
+"""
+
+
+def run(directory: Path, source: str, *options: str) -> str:
+    (directory / "pytest.ini").write_text("[pytest]\ncrdkit_simulate = true\ncrdkit_timeout = 60\n")
+    (directory / "test_operator.py").write_text(source)
+    return run_pytest(directory, *options).stdout
+
+
+@pytest.mark.parametrize("workers", ["0", "2"])
+def test_failed_tests_get_a_summary_and_share_a_trace(tmp_path: Path, workers: str) -> None:
+    output = run(tmp_path, TESTS, "-n", workers)
+    for name in ("first", "second"):
+        assert output.count(f"create configmaps default/{name} by crdkit-testing (admin): dropped date") == 1, output
+    (path,) = set(re.findall(r"Trace: crdkit ui (.+)", output))
+    titles = sorted(section.title for section in reading.read(Path(path)))
+    assert titles == ["test_operator.py::test_fails[first]", "test_operator.py::test_fails[second]"]
+    assert output.count("crdkit: requests of a ServiceAccount stayed forbidden") == 1
+
+
+def test_passing_run_has_only_its_doubts(tmp_path: Path) -> None:
+    output = run(tmp_path, TESTS, "-k", "passes")
+    assert output.splitlines()[1:-1] == [
+        "crdkit: requests of a ServiceAccount stayed forbidden: default/default may not list events.events.k8s.io",
+        "crdkit: a command or probe succeeded only by simulation: Job default/migrate",
+    ]
+    assert not (tmp_path / ".cache/crdkit/traces").exists()
+
+
+def test_option_keeps_the_traces_of_passing_tests(tmp_path: Path) -> None:
+    run(tmp_path, TESTS, "--crdkit-trace-file=out/trace.jsonl")
+    assert len(reading.read(tmp_path / "out/trace.jsonl")) == 4
+
+
+def test_trace_that_cannot_be_written_changes_no_outcome(tmp_path: Path) -> None:
+    output = run(tmp_path, TESTS, "--crdkit-trace-file=pytest.ini/trace.jsonl", "--show-capture=no")
+    assert "2 failed, 2 passed" in output
+    assert "dropped date" in output
+    assert "The trace could not be written to " in output
+
+
+def test_assertion_in_another_thread_fails_its_test(tmp_path: Path) -> None:
+    output = run(tmp_path, HANDLERS)
+    assert "FAILED test_operator.py::test_exec - AssertionError" in output
+    assert "FAILED test_operator.py::test_webhook - Failed: not this pod" in output
+    assert "2 failed, 1 passed" in output

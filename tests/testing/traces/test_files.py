@@ -1,0 +1,49 @@
+"""Where traces are saved, and who can read them."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from crdkit.testing.traces import files, reading
+
+SECTION = [b'{"type":"section"}\n']
+
+
+@pytest.mark.skipif(os.name != "posix", reason="needs file modes")
+def test_only_the_owner_can_read_a_trace_and_its_logs(tmp_path: Path) -> None:
+    files.append(tmp_path / "trace", SECTION)
+    assert files.save_logs(files.log_directory(tmp_path / "trace"), {"a.log": b"a"}) == [
+        f"Log: {tmp_path}/trace.logs/a.log"
+    ]
+    assert {path.stat().st_mode & 0o777 for path in tmp_path.rglob("*") if path.is_file()} == {0o600}
+
+
+def test_only_an_earlier_trace_is_replaced(tmp_path: Path) -> None:
+    trace = tmp_path / "trace"
+    files.append(trace, SECTION)
+    files.save_logs(files.log_directory(trace) / "test", {"a.log": b"a"})
+    files.clear(trace)
+    assert list(tmp_path.iterdir()) == []
+    trace.write_text("kind: Pod")
+    for path in (trace, Path(os.devnull)) if os.name == "posix" else (trace,):
+        with pytest.raises(ValueError, match="exists and is not a trace"):
+            files.clear(path)
+    assert trace.read_text() == "kind: Pod"
+
+
+def test_full_file_takes_no_more_sections(tmp_path: Path) -> None:
+    files.append(tmp_path / "trace", SECTION, limit=50)
+    with pytest.raises(OSError, match="it has reached"):
+        files.append(tmp_path / "trace", SECTION, limit=50)
+    assert len(reading.read(tmp_path / "trace")) == 1
+
+
+def test_cache_keeps_the_latest_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(files, "default_cache_directory", lambda: tmp_path)
+    paths = [files.default_path(1e9 + number, 1) for number in range(files.KEPT_RUNS + 2)]
+    for path in paths:
+        files.append(path, SECTION)
+    assert sorted((tmp_path / "traces").iterdir()) == paths[2:]

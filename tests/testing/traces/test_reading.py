@@ -1,0 +1,84 @@
+"""Reading trace files, also damaged and foreign ones."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any, Final
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from crdkit.apiserver.observability.trace_format import HEADER
+from crdkit.testing.traces import reading, summary
+
+SECTION: Final = b'{"type":"section","title":"a","time":1}\n'
+CREATE: Final = b'{"type":"change","operation":"create","key":"k","object":{"a":1},"time":2}\n'
+UPDATE: Final = b'{"type":"change","operation":"update","key":"k","object":{"a":2},"time":3,"later":[]}\n'
+
+
+def read(tmp_path: Path, content: bytes) -> list[reading.Section]:
+    (tmp_path / "trace").write_bytes(content)
+    return reading.read(tmp_path / "trace")
+
+
+def test_change_gets_the_object_of_the_one_before_it(tmp_path: Path) -> None:
+    (section,) = read(
+        tmp_path, HEADER + SECTION + CREATE + b'{"type":"later"}\n' + UPDATE + b'{"type":"end","time":4}\n'
+    )
+    assert [change.previous for change in section.of_type(reading.Change)] == [{}, {"a": 1}]
+    assert (section.end, section.is_complete) == (4, True)
+
+
+def test_unfinished_last_line_is_left_out(tmp_path: Path) -> None:
+    sections = read(tmp_path, HEADER + SECTION + CREATE + UPDATE[:30])
+    assert len(sections[0].lines) == 1
+    assert summary.summarize(sections).omissions == ["the last moments of a server that did not stop normally"]
+
+
+@pytest.mark.parametrize(
+    ("content", "message"),
+    [
+        (b"", "is not a trace of crdkit"),
+        (b'{"kind":"Event"}\n', "is not a trace of crdkit"),
+        (HEADER.replace(b"1", b"2"), "reads only traces of version 1"),
+        (HEADER + CREATE, "line 2 is damaged: expected a section"),
+        (HEADER + SECTION + b"\xff\0\n" + CREATE, "line 3 is damaged: it is not JSON"),
+        (HEADER + SECTION + b"[]\n", "line 3 is damaged: it is not a JSON object"),
+        (HEADER + SECTION + b'{"type":"request","code":"403"}\n', "line 3 is damaged: code has the wrong type"),
+        (HEADER + SECTION + b'{"type":"request","dropped":[1]}\n', "line 3 is damaged: dropped has the wrong type"),
+    ],
+)
+def test_damaged_or_foreign_file(tmp_path: Path, content: bytes, message: str) -> None:
+    with pytest.raises(reading.InvalidTrace, match=message):
+        read(tmp_path, content)
+
+
+FIELDS: Final = (
+    "metadata status finalizers deletionTimestamp ownerReferences uid controller conditions containerStatuses state "
+    "waiting terminated exitCode reason type involvedObject managedFields fieldsV1"
+)
+VALUES: Final = st.recursive(
+    st.sampled_from([None, True, 1, "Warning", "False"]),
+    lambda inner: st.lists(inner, max_size=2) | st.dictionaries(st.sampled_from(FIELDS.split()), inner, max_size=4),
+    max_leaves=12,
+)
+
+
+@given(st.lists(st.dictionaries(st.sampled_from(["metadata", "status"]), VALUES), min_size=1, max_size=3))
+def test_objects_of_any_shape_can_be_summarized(objects: list[dict[str, Any]]) -> None:
+    changes = [
+        {
+            "type": "change",
+            "operation": "update",
+            "origin": "network",
+            "resource": resource,
+            "repeats": 99,
+            "object": obj,
+        }
+        for resource in ("pods", "events")
+        for obj in objects
+    ]
+    sections = reading.parse([SECTION, *(json.dumps(change).encode() + b"\n" for change in changes)])
+    assert 0 < len(summary.render(summary.summarize(sections))) < summary.MAX_LINES

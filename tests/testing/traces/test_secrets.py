@@ -1,0 +1,118 @@
+"""No value of a Secret, token or key reaches a summary or a trace file."""
+
+from __future__ import annotations
+
+import base64
+import json
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, Final
+
+import httpx2
+import pytest
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+
+from crdkit.testing import Denied, Rejected, Server
+from crdkit.testing.reports import TestTrace
+from crdkit.testing.server import backend_of
+from crdkit.testing.traces import reading
+from tests.support.testing.kites import KITES, kite
+
+SECRETS: Final = "/api/v1/namespaces/default/secrets"
+PASSWORD: Final = "hunter2-xyzzy"
+MERGE: Final = {"Content-Type": "application/merge-patch+json"}
+JSON_PATCH: Final = {"Content-Type": "application/json-patch+json"}
+
+
+def encoded(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def secret(value: str = PASSWORD, **fields: Any) -> dict[str, Any]:
+    return {
+        "apiVersion": "v1",
+        "kind": "Secret",
+        "metadata": {"name": "a"},
+        "stringData": {"password": value},
+        **fields,
+    }
+
+
+@pytest.fixture
+def output(server: Server, tmp_path: Path) -> Callable[[], str]:
+    """A function that returns the summary and the trace file of the test so far."""
+    trace = TestTrace(backend_of(server), "test", tmp_path / "trace")
+    return lambda: trace.explain() + (tmp_path / "trace").read_text()
+
+
+def assert_hidden(value: str, text: str) -> None:
+    assert value not in text
+    assert encoded(value) not in text
+
+
+@pytest.mark.parametrize("value", [PASSWORD, "x7q"])
+def test_secret_and_its_annotations(server: Server, output: Callable[[], str], tmp_path: Path, value: str) -> None:
+    applied = {"kubectl.kubernetes.io/last-applied-configuration": json.dumps(secret(value))}
+    server.apply(secret(value, metadata={"name": "a", "annotations": applied}))
+    server.patch("Secret", "a", {"metadata": {"labels": {"a": "b"}}})
+    server.patch("Secret", "a", {"stringData": {"password": f"new-{value}"}})
+    server.delete("Secret", "a")
+    assert_hidden(value, output())
+    changes = reading.read(tmp_path / "trace")[0].of_type(reading.Change)
+    first, second, third = (change.object["data"]["password"] for change in changes[:3])
+    assert first == second != third
+
+
+def test_rejected_writes_of_a_secret(server: Server, http: httpx2.Client, output: Callable[[], str]) -> None:
+    server.apply(secret("another", immutable=True))
+    responses = [
+        http.patch(f"{SECRETS}/a", json={"stringData": {"password": PASSWORD}, "type": 1}, headers=MERGE),
+        http.patch(f"{SECRETS}/a", json=[{"op": "add", "path": "/data/b", "value": PASSWORD}], headers=JSON_PATCH),
+        http.post(SECRETS, json={"stringData": {"password": PASSWORD}, "kind": 1}),
+        http.patch(f"{SECRETS}/a", json={"stringData": {"password": PASSWORD}}, headers=MERGE),
+    ]
+    assert all(response.is_error for response in responses)
+    assert PASSWORD in responses[0].text
+    assert_hidden(PASSWORD, output())
+    assert "data: Forbidden: field is immutable when `immutable` is set" in output()
+
+
+def test_webhook_that_quotes_a_secret(server: Server, output: Callable[[], str]) -> None:
+    def deny(request: Any) -> None:
+        request.warnings.append(str(request.object))
+        raise Denied(str(request.object))
+
+    server.webhooks.validate("Secret", deny)
+    with pytest.raises(Rejected, match=encoded(PASSWORD)):
+        server.apply(secret())
+    assert_hidden(PASSWORD, output())
+
+
+@pytest.mark.parametrize("value", [PASSWORD, 'say "xyzzy" <é>\n\ttwice\\'])
+def test_copies_in_other_objects(server: Server, http: httpx2.Client, output: Callable[[], str], value: str) -> None:
+    server.apply(kite(color=value))  # Operators make a Secret of what a custom resource says.
+    server.apply(secret(value))
+    annotations = {"copy": json.dumps({"password": value}, ensure_ascii=False), "encoded": encoded(value)}
+    server.patch("Kite", "a", {"metadata": {"annotations": annotations}, "spec": {"color": f"db://me:{value}@host"}})
+    assert http.post(KITES, json=kite("b", lines=1) | {"metadata": {"name": f"{value}!"}}).status_code == 422
+    assert_hidden("xyzzy", output())
+    assert_hidden(value, output())
+    assert "db://me:(hidden " in output()
+
+
+def test_tokens_and_keys(server: Server, output: Callable[[], str]) -> None:
+    token = server.request("POST", "/api/v1/namespaces/default/serviceaccounts/default/token", {}).body["status"][
+        "token"
+    ]
+    formats = serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    key = ec.generate_private_key(ec.SECP256R1()).private_bytes(*formats).decode()
+    data = {"token": token, "admin": server.token, "key": key, "encoded": encoded(key)}
+    server.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": data})
+    for part in (token.split(".")[2], server.token, key.splitlines()[2], encoded(key)[100:140]):
+        assert part not in output()
+
+
+def test_name_that_a_secret_repeats_stays_readable(server: Server, output: Callable[[], str]) -> None:
+    server.apply([secret("postgres", metadata={"name": "postgres-credentials"}), kite("postgres")])
+    assert '"name":"postgres"' in output()
