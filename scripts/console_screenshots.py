@@ -1,12 +1,16 @@
-"""Regenerate docs/images/console-*.png from the demo: ``python -m scripts.console_screenshots``."""
+"""Regenerate docs/images/console-*.png and trace.png from the demo: ``python -m scripts.console_screenshots``."""
 
 from __future__ import annotations
 
-from playwright.sync_api import Page, sync_playwright
+import tempfile
+from pathlib import Path
+
+from playwright.sync_api import Browser, Page, sync_playwright
 
 from tests.support import ROOT
 from tests.support.console.editors import retype
-from tests.support.console.ui_process import CHROMIUM, DEMO, UiProcess, ui_process
+from tests.support.console.traces import failed_trace
+from tests.support.console.ui_process import CHROMIUM, DEMO, UiProcess, ui_process, viewer_process
 
 OLD_OBJECT = """\
 apiVersion: demo.example.com/v1
@@ -40,6 +44,17 @@ def show_objects(page: Page, ui: UiProcess) -> None:
     page.get_by_role("link", name="orders").click()
     ui.run_demo_operator()
     page.get_by_role("button", name="autoscaler").wait_for()
+    page.get_by_role("tab", name="Changes 3").wait_for()
+
+
+def save_trace(browser: Browser) -> None:
+    with tempfile.TemporaryDirectory() as directory, viewer_process(failed_trace(Path(directory))) as viewer:
+        page = browser.new_page(viewport={"width": 1280, "height": 720}, device_scale_factor=1.25)
+        page.goto(viewer.link)
+        page.get_by_role("link", name="History of ConfigMap default/orders").click()
+        page.get_by_text("engine: postgres").first.wait_for()
+        page.mouse.move(0, 0)
+        page.screenshot(path=ROOT / "docs/images/trace.png")
 
 
 def main() -> None:
@@ -50,6 +65,7 @@ def main() -> None:
             show(page, ui)
             page.mouse.move(0, 0)
             page.screenshot(path=ROOT / f"docs/images/console-{name}.png")
+        save_trace(browser)
 
 
 if __name__ == "__main__":

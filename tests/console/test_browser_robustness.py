@@ -97,9 +97,9 @@ def test_secret_values_are_hidden_until_revealed(page, visit, ui) -> None:
     ui.patch(f"{DEFAULT}/secrets/login", data={"password": new})
     check_hidden("object=default/login&tab=changes", "(hidden, changed)")
     page.get_by_label("Reveal values").check()
-    expect(page.get_by_role("article")).to_contain_text(new)
+    expect(page.get_by_role("article").first).to_contain_text(new)
     ui.api.delete(f"{DEFAULT}/secrets/login").raise_for_status()
-    expect(page.get_by_role("article")).to_have_count(2)
+    expect(page.get_by_role("article")).to_have_count(3)
     check_hidden("changes=all", "(hidden)")
     check_hidden("object=default/login", "(hidden)")
 
@@ -137,7 +137,8 @@ def test_table_recovers_from_a_lost_connection_and_an_expired_watch(page, visit,
     ui.api.delete(f"{DEFAULT}/configmaps/doomed").raise_for_status()
     expired = json.dumps({"type": "ERROR", "object": {"code": 410, "message": "too old"}}) + "\n"
     page.route("**/*watch=true*", lambda route: route.fulfill(body=expired), times=1)
-    expect(page.get_by_role("article")).to_contain_text("Deleted")
+    expect(page.get_by_role("link", name="doomed")).to_be_hidden()
+    expect(page.get_by_role("article").first).to_contain_text("Deleteddefault/doomed")
     page.unroute_all()
     expect(page.get_by_text("Live", exact=True)).to_be_visible()
 
@@ -154,7 +155,7 @@ def test_hidden_tab_releases_its_connection_and_catches_up(page, visit, ui) -> N
     ui.create(f"{DEFAULT}/configmaps", "unseen")
     ui.patch(f"{DEFAULT}/configmaps/unseen", data={"a": "b"})
     page.evaluate(set_hidden, False)
-    expect(page.get_by_role("article")).to_contain_text(["Modified", "Added"])
+    expect(page.get_by_role("article").filter(has_text="unseen")).to_contain_text(["Modified", "Added"])
 
 
 def test_live_update_keeps_the_scroll_position(page, visit, ui) -> None:

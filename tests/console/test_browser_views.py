@@ -104,7 +104,11 @@ def test_objects_follow_an_operator(page, visit, ui) -> None:
     expect(page.locator("[data-label=autoscaler]")).to_have_text("replicas: 5")
     expect(page.locator(".cm-line.manager-0", has_text="role: owner")).to_be_visible()
     page.get_by_role("tab", name="Changes").click()
-    expect(page.locator(".diff div", has_text="replicas")).to_have_text(["- replicas: 3", "+ replicas: 5"])
+    cards = page.get_by_role("article")
+    expect(cards).to_contain_text(
+        ["patch by autoscaler (admin)", "patch /status by database-operator (admin)", "Added"]
+    )
+    expect(cards.first.locator(".diff div", has_text="replicas")).to_have_text(["- replicas: 3", "+ replicas: 5"])
     page.get_by_role("tab", name="Events").click()
     expect(page.get_by_role("article")).to_contain_text(["Accepting connections at orders.shop.svc"])
     page.get_by_role("tab", name="Ownership").click()

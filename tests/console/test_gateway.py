@@ -3,14 +3,23 @@
 import pytest
 
 from tests.support.console.ui_process import bearer
+from tests.support.waiting import wait_until
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
+RBAC = "/apis/rbac.authorization.k8s.io/v1/namespaces/default"
 
 
 @pytest.mark.parametrize("credential", [None, "wrong", " leading-space"])
 @pytest.mark.parametrize(
     "route",
-    ["GET /apis", "GET /api/v1/secrets", "GET /console/session", "POST /console/session", "POST /console/tools"],
+    [
+        "GET /apis",
+        "GET /api/v1/secrets",
+        "GET /console/session",
+        "GET /console/changes",
+        "POST /console/session",
+        "POST /console/tools",
+    ],
 )
 def test_data_needs_a_session(ui, route, credential) -> None:
     assert ui.http.request(*route.split(), headers=credential and bearer(credential)).status_code == 401
@@ -42,6 +51,47 @@ def test_rbac_and_token_revocation_apply(ui) -> None:
     assert ui.http.post("/console/tools", headers=session).status_code == 403
     ui.api.delete("/api/v1/namespaces/default/serviceaccounts/viewer").raise_for_status()
     assert ui.http.get(CONFIG_MAPS, headers=session).status_code == 401
+
+
+def get_changes(ui, session: str, resource: str, **query):
+    return ui.http.get(
+        "/console/changes", params={"version": "v1", "resource": resource, **query}, headers=bearer(session)
+    )
+
+
+def test_changes_name_their_writer_and_reason(ui) -> None:
+    owner = {"apiVersion": "v1", "kind": "Secret", "name": "gone", "uid": "1"}
+    ui.create(f"{CONFIG_MAPS}?fieldManager=tool", "orphan", {"ownerReferences": [owner]})
+    ui.create(CONFIG_MAPS, "orphan-2")
+    wait_until(lambda: ui.api.get(f"{CONFIG_MAPS}/orphan").status_code == 404)
+    deletion, creation = get_changes(ui, ui.sign_in(), "configmaps", namespace="default", name="orphan").json()["items"]
+    assert (creation["client"], creation["action"], creation["before"]) == ("tool (admin)", "create", None)
+    assert (deletion["before"], deletion["after"]) == (creation["after"], None)
+    assert "generic-garbage-collector" in deletion["client"]
+    assert "gone" in deletion["reason"]
+
+
+def test_changes_need_list_and_watch_in_their_namespace(ui) -> None:
+    session = ui.sign_in(ui.viewer_token("historian"))
+    ui.create("/api/v1/namespaces", "default-2")
+    for namespace in ("default", "default-2"):
+        ui.create(f"/api/v1/namespaces/{namespace}/configmaps", "history")
+    changes = get_changes(ui, session, "configmaps", namespace="default").json()["items"]
+    assert {(change["after"] or change["before"])["metadata"]["namespace"] for change in changes} == {"default"}
+    for resource, namespace in (("configmaps", ""), ("configmaps", "default-2"), ("secrets", "default")):
+        assert get_changes(ui, session, resource, namespace=namespace).status_code == 403
+    for verb in ("list", "watch"):
+        ui.patch(f"{RBAC}/roles/historian", rules=[{"apiGroups": [""], "resources": ["configmaps"], "verbs": [verb]}])
+        assert get_changes(ui, session, "configmaps", namespace="default").status_code == 403
+
+
+def test_role_does_not_reveal_changes_outside_its_namespace(ui) -> None:
+    session = ui.sign_in(ui.viewer_token("local-admin"))
+    ui.patch(f"{RBAC}/roles/local-admin", rules=[{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])
+    assert get_changes(ui, session, "secrets", namespace="default").status_code == 200
+    assert get_changes(ui, session, "nodes", namespace="default").status_code == 403
+    unstored = {"group": "authorization.k8s.io", "namespace": "default"}
+    assert get_changes(ui, session, "localsubjectaccessreviews", **unstored).status_code == 404
 
 
 @pytest.mark.parametrize(

@@ -23,6 +23,14 @@ export function hasCode(error: unknown, code: number): boolean {
   return error instanceof ApiError && error.code === code;
 }
 
+/** One page of a list that the server keeps. `page` counts from 0. */
+export interface Page<T> {
+  items: T[];
+  total: number;
+  page: number;
+  pages: number;
+}
+
 interface Options extends RequestInit {
   accept?: string;
   /** Sent instead of the session ID. */

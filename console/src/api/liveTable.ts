@@ -8,8 +8,6 @@ import { ApiError, hasCode, jsonLines, send } from "./http";
 import { listPages, type KubeObject } from "./kubernetes";
 
 const TABLE = "application/json;g=meta.k8s.io;v=v1;as=Table";
-const MAX_CHANGES = 500;
-const MAX_TABLES = 8;
 const RECONNECT_MS = 1000;
 const RENDER_MS = 100;
 
@@ -26,15 +24,6 @@ export interface Row {
   object: KubeObject;
 }
 
-/** An observed write. A create has no `before`, and a delete has no `after`. */
-export interface Change {
-  id: number;
-  observedAt: Date;
-  metadata: KubeObject["metadata"];
-  before?: KubeObject;
-  after?: KubeObject;
-}
-
 interface Table {
   metadata: { resourceVersion: string };
   columnDefinitions: Column[] | null;
@@ -48,11 +37,9 @@ type WatchEvent =
 /** How much of its object each row includes. */
 type Include = "Object" | "Metadata";
 
-/** The rows that `kubectl get` prints for the collection at `path`, and the writes observed since they were listed. */
+/** The rows that `kubectl get` prints for the collection at `path`. */
 export class LiveTable {
   columns: Column[] = [];
-  /** The most recent changes, newest first. */
-  changes: Change[] = [];
   loaded = false;
   /** Why the table is not current, if it is not. */
   error?: Error;
@@ -96,8 +83,8 @@ export class LiveTable {
     const pages: Table[] = [];
     for await (const page of listPages<Table>(this.path, { includeObject: this.includeObject }, TABLE, signal))
       pages.push(page);
-    const listed = new Map(pages.flatMap((page) => page.rows ?? []).map((row) => [row.object.metadata.uid, row]));
-    for (const uid of new Set([...this.byUid.keys(), ...listed.keys()])) this.update(uid, listed.get(uid));
+    this.byUid = new Map(pages.flatMap((page) => page.rows ?? []).map((row) => [row.object.metadata.uid, row]));
+    this.sorted = undefined;
     this.columns = pages[0]!.columnDefinitions ?? [];
     this.resourceVersion = pages[0]!.metadata.resourceVersion;
     this.loaded = true;
@@ -113,7 +100,9 @@ export class LiveTable {
       if (type === "ERROR") throw new ApiError(object.code, object.message);
       if (object.columnDefinitions?.length && toJson(object.columnDefinitions) !== toJson(this.columns)) break;
       for (const row of object.rows ?? []) {
-        this.update(row.object.metadata.uid, type === "DELETED" ? undefined : row);
+        if (type === "DELETED") this.byUid.delete(row.object.metadata.uid);
+        else this.byUid.set(row.object.metadata.uid, row);
+        this.sorted = undefined;
         this.resourceVersion = row.object.metadata.resourceVersion;
       }
       notify();
@@ -121,32 +110,6 @@ export class LiveTable {
     // The server ends a watch when its CRD changes, after which the columns and all cells may be different.
     this.resourceVersion = "";
   }
-
-  /** Stores or removes a row, and records the change. */
-  private update(uid: string, row: Row | undefined) {
-    const [before, after] = [this.byUid.get(uid)?.object, row?.object];
-    if (row) this.byUid.set(uid, row);
-    else this.byUid.delete(uid);
-    this.sorted = undefined;
-    if (this.loaded && before?.metadata.resourceVersion !== after?.metadata.resourceVersion) {
-      const id = (this.changes[0]?.id ?? 0) + 1;
-      const change = { id, observedAt: new Date(), metadata: (after ?? before)!.metadata, before, after };
-      this.changes = [change, ...this.changes.slice(0, MAX_CHANGES - 1)];
-    }
-  }
-}
-
-/** Recently shown tables, oldest first, so that their changes survive a visit to another page. */
-const recentTables = new Map<string, LiveTable>();
-
-/** Returns the remembered table of a collection, or a new one that displaces the least recently shown. */
-function tableFor(path: string, include: Include): LiveTable {
-  const key = `${include} ${path}`;
-  const table = recentTables.get(key) ?? new LiveTable(path, include);
-  recentTables.delete(key);
-  recentTables.set(key, table);
-  if (recentTables.size > MAX_TABLES) recentTables.delete(recentTables.keys().next().value!);
-  return table;
 }
 
 /**
@@ -156,7 +119,7 @@ function tableFor(path: string, include: Include): LiveTable {
  * closes its watch and catches up later.
  */
 export function useLiveTable(path: string, include: Include): LiveTable {
-  const table = useMemo(() => tableFor(path, include), [path, include]);
+  const table = useMemo(() => new LiveTable(path, include), [path, include]);
   const [hidden, setHidden] = useState(document.hidden);
   const [, setRenders] = useState(0);
   useWindowEvent("visibilitychange", () => setHidden(document.hidden));

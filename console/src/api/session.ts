@@ -46,13 +46,13 @@ export function signInCode(): string | undefined {
 }
 
 /** Returns the current session, or null if there is none. A sign-in code in the URL is redeemed and removed. */
-export async function loadSession(): Promise<Session | null> {
+export async function loadSession<T>(): Promise<T | null> {
   const code = signInCode();
   if (code) {
     history.replaceState(null, "", "/");
     await signIn(code);
   }
-  return localStorage.getItem(SESSION_KEY) ? request<Session>(SESSION_PATH).catch(nullIfUnauthorized) : null;
+  return localStorage.getItem(SESSION_KEY) ? request<T>(SESSION_PATH).catch(nullIfUnauthorized) : null;
 }
 
 function nullIfUnauthorized(error: unknown): null {

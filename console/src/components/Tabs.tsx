@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
+import { formatNumber } from "../lib/format";
 import { navigate } from "../lib/route";
 import { Badge, type Tone } from "./controls";
 
@@ -13,8 +14,8 @@ interface Tab {
   content: ComponentChildren;
 }
 
-/** Shows the `selected` tab, or the first. Choosing a tab sets the `tab` parameter of the URL. */
-export function Tabs({ tabs, selected }: { tabs: Tab[]; selected?: string }) {
+/** Shows the `selected` tab, or the first. Choosing a tab sets a `parameter` of the URL. */
+export function Tabs({ tabs, selected, parameter = "tab" }: { tabs: Tab[]; selected?: string; parameter?: string }) {
   const prefix = useId();
   const current = tabs.find((tab) => tab.id === selected) ?? tabs[0]!;
 
@@ -24,7 +25,7 @@ export function Tabs({ tabs, selected }: { tabs: Tab[]; selected?: string }) {
     event.preventDefault();
     const { id } = tabs.at(target % tabs.length)!;
     document.getElementById(prefix + id)!.focus();
-    navigate({ tab: id });
+    navigate({ [parameter]: id });
   }
 
   return (
@@ -37,11 +38,11 @@ export function Tabs({ tabs, selected }: { tabs: Tab[]; selected?: string }) {
             role="tab"
             aria-selected={id === current.id}
             tabIndex={id === current.id ? 0 : -1}
-            onClick={() => navigate({ tab: id })}
+            onClick={() => navigate({ [parameter]: id })}
             onKeyDown={(event) => onKeyDown(event, index)}
           >
             {label}
-            {!!count && <Badge tone={tone}>{count}</Badge>}
+            {!!count && <Badge tone={tone}>{formatNumber(count)}</Badge>}
           </button>
         ))}
       </div>

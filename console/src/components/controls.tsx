@@ -57,14 +57,17 @@ export function Select({
   onChange,
   options,
   placeholder,
-}: InputProps<string> & { options: string[]; placeholder?: string }) {
+  labelOf = (option) => option,
+}: InputProps<string> & { options: string[]; placeholder?: string; labelOf?: (option: string) => string }) {
   return (
     <label class="labeled">
       {label}
       <select aria-label={label} value={value} onChange={(event) => onChange(event.currentTarget.value)}>
         {placeholder && <option value="">{placeholder}</option>}
         {(!value || options.includes(value) ? options : [value, ...options]).map((option) => (
-          <option key={option}>{option}</option>
+          <option key={option} value={option}>
+            {labelOf(option)}
+          </option>
         ))}
       </select>
     </label>

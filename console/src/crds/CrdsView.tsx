@@ -14,7 +14,7 @@ import { CrdPage } from "./CrdPage";
 export function CrdsView({ session, params }: { session: Session; params: Params }) {
   const table = useLiveTable(CRDS_PATH, "Metadata");
   // Discovery supplies the kinds, which saves downloading every schema.
-  const resources = useAsync(discover, [table.changes]);
+  const resources = useAsync(discover, [table.rows]);
   if (!table.loaded) return table.error ? <ErrorState error={table.error} /> : <Loading />;
   if (!table.rows.length) return <NoCrds hasProblems={session.fileProblems.length > 0} />;
 

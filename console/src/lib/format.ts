@@ -20,6 +20,12 @@ export function formatAge(timestamp: string, now: number): string {
   return `${Math.floor(seconds / size)}${unit}`;
 }
 
+/** Formats a time in Unix seconds as the local time of day, with milliseconds: "14:03:27.120". */
+export function formatTime(seconds: number): string {
+  const date = new Date(Math.round(seconds * 1000));
+  return `${date.toTimeString().slice(0, 8)}.${String(date.getMilliseconds()).padStart(3, "0")}`;
+}
+
 /** Returns the length of an age that the server has formatted, such as "2d3h". */
 export function ageInSeconds(age: string): number {
   const units: Record<string, number> = { ...TIME_UNITS, y: 365 * TIME_UNITS.d, s: 1 };

@@ -6,8 +6,12 @@ import { useWindowEvent } from "./hooks";
 export type View = "crds" | "playground" | "objects" | "files";
 export type Params = Record<string, string | undefined>;
 
+/** Whether the page shows a trace file, and not a server. The trace is then its only view, whatever the URL names. */
+export const SHOWS_TRACE = document.getElementById("app")!.dataset.mode === "trace";
+
 function currentRoute(): { view: View; params: Params } {
-  const [, view = "crds", query] = location.hash.match(/^#\/(crds|playground|objects|files)\??(.*)/) ?? [];
+  const [, view = "crds"] = location.hash.match(/^#\/(crds|playground|objects|files)/) ?? [];
+  const [, query] = location.hash.match(/\?(.*)/) ?? [];
   return { view: view as View, params: Object.fromEntries(new URLSearchParams(query)) };
 }
 
@@ -25,14 +29,14 @@ export function queryString(params: Params): string {
 }
 
 /** Returns the URL of a view. */
-export function linkTo(view: View, params: Params = {}): string {
+export function linkTo(view: View | "trace", params: Params = {}): string {
   return `#/${view}${queryString(params)}`;
 }
 
 /** Returns the current URL with some parameters changed. An empty value removes a parameter. */
 export function linkWith(changes: Params): string {
   const { view, params } = currentRoute();
-  return linkTo(view, { ...params, ...changes });
+  return linkTo(SHOWS_TRACE ? "trace" : view, { ...params, ...changes });
 }
 
 /** Changes parameters of the current URL, adding an entry to the browser's history. */

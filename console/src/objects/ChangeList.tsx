@@ -1,46 +1,55 @@
-/** Observed writes, each as a diff. */
+/** Writes, each as a diff with its writer. */
 
 import { structuredPatch } from "diff";
 import { useMemo } from "preact/hooks";
+import type { Change, Changes } from "../api/changes";
 import { objectId } from "../api/kubernetes";
-import type { Change } from "../api/liveTable";
 import { Badge, ShowMore } from "../components/controls";
-import { EmptyState } from "../components/states";
+import { Pager } from "../components/Pager";
+import { Await, EmptyState } from "../components/states";
+import { counted, formatTime } from "../lib/format";
 import { displayYaml } from "./display";
 
 /** Beyond this many differing lines, finding the shortest diff would freeze the page. */
 const MAX_EDIT_LENGTH = 1000;
 const LINE_CLASSES: Record<string, string> = { "+": "tone-success", "-": "tone-error", "⋯": "muted" };
 
-/** Shows a diff for each change. `reveal` shows the values of Secrets. */
-export function ChangeList({ changes, reveal }: { changes: Change[]; reveal: boolean }) {
-  if (!changes.length) {
-    return (
-      <EmptyState icon="note" title="No changes yet">
-        Each write since you opened this table appears here as a diff.
-      </EmptyState>
-    );
-  }
+/** Shows a diff for each change on a page. `reveal` shows the values of Secrets. */
+export function ChangeList({ changes, reveal }: { changes: Changes; reveal: boolean }) {
+  if (changes.value?.total === 0) return <EmptyState icon="note" title="No recorded changes" />;
   return (
-    <div class="stack" tabIndex={0}>
-      <ShowMore items={changes} step={10}>
-        {(change) => <ChangeCard key={change.id} change={change} reveal={reveal} />}
-      </ShowMore>
-    </div>
+    <Await state={changes}>
+      {({ items, total, page, pages }) => (
+        <>
+          <div key={page} class="stack" tabIndex={0}>
+            {items.map((change) => (
+              <ChangeCard key={change.revision} change={change} reveal={reveal} />
+            ))}
+          </div>
+          {pages > 1 && <Pager noun="change" {...{ total, page, pages }} onChange={changes.setPage} />}
+        </>
+      )}
+    </Await>
   );
 }
 
 function ChangeCard({ change, reveal }: { change: Change; reveal: boolean }) {
-  const lines = useMemo(() => diffLines(change, reveal), [change, reveal]);
+  const { before, after, action, client, reason, repeats } = change;
+  const lines = useMemo(() => diffLines(change, reveal), [change.revision, reveal]);
   return (
     <article class="card">
       <div class="row">
-        {!change.before && <Badge tone="success">Added</Badge>}
-        {change.before && change.after && <Badge tone="note">Modified</Badge>}
-        {!change.after && <Badge tone="error">Deleted</Badge>}
-        <span class="grow">{objectId(change.metadata)}</span>
-        <span class="muted">seen at {change.observedAt.toLocaleTimeString()}</span>
+        {!before && <Badge tone="success">Added</Badge>}
+        {before && after && <Badge tone="note">Modified</Badge>}
+        {!after && <Badge tone="error">Deleted</Badge>}
+        <span class="grow">{objectId((after ?? before)!.metadata)}</span>
+        <code class="muted">{formatTime(change.time)}</code>
       </div>
+      <p class="message">
+        <strong>{action}</strong> by {client}
+        {reason && `, because ${reason}`}
+      </p>
+      {repeats > 0 && <p class="muted">The trace has only counted {counted(repeats, "change")} before this one.</p>}
       <div class="diff mono">
         {!lines.length && <div>Only managedFields, resourceVersion or generation changed.</div>}
         <ShowMore items={lines} step={200}>
@@ -63,7 +72,7 @@ function diffLines({ before, after }: Change, reveal: boolean): string[] {
     before = { ...before, metadata: { ...before.metadata, resourceVersion, generation } };
   }
   const oldYaml = before ? displayYaml(before, reveal) : "";
-  const newYaml = after ? displayYaml(after, reveal, before) : "";
+  const newYaml = after ? displayYaml(after, reveal, before ?? undefined) : "";
   const patch = structuredPatch("", "", oldYaml, newYaml, "", "", { context: 2, maxEditLength: MAX_EDIT_LENGTH });
   if (patch) return patch.hunks.flatMap(({ lines }) => ["⋯", ...lines]).slice(1);
   const prefixed = (sign: string, yaml: string) =>

@@ -8,7 +8,7 @@ import { useNow, usePolled } from "../lib/hooks";
 
 const REFRESH_SECONDS = 2;
 
-interface KubeEvent extends KubeObject {
+export interface KubeEvent extends KubeObject {
   involvedObject: { uid?: string };
   type?: string;
   reason?: string;
@@ -46,20 +46,19 @@ export function EventList({ object }: { object: KubeObject }) {
     <Await state={state}>
       {(events) => (
         <div class="stack" tabIndex={0}>
-          <ShowMore items={events}>{(event) => <EventCard event={event} now={now} />}</ShowMore>
+          <ShowMore items={events}>
+            {(event) => <EventCard event={event} when={`${formatAge(lastSeen(event), now)} ago`} />}
+          </ShowMore>
         </div>
       )}
     </Await>
   );
 }
 
-function EventCard({ event, now }: { event: KubeEvent; now: number }) {
+/** Shows an Event. `when` says when it was last seen. */
+export function EventCard({ event, when }: { event: KubeEvent; when: string }) {
   const count = event.series?.count ?? event.count ?? 1;
-  const details = [
-    event.reportingComponent || event.source?.component,
-    count > 1 && counted(count, "time"),
-    `${formatAge(lastSeen(event), now)} ago`,
-  ];
+  const details = [event.reportingComponent || event.source?.component, count > 1 && counted(count, "time"), when];
   return (
     <article class="card">
       <div class="row">

@@ -3,9 +3,10 @@
 import { useMemo, useState } from "preact/hooks";
 import { objectId } from "../api/kubernetes";
 import type { Column, LiveTable, Row } from "../api/liveTable";
-import { Badge, Checkbox, Search } from "../components/controls";
+import { Checkbox, Search } from "../components/controls";
+import { Pager } from "../components/Pager";
 import { EmptyState } from "../components/states";
-import { ageInSeconds, counted, formatAge, formatValue, matches } from "../lib/format";
+import { ageInSeconds, formatAge, formatValue, matches } from "../lib/format";
 import { useNow } from "../lib/hooks";
 import { linkWith } from "../lib/route";
 
@@ -61,7 +62,7 @@ export function ObjectTable({ table, plural, showNamespace, selected }: Props) {
         )}
         <span class="grow" />
         <a class="button" href={linkWith({ changes: "all", object: "" })}>
-          Recent changes{table.changes.length > 0 && <Badge tone="note">{table.changes.length}</Badge>}
+          Recent changes
         </a>
       </div>
       {rows.length ? (
@@ -81,22 +82,7 @@ export function ObjectTable({ table, plural, showNamespace, selected }: Props) {
             : "Objects appear here as soon as they are created."}
         </EmptyState>
       )}
-      <div class="toolbar footer">
-        <span class="grow">{counted(rows.length, "object")}</span>
-        {pages > 1 && (
-          <>
-            <button class="button" disabled={page === 0} onClick={() => setPage(page - 1)}>
-              Previous
-            </button>
-            <span>
-              Page {page + 1} of {pages}
-            </span>
-            <button class="button" disabled={page === pages - 1} onClick={() => setPage(page + 1)}>
-              Next
-            </button>
-          </>
-        )}
-      </div>
+      <Pager noun="object" total={rows.length} page={page} pages={pages} onChange={setPage} />
     </>
   );
 }

@@ -118,11 +118,14 @@ function ResourcePage({ resource, catalog, params }: { resource: Resource; catal
           key={params.object}
           id={params.object}
           table={table}
+          resource={resource}
           resources={catalog.resources}
           tab={params.tab}
         />
       )}
-      {params.changes && <RecentChangesPanel changes={table.changes} />}
+      {table.loaded && params.changes && (
+        <RecentChangesPanel table={table} resource={resource} namespace={params.namespace} />
+      )}
     </div>
   );
 }

@@ -1,14 +1,13 @@
 /** The panels that open beside the table. */
 
-import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
+import { useLiveChanges, type Change } from "../api/changes";
 import { objectId, type Resource } from "../api/kubernetes";
-import type { Change, LiveTable } from "../api/liveTable";
+import type { LiveTable } from "../api/liveTable";
 import { Badge, Checkbox } from "../components/controls";
-import { Icon } from "../components/Icon";
+import { Panel } from "../components/Panel";
 import { EmptyState } from "../components/states";
 import { Tabs } from "../components/Tabs";
-import { navigate } from "../lib/route";
 import { ChangeList } from "./ChangeList";
 import { isSecret } from "./display";
 import { EventList } from "./EventList";
@@ -19,18 +18,23 @@ import { Ownership } from "./Ownership";
 export function ObjectPanel({
   id,
   table,
+  resource,
   resources,
   tab,
 }: {
   id: string;
   table: LiveTable;
+  resource: Resource;
   resources: Resource[];
   tab?: string;
 }) {
   const [reveal, setReveal] = useState(false);
-  const changes = table.changes.filter(({ metadata }) => objectId(metadata) === id);
+  const [name, namespace] = id.split("/").reverse();
+  const changes = useLiveChanges(table, resource, namespace, name);
+  const newest = useRef<Change | undefined>(undefined);
+  if (changes.value?.page === 0) newest.current = changes.value.items[0];
   const live = table.rows.find(({ object }) => objectId(object.metadata) === id)?.object;
-  const object = live ?? changes[0]?.before;
+  const object = live ?? newest.current?.after ?? newest.current?.before;
   if (!object) {
     return (
       <Panel title={id}>
@@ -63,7 +67,7 @@ export function ObjectPanel({
           {
             id: "changes",
             label: "Changes",
-            count: changes.length,
+            count: changes.value?.total,
             tone: "note",
             content: <ChangeList changes={changes} reveal={reveal} />,
           },
@@ -74,49 +78,18 @@ export function ObjectPanel({
 }
 
 /** Shows the changes to all objects of the table. */
-export function RecentChangesPanel({ changes }: { changes: Change[] }) {
+export function RecentChangesPanel({
+  table,
+  resource,
+  namespace,
+}: {
+  table: LiveTable;
+  resource: Resource;
+  namespace?: string;
+}) {
   return (
     <Panel title="Recent changes">
-      <ChangeList changes={changes} reveal={false} />
+      <ChangeList changes={useLiveChanges(table, resource, namespace)} reveal={false} />
     </Panel>
-  );
-}
-
-/** A panel takes the focus when it opens. Escape closes it and gives the focus back. */
-function Panel({
-  title,
-  controls,
-  children,
-}: {
-  title: string;
-  controls?: ComponentChildren;
-  children: ComponentChildren;
-}) {
-  const panel = useRef<HTMLElement>(null);
-  const opener = useRef(document.activeElement as HTMLElement | null);
-  useLayoutEffect(() => panel.current!.focus(), []);
-
-  function close() {
-    navigate({ object: "", changes: "" });
-    opener.current?.focus();
-  }
-
-  return (
-    <section
-      class="pane panel"
-      aria-label={title}
-      tabIndex={-1}
-      ref={panel}
-      onKeyDown={(event) => event.key === "Escape" && !event.defaultPrevented && close()}
-    >
-      <div class="heading">
-        <h2>{title}</h2>
-        {controls}
-        <button class="button quiet" aria-label="Close" onClick={close}>
-          <Icon name="close" />
-        </button>
-      </div>
-      {children}
-    </section>
   );
 }

@@ -1,28 +1,42 @@
-/** The root component: the sign-in form, or the header and the current view. */
+/** The root component: the sign-in form, the header and the current view, or a trace. */
 
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
 import { SESSION_EXPIRED, SESSION_KEY } from "../api/http";
 import { loadSession, signInCode, type Session } from "../api/session";
+import type { TraceSession } from "../api/trace";
 import { Await, ErrorState } from "../components/states";
 import { CrdsView } from "../crds/CrdsView";
 import { useAsync, usePolled, useWindowEvent } from "../lib/hooks";
-import { useRoute } from "../lib/route";
+import { SHOWS_TRACE, useRoute } from "../lib/route";
 import { ObjectsView } from "../objects/ObjectsView";
 import { PlaygroundView } from "../playground/PlaygroundView";
+import { TraceView } from "../trace/TraceView";
 import { FilesView } from "./FilesView";
 import { Header, TITLES } from "./Header";
-import { SignIn } from "./SignIn";
+import { LinkNeeded, SignIn } from "./SignIn";
 
 const VIEWS = { crds: CrdsView, playground: PlaygroundView, objects: ObjectsView, files: FilesView };
 const RELOAD_POLL_SECONDS = 2;
 
 export function App() {
-  const session = useAsync(loadSession, []);
   // Reload when the user changes, here or in another tab, so that nothing of the previous user's data remains.
   useWindowEvent(SESSION_EXPIRED, () => location.reload());
   useWindowEvent("storage", (event: StorageEvent) => event.key === SESSION_KEY && location.reload());
   useWindowEvent("hashchange", () => signInCode() && location.reload());
   useWindowEvent("keydown", focusSearchOnSlash);
+  return SHOWS_TRACE ? <TraceApp /> : <ServerApp />;
+}
+
+function TraceApp() {
+  const session = useAsync(loadSession<TraceSession>, []);
+  const [error, clearError] = useErrorBoundary((error) => reportError(error));
+  useWindowEvent("hashchange", clearError);
+  if (error) return <ErrorState error={error} retry={clearError} />;
+  return <Await state={session}>{(value) => (value ? <TraceView session={value} /> : <LinkNeeded />)}</Await>;
+}
+
+function ServerApp() {
+  const session = useAsync(loadSession<Session>, []);
   return (
     <Await state={session}>
       {(value) => (value ? <Console initial={value} /> : <SignIn onSuccess={session.retry} />)}
@@ -32,7 +46,7 @@ export function App() {
 
 /** Renders the view that the URL names, or the error if rendering it fails. */
 function Console({ initial }: { initial: Session }) {
-  const session = usePolled(loadSession, RELOAD_POLL_SECONDS).value ?? initial;
+  const session = usePolled(loadSession<Session>, RELOAD_POLL_SECONDS).value ?? initial;
   const { view, params } = useRoute();
   const [objectsCrd, setObjectsCrd] = useState<string>();
   const [error, clearError] = useErrorBoundary((error) => reportError(error));

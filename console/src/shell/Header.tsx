@@ -14,16 +14,22 @@ const MAIN_VIEWS = [
   ["objects", "table"],
 ] as const;
 
+export function Brand() {
+  return (
+    <span class="brand">
+      <img src="/icon.svg" alt="" />
+      crdkit
+    </span>
+  );
+}
+
 /** The link to a view leads back to where the user left it, or at first to the `crd` that was shown last. */
 export function Header({ session, current, crd }: { session: Session; current: View; crd?: string }) {
   const lastVisited = useRef(new Map<View, string>()).current.set(current, linkWith({}));
   const problems = session.fileProblems.flatMap(({ findings }) => findings).length;
   return (
     <header class="header">
-      <span class="brand">
-        <img src="/icon.svg" alt="" />
-        crdkit
-      </span>
+      <Brand />
       <nav aria-label="Views">
         {MAIN_VIEWS.map(([view, icon]) => (
           <a

@@ -1,8 +1,22 @@
-/** The form that asks for a bearer token. */
+/** What a browser without a session shows. */
 
 import { useState } from "preact/hooks";
 import { signIn } from "../api/session";
+import { EmptyState } from "../components/states";
 
+/** Says how to open a trace again, since no token can sign in to it. */
+export function LinkNeeded() {
+  return (
+    <main>
+      <EmptyState icon="lock" title="This trace needs its sign-in link">
+        Open the link that <code>crdkit ui</code> printed. It works only once, so if it has been used or has expired,
+        run the command again.
+      </EmptyState>
+    </main>
+  );
+}
+
+/** Asks for a bearer token. */
 export function SignIn({ onSuccess }: { onSuccess: () => void }) {
   const [token, setToken] = useState("");
   const [error, setError] = useState("");

@@ -1,10 +1,10 @@
-"""Serves the web console on a port of its own, in the same process as the API server."""
+"""Serves the web console on a port of its own, in the same process as the API server, or for a trace."""
 
 from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
 from typing import Final
@@ -23,8 +23,11 @@ from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Report, Subject
 from crdkit.checkers.validate.applier import Applier
 from crdkit.console.gateway import Gateway
+from crdkit.console.site import Site
+from crdkit.console.viewer.viewer import Viewer
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.console.worker_pool import WorkerPool
+from crdkit.system import SYSTEM
 
 _POLL_SECONDS: Final = 0.5
 
@@ -49,12 +52,9 @@ class Console:
         applier = Applier(server.registry, FieldValidation.WARN, webhooks=False)
         self.report, applied = await applier.apply(self._files.manifests.distinct() if self._files else ())
         workers = WorkerPool()
-        gateway = Gateway(
-            server.application.handle, server.registry.kube, workers, _describe_problems(self.report, applied)
-        )
-        self._issue_code = partial(gateway.sessions.issue_code, address.token)
-        listener = Listener(partial(asgi.serve, gateway.handle), self._socket, None)
-        listener.start()
+        gateway = Gateway(server.application.handle, server.registry, workers, _describe_problems(self.report, applied))
+        self._issue_code: Callable[[], str] = partial(gateway.sessions.issue_code, address.token)
+        listener = self._listen(gateway)
         reloading = self._files and asyncio.create_task(_reload(self._files, applier, gateway))
         if reloading:  # An unexpected error is logged at once, instead of silently ending the reloads.
             reloading.add_done_callback(lambda task: task.cancelled() or task.result())
@@ -67,8 +67,28 @@ class Console:
             await listener.stop(0)  # The console only reads, so no request needs to finish.
             await workers.close()
 
+    def show_trace(self, viewer: Viewer, on_ready: Callable[[], object]) -> None:
+        """Serve a trace until SIGTERM, SIGINT or SIGHUP, calling ``on_ready`` once browsers can connect."""
+
+        async def serve_until_stopped() -> None:
+            stop = asyncio.Event()
+            SYSTEM.on_stop_signal(asyncio.get_running_loop(), stop.set)
+            listener = self._listen(viewer)
+            on_ready()
+            await stop.wait()
+            await listener.stop(0)
+
+        self._issue_code = viewer.issue_code
+        with asyncio.Runner(loop_factory=SYSTEM.new_event_loop) as runner:
+            runner.run(serve_until_stopped())
+
+    def _listen(self, site: Site) -> Listener:
+        listener = Listener(partial(asgi.serve, site.handle), self._socket, None)
+        listener.start()
+        return listener
+
     def sign_in_url(self) -> str:
-        """Return a new single-use link that signs in as the administrator. The console must be serving."""
+        """Return a new single-use link that signs in, on a server as its administrator. The console must be serving."""
         return f"{self.url}#code={self._issue_code()}"
 
     def close(self) -> None:

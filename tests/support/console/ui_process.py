@@ -11,7 +11,7 @@ import ssl
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -24,20 +24,27 @@ DEMO = ROOT / "examples/console"
 CHROMIUM = next(filter(None, map(shutil.which, ("google-chrome", "chromium", "chromium-browser"))), None)
 
 
-class UiProcess:
-    """A running ``crdkit ui``. ``api`` calls the API server as its administrator, and ``http`` calls the console."""
+class ConsoleProcess:
+    """A running ``crdkit ui``. ``http`` calls the console."""
 
     def __init__(self, process: subprocess.Popen[bytes], output: str) -> None:
         self.process, self.output = process, output
         self.link = re.search(r"Console: (\S+)", output)[1]
-        self.url = self.link.partition("#")[0]
+        self.url, _, self.code = self.link.partition("#code=")
+        self.http = httpx2.Client(base_url=self.url, trust_env=False, timeout=TIMEOUT)
+
+
+class UiProcess(ConsoleProcess):
+    """A running ``crdkit ui`` with an API server, which ``api`` calls as its administrator."""
+
+    def __init__(self, process: subprocess.Popen[bytes], output: str) -> None:
+        super().__init__(process, output)
         self.kubeconfig = Path(re.search(r"KUBECONFIG=(.+)", output)[1].strip("'"))
         config = json.loads(self.kubeconfig.read_text())
         self.token, cluster = config["users"][0]["user"]["token"], config["clusters"][0]["cluster"]
         tls = ssl.create_default_context(cadata=base64.b64decode(cluster["certificate-authority-data"]).decode())
         options = {"verify": tls, "trust_env": False, "timeout": TIMEOUT}
         self.api = httpx2.Client(base_url=cluster["server"], headers=bearer(self.token), **options)
-        self.http = httpx2.Client(base_url=self.url, **options)
 
     def sign_in(self, credential: str = "") -> str:
         """Return the ID of a new console session, by default the administrator's."""
@@ -81,7 +88,25 @@ def bearer(credential: str) -> dict[str, str]:
 
 @contextmanager
 def ui_process(*arguments: str | Path, browser_command: str = "") -> Iterator[UiProcess]:
-    """Start ``crdkit ui`` and wait until it is ready. On exit, stop it and check that it logged no traceback."""
+    """Run ``crdkit ui`` with an API server."""
+    with _running(arguments, browser_command) as started:
+        ui = UiProcess(*started)
+        with ui.api, ui.http:
+            yield ui
+
+
+@contextmanager
+def viewer_process(trace: Path) -> Iterator[ConsoleProcess]:
+    """Run ``crdkit ui`` on a trace."""
+    with _running([trace], "") as started:
+        viewer = ConsoleProcess(*started)
+        with viewer.http:
+            yield viewer
+
+
+@contextmanager
+def _running(arguments: Sequence[str | Path], browser_command: str) -> Iterator[tuple[subprocess.Popen[bytes], str]]:
+    """Start ``crdkit ui``, and provide it and its output. On exit, stop it and check that it logged no traceback."""
     command = [sys.executable, "-m", "crdkit", "ui", *arguments, *([] if browser_command else ["--no-browser"])]
     with tempfile.TemporaryDirectory() as scratch:
         log = Path(scratch, "log")
@@ -90,9 +115,7 @@ def ui_process(*arguments: str | Path, browser_command: str = "") -> Iterator[Ui
             try:
                 wait_until(lambda: "Ctrl-C" in log.read_text() or process.poll() is not None, seconds=3 * TIMEOUT)
                 assert process.poll() is None, log.read_text()
-                ui = UiProcess(process, log.read_text())
-                with ui.api, ui.http:
-                    yield ui
+                yield process, log.read_text()
                 process.terminate()
                 assert process.wait(TIMEOUT) == 0
             finally:

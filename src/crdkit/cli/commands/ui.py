@@ -1,11 +1,16 @@
-"""``crdkit ui``: open the web console on a temporary server."""
+"""``crdkit ui``: open the web console on a temporary server, or on a trace."""
 
 from __future__ import annotations
 
+import gc
+import os
 import threading
 import webbrowser
+from pathlib import Path
+from typing import Final
 
 import click
+from click.core import ParameterSource
 
 from crdkit.apiserver import process
 from crdkit.apiserver.run import Address
@@ -15,14 +20,21 @@ from crdkit.checkers.report import formats
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import CONSOLE_OPTIONS, ServerFlags, temporary_server_options
 from crdkit.console.run import Console
+from crdkit.console.sessions import CODE_LIFETIME_SECONDS
+from crdkit.console.viewer.viewer import Viewer
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.system import SYSTEM
+from crdkit.testing.traces import reading as traces
+
+_TRACE_PARAMETERS: Final = ("paths", "ui_port", "no_browser")
 
 
 @click.command(
     cls=options.Command,
     described={*options.COMMON, "--data-dir"},
-    epilog=options.examples("ui config/crd config/samples", "ui cluster:", "ui --no-browser --ui-port 8080"),
+    epilog=options.examples(
+        "ui config/crd config/samples", "ui cluster:", "ui trace.jsonl", "ui --no-browser --ui-port 8080"
+    ),
 )
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
 @serving.ui_port
@@ -38,7 +50,13 @@ def ui(
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, - for standard input, or
     cluster:[CONTEXT] for a cluster's CRDs. Objects that cannot be applied are reported, and the console opens anyway.
     Files are applied again when they are saved.
+
+    If PATH is the trace of a failed test, the console shows that instead, and no server is started.
     """
+    if any(map(_is_meant_as_trace, paths)):
+        _check_trace_usage(paths)
+        _show_trace(Path(paths[0]), ui_port, no_browser=no_browser)
+        return
     found = _read(paths, reading) if paths else None
     console = serving.create_console(ui_port, found)
     if found:
@@ -46,11 +64,61 @@ def ui(
 
     def on_ready(address: Address) -> None:
         _announce(console, address, settings)
-        if not no_browser:  # Some browsers do not return until they are closed.
-            threading.Thread(target=webbrowser.open, args=(console.sign_in_url(),), daemon=True).start()
+        if not no_browser:
+            _open_browser(console)
 
     with serving.configured(flags, temporary=True) as settings:
         process.run(serving.with_trace(settings), on_ready, console.serve)
+
+
+def _open_browser(console: Console) -> None:
+    # Some browsers do not return until they are closed.
+    threading.Thread(target=webbrowser.open, args=(console.sign_in_url(),), daemon=True).start()
+
+
+def _is_meant_as_trace(path: str) -> bool:
+    """Return whether a file is a trace, or is named like one and so should get an error that says it is none."""
+    return traces.is_trace(Path(path)) or (path.endswith(".jsonl") and os.path.isfile(path))  # noqa: PTH113 (never raises)
+
+
+def _check_trace_usage(paths: tuple[str, ...]) -> None:
+    if len(paths) > 1:
+        raise click.UsageError("a trace cannot be opened together with other paths")
+    context = click.get_current_context()
+    for parameter in context.command.params:
+        is_given = context.get_parameter_source(parameter.name or "") is ParameterSource.COMMANDLINE
+        if is_given and parameter.name not in _TRACE_PARAMETERS:
+            raise click.UsageError(f"{parameter.opts[0]} does not apply to a trace")
+
+
+def _show_trace(path: Path, ui_port: int | None, *, no_browser: bool) -> None:
+    console = serving.create_console(ui_port)
+    gc.disable()  # A large trace has millions of objects and no cycles. Each collection would scan them in vain.
+    viewer = Viewer(path.name, _read_trace(path))
+    gc.freeze()
+    gc.enable()
+
+    def on_ready() -> None:
+        click.echo(f"""Console: {console.sign_in_url()}
+  The link signs you in once, within {CODE_LIFETIME_SECONDS // 60} minutes.
+
+Press Ctrl-C to stop.""")
+        if not no_browser:
+            _open_browser(console)
+
+    console.show_trace(viewer, on_ready)
+
+
+def _read_trace(path: Path) -> list[traces.Section]:
+    try:
+        sections = traces.read(path)
+    except traces.InvalidTrace as error:
+        reporting.fail(str(error))
+    except OSError as error:
+        reporting.fail(f"cannot read {path}: {error.strerror}")
+    if not sections:
+        reporting.fail(f"{path}: the trace is empty")
+    return sections
 
 
 def _read(paths: tuple[str, ...], reading: ReadOptions) -> WatchedFiles:

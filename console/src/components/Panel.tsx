@@ -1,0 +1,45 @@
+/** A pane that opens beside a list. */
+
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { navigate } from "../lib/route";
+import { Icon } from "./Icon";
+
+/** A panel takes the focus when it opens. Escape closes it and gives the focus back. */
+export function Panel({
+  title,
+  controls,
+  children,
+}: {
+  title: string;
+  controls?: ComponentChildren;
+  children: ComponentChildren;
+}) {
+  const panel = useRef<HTMLElement>(null);
+  const opener = useRef(document.activeElement as HTMLElement | null);
+  useLayoutEffect(() => panel.current!.focus(), []);
+
+  function close() {
+    navigate({ object: "", changes: "" });
+    opener.current?.focus();
+  }
+
+  return (
+    <section
+      class="pane panel"
+      aria-label={title}
+      tabIndex={-1}
+      ref={panel}
+      onKeyDown={(event) => event.key === "Escape" && !event.defaultPrevented && close()}
+    >
+      <div class="heading">
+        <h2>{title}</h2>
+        {controls}
+        <button class="button quiet" aria-label="Close" onClick={close}>
+          <Icon name="close" />
+        </button>
+      </div>
+      {children}
+    </section>
+  );
+}

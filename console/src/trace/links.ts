@@ -1,0 +1,8 @@
+/** Links within a trace. */
+
+import { linkWith, type Params } from "../lib/route";
+
+/** Returns the URL of the timeline with only the given filters: `about`, `client` and `status`. */
+export function timelineLink(filters: Params): string {
+  return linkWith({ tab: "timeline", about: "", client: "", status: "", page: "", ...filters });
+}

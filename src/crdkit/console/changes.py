@@ -1,0 +1,73 @@
+"""Describes the changes of objects for the web console, from a trace file or from the trace of a running server."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.offload import run_in_thread
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.registry.info import ResourceInfo
+from crdkit.apiserver.registry.request import Query
+from crdkit.apiserver.trace import entries
+from crdkit.apiserver.trace.trace import Trace
+from crdkit.console.paging import page_of
+from crdkit.testing.traces.facts import writer_of
+from crdkit.testing.traces.reading import Change, Line
+
+PAGE_SIZE: Final = 10
+
+
+def client_of(line: Line) -> str:
+    """Return who is behind a line of a trace, such as ``kubectl (alice)``."""
+    is_unclaimed = isinstance(line, Change) and not line.resource
+    return "an unknown writer" if is_unclaimed else writer_of(line)
+
+
+def action_of(line: Line) -> str:
+    """Return the verb of a request or a change, with its subresource, such as ``patch /status``."""
+    return f"{line.verb} /{line.subresource}" if line.subresource else line.verb
+
+
+def describe_change(change: Change) -> JsonObject:
+    """Return a change with its writer, and the object before and after it. The browser computes the difference."""
+    return {
+        "revision": change.revision,
+        "time": change.time,
+        "repeats": change.repeats,
+        "client": client_of(change),
+        "action": action_of(change),
+        "reason": change.reason,
+        "before": change.previous or None,
+        "after": change.object or None,
+    }
+
+
+async def live_changes(trace: Trace, info: ResourceInfo, namespace: str, query: Query) -> bytes:
+    """Return a page of the changes of a resource as JSON, newest first. The query can have the ``name`` of one object.
+
+    The caller must have authorized the user for the resource in ``namespace``, or in all if that is empty.
+    """
+    changes = trace.changes(info.key(namespace, "") if namespace else info.prefix)
+
+    def encode() -> bytes:
+        name = query.first("name")
+        key = info.key(namespace, name) if name else None
+        selected = [change for change in reversed(changes) if key in (None, change.event.key)]
+        return json.encode(page_of(selected, query, PAGE_SIZE, lambda change: describe_change(_as_line(change))))
+
+    return await run_in_thread(encode)
+
+
+def _as_line(change: entries.Change) -> Change:
+    """Convert a change as writing and reading a trace file would, but keep the values of Secrets."""
+    event = change.event
+    return Change(
+        time=change.time,
+        revision=event.revision,
+        reason=change.reason,
+        object=json.decode(event.value) if event.value else {},
+        previous=json.decode(event.previous.value) if event.previous else {},
+        **(change.subject._asdict() if change.subject else {}),
+        **(change.writer._asdict() if change.writer else {}),
+    )

@@ -1,0 +1,30 @@
+"""Divides the long lists of the web console into pages."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Callable, Sequence
+from typing import TypeVar
+
+from crdkit.apimachinery.meta.status import bad_request
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.registry.request import Query
+
+T = TypeVar("T")
+
+
+def number(query: Query, name: str) -> int:
+    """Return a query parameter that counts from 0, which is also its default. Raises `StatusError` (400)."""
+    value = query.first(name) or "0"
+    if not re.fullmatch("[0-9]{1,9}", value):
+        raise bad_request(f"{name} must be a number")
+    return int(value)
+
+
+def page_of(items: Sequence[T], query: Query, size: int, describe: Callable[[T], JsonObject]) -> JsonObject:
+    """Describe the items on the page that a query names, or on the last one if there are fewer. Raises as `number`."""
+    pages = max(math.ceil(len(items) / size), 1)
+    page = min(number(query, "page"), pages - 1)
+    shown = items[page * size : (page + 1) * size]
+    return {"items": list(map(describe, shown)), "total": len(items), "page": page, "pages": pages}

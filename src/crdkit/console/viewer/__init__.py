@@ -1,0 +1,1 @@
+"""Shows a trace file in the web console, without an API server."""

@@ -1,0 +1,116 @@
+"""Says who created or deleted an object, and whether it ever existed. It claims only what a section shows."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.meta.values import items_at, string_at
+from crdkit.console.changes import client_of
+from crdkit.console.viewer.objects import TracedObject
+from crdkit.testing.traces.reading import Change, Request, Section
+
+_KEPT_MILESTONES: Final = 3
+"""How many of the first creations and deletions are listed, and how many of the last."""
+
+
+class Statement(NamedTuple):
+    """A sentence about an object, and the time of the line that shows it, if there is one."""
+
+    text: str
+    time: float | None = None
+
+
+def state_of(obj: TracedObject) -> str:
+    """Return in a word or two what has become of an object."""
+    if not obj.changes:
+        if _first_sighting(obj):
+            return "Exists"
+        return "Not found" if _failed_lookups(obj) else "Unknown"
+    last = obj.changes[-1]
+    if last.operation == "delete":
+        return "Deleted"
+    return "Terminating" if string_at(last.object, "metadata", "deletionTimestamp") else "Exists"
+
+
+def statements(obj: TracedObject, section: Section) -> list[Statement]:
+    """Return what a section shows about the creation, the deletion and the existence of an object."""
+    if obj.changes:
+        return list(_from_changes(obj.changes, section))
+    return [*_from_requests(obj), Statement(unchanged(section))]
+
+
+def unchanged(section: Section) -> str:
+    """Return what follows for an object from the absence of its changes in a section."""
+    if section.omitted:
+        return f"This section has no change of it, but lacks {section.omitted:,} old entries, which may include one."
+    if not section.is_complete:
+        return "Nobody created, changed or deleted it in this section, which lacks the last moments of the server."
+    return "Nobody created, changed or deleted it in this section."
+
+
+def _from_requests(obj: TracedObject) -> Iterator[Statement]:
+    """Yield what the responses show about an object without changes."""
+    sighting = _first_sighting(obj)
+    lookups = _failed_lookups(obj)
+    if sighting:
+        yield Statement(f"It existed when {client_of(sighting)} sent a request to {sighting.verb} it.", sighting.time)
+    if lookups:
+        count = sum(request.count for request in lookups)
+        others = f" {count:,} requests for it got a 404." if count > 1 else ""
+        yield Statement(f"It did not exist when {client_of(lookups[0])} asked for it.{others}", lookups[0].time)
+    if creations := [request for request in obj.requests if _is_creation(request) and request.code >= 400]:
+        last = creations[-1]
+        yield Statement(f"A request of {client_of(last)} to create it was rejected with {last.code}.", last.time)
+    if not sighting and not lookups:
+        yield Statement("No response shows whether it existed.")
+
+
+def _is_creation(request: Request) -> bool:
+    return request.verb == "create" and not request.subresource
+
+
+def _first_sighting(obj: TracedObject) -> Request | None:
+    """Return the first request that has found the object. A write that has succeeded may have been a dry run."""
+    for request in obj.requests:
+        was_read = request.verb == "get" and request.code < 400
+        if not request.fault and (was_read or (_is_creation(request) and request.reason == "AlreadyExists")):
+            return request
+    return None
+
+
+def _failed_lookups(obj: TracedObject) -> list[Request]:
+    """Return the requests that have not found the object. A create or a subresource has other 404s too."""
+    missing = (request for request in obj.requests if request.reason == "NotFound" and not request.fault)
+    return [request for request in missing if request.verb != "create" and not request.subresource]
+
+
+def _from_changes(changes: Sequence[Change], section: Section) -> Iterator[Statement]:
+    if changes[0].operation != "create":
+        yield Statement("It existed before its first change in this section, which does not show who created it.")
+    milestones = [Statement(text, change.time) for change in changes if (text := _milestone(change))]
+    if (between := len(milestones) - 2 * _KEPT_MILESTONES) > 1:
+        milestones[_KEPT_MILESTONES:-_KEPT_MILESTONES] = [Statement(f"{between:,} more such steps follow.")]
+    yield from milestones
+    if repeats := sum(change.repeats for change in changes):
+        yield Statement(f"The trace has only counted {repeats:,} of its changes, which may have deleted or created it.")
+    if finalizers := _awaited_finalizers(changes[-1]):
+        yield Statement(f"It still waited for these finalizers at the end: {', '.join(finalizers)}.", section.end)
+    elif changes[-1].operation != "delete":
+        yield Statement("It still existed at the end.", section.end)
+
+
+def _milestone(change: Change) -> str:
+    """Return a sentence if a change creates an object, begins its deletion or ends that, or else the empty string."""
+    author = f"{client_of(change)}, because {change.reason}" if change.reason else client_of(change)
+    if change.operation == "create":
+        return f"Created by {author}."
+    if change.operation == "delete":
+        return f"Finalized by {author}." if change.verb in ("update", "patch") else f"Deleted by {author}."
+    before, after = (string_at(obj, "metadata", "deletionTimestamp") for obj in (change.previous, change.object))
+    return f"Marked for deletion by {author}." if after and not before else ""
+
+
+def _awaited_finalizers(change: Change) -> list[str]:
+    is_terminating = string_at(change.object, "metadata", "deletionTimestamp")
+    return list(map(str, items_at(change.object, "metadata", "finalizers"))) if is_terminating else []

@@ -1,0 +1,133 @@
+"""Lists the requests of a section, its notes, and its changes that have no request."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.trace.entries import Category
+from crdkit.console.changes import action_of, client_of
+from crdkit.console.viewer.objects import ObjectIndex, resource_of
+from crdkit.testing.traces.reading import Change, Line, Note, Request, Section
+
+_REMARKS: Final = "Warnings or ignored parts"
+_NOTES: Final = "Notes"
+
+
+class Row(NamedTuple):
+    """A line with the changes that it stands for, and the values by which it can be filtered."""
+
+    line: Line
+    changes: Sequence[Change]
+    object_ids: Sequence[str]
+    search_text: str
+    clients: Sequence[str]
+    statuses: Sequence[str]
+
+
+def has_words(text: str, query: str) -> bool:
+    """Return whether a text contains every word of a query, ignoring case."""
+    return all(word in text.lower() for word in query.lower().split())
+
+
+class Timeline:
+    """The rows of a section, oldest first."""
+
+    def __init__(self, section: Section, objects: ObjectIndex) -> None:
+        self._objects = objects
+        changes = {change.revision: change for change in section.of_type(Change)}
+        requested = {revision for request in section.of_type(Request) for revision in request.revisions}
+        self._rows = []
+        for line in section.lines:
+            if isinstance(line, Request):
+                self._rows.append(self._row(line, [changes[number] for number in line.revisions if number in changes]))
+            elif isinstance(line, Note):
+                self._rows.append(self._row(line, []))
+            elif line.revision not in requested:
+                self._rows.append(self._row(line, [line]))
+        self.clients = sorted({client for row in self._rows for client in row.clients})
+        statuses = {status for row in self._rows for status in row.statuses}
+        self.statuses = sorted(statuses, key=lambda status: (status.isdecimal(), status))
+
+    def _row(self, line: Line, changes: Sequence[Change]) -> Row:
+        # A request can change objects that it does not name, as a deletecollection does.
+        objects = dict.fromkeys(filter(None, map(self._objects.object_of, (line, *changes))))
+        search_text = " ".join([self._target(line), *(f"{obj.id} {obj.title}" for obj in objects)])
+        statuses = [*_statuses(line), *(["Changed an object"] if changes else [])]
+        # One operator often has several names, such as a field manager and a User-Agent, but only one user.
+        clients = [client_of(line), *filter(None, [line.user])]
+        return Row(line, changes, [obj.id for obj in objects], search_text, clients, statuses)
+
+    def _target(self, line: Line) -> str:
+        if obj := self._objects.object_of(line):
+            return obj.title
+        if isinstance(line, Request) and not line.resource:
+            return line.path
+        return f"{resource_of(line)} in {line.namespace}" if line.namespace else resource_of(line)
+
+    def select(self, about: str, client: str, status: str) -> list[Row]:
+        """Return the rows that pass the filters that are not empty. ``about`` is an object's ID, or some words."""
+        rows = [row for row in self._rows if client in ("", *row.clients) and status in ("", *row.statuses)]
+        if about in self._objects.by_id:
+            return [row for row in rows if about in row.object_ids]
+        return [row for row in rows if has_words(row.search_text, about)] if about else rows
+
+    def describe(self, row: Row) -> JsonObject:
+        """Return a row as the browser shows it."""
+        line = row.line
+        obj = self._objects.object_of(line)
+        return {
+            "time": line.time,
+            "repeats": line.repeats,
+            "type": type(line).__name__.lower(),
+            "code": line.code if isinstance(line, Request) else None,
+            "action": line.operation if isinstance(line, Change) else action_of(line),
+            "target": self._target(line),
+            "object": obj.id if obj else None,
+            "client": client_of(line),
+            "remarks": [{"label": label, "text": text, "tone": tone} for label, text, tone in _remarks(row) if text],
+        }
+
+
+def filters_for(line: Line) -> JsonObject | None:
+    """Return the filters that select the requests or notes like the example of a fact, or None for a change."""
+    if isinstance(line, Note):
+        return {"status": _NOTES}
+    if not isinstance(line, Request):
+        return None
+    status = _REMARKS if line.code < 400 and _has_remarks(line) else str(line.code)
+    return {"about": resource_of(line) or line.path, "client": client_of(line), "status": status}
+
+
+def _has_remarks(request: Request) -> bool:
+    return bool(request.warnings or request.dropped or request.ignored or request.ignored_webhooks)
+
+
+def _statuses(line: Line) -> Iterator[str]:
+    if isinstance(line, Note):
+        yield _NOTES
+    elif isinstance(line, Request):
+        yield from (str(line.code), "Rejected" if line.code >= 400 else "Succeeded")
+        if _has_remarks(line):
+            yield _REMARKS
+
+
+def _remarks(row: Row) -> Iterator[tuple[str, str, str]]:
+    """Yield the label, the text and the tone of each thing that may be worth saying about a row."""
+    line = row.line
+    if isinstance(line, Note):
+        yield re.sub("(?=[A-Z])", " ", line.category).capitalize(), line.message, "note"
+        yield "Owner UIDs" if line.category == Category.NO_OWNER else "Details", "\n".join(line.details), "neutral"
+    elif isinstance(line, Request):
+        yield line.reason or "Error", line.message, "error"
+        yield "Injected fault", line.fault, "note"
+        yield "Impersonated by", line.impersonator, "neutral"
+        yield "Dropped", ", ".join(line.dropped), "warning"
+        yield "Ignored", ", ".join(line.ignored), "warning"
+        yield from (("Warning", text, "warning") for text in line.warnings)
+        yield from (("Webhook failed", text, "error") for text in line.failed_webhooks)
+        yield from (("Webhook failed, ignored", text, "warning") for text in line.ignored_webhooks)
+    for reason in dict.fromkeys(change.reason for change in row.changes):
+        yield "Because", reason, "neutral"

@@ -1,0 +1,61 @@
+"""Trace files for the viewer: that of a real failed test, and made-up ones."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterable
+from pathlib import Path
+
+from crdkit.apiserver.observability.trace_format import HEADER
+from crdkit.testing.traces import reading
+from tests.support.console.ui_process import DEMO
+
+SECTION = {"type": "section", "title": "test", "time": 100, "kubeVersion": "1.34.0", "controllers": True}
+END = {"type": "end", "time": 200}
+_CONFIG_MAP = {"resource": "configmaps", "namespace": "default", "user": "alice", "origin": "network", "time": 101}
+
+
+def failed_trace(directory: Path) -> Path:
+    """Run a suite with a test that passes and one that fails, and return the path of its trace."""
+    shutil.copy(Path(__file__).with_name("failing_suite.py"), directory / "test_databases.py")
+    (directory / "pytest.ini").write_text(f"[pytest]\ncrdkit_crds = {(DEMO / 'crd.yaml').as_posix()}\n")
+    command = [sys.executable, "-m", "pytest", "--crdkit-trace-file", "trace.jsonl"]
+    result = subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
+    assert "1 failed, 1 passed" in result.stdout, result.stdout + result.stderr
+    return directory / "trace.jsonl"
+
+
+def write_trace(path: Path, lines: Iterable[dict]) -> Path:
+    path.write_bytes(HEADER + b"".join(map(_encode, lines)))
+    return path
+
+
+def parse_section(lines: Iterable[dict]) -> reading.Section:
+    (section,) = reading.parse(map(_encode, lines))
+    return section
+
+
+def _encode(line: dict) -> bytes:
+    return f"{json.dumps(line)}\n".encode()
+
+
+def request(verb: str, name: str, code: int = 200, **fields) -> dict:
+    """Return the line of a request for a ConfigMap."""
+    reason = {404: "NotFound", 409: "AlreadyExists"}.get(code, "")
+    line = {"type": "request", "client": "kubectl", "verb": verb, "name": name, "code": code, "reason": reason}
+    return line | _CONFIG_MAP | fields
+
+
+def change(
+    operation: str, name: str, revision: int, metadata: dict | None = None, data: dict | None = None, **fields
+) -> dict:
+    """Return the line of a change of a ConfigMap."""
+    line = {"type": "change", "operation": operation, "key": name, "revision": revision, "kind": "ConfigMap"}
+    line |= {"name": name, "manager": "kubectl", "verb": operation}
+    if operation != "delete":
+        metadata = {"name": name, "namespace": "default", **(metadata or {})}
+        line["object"] = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data or {}}
+    return line | _CONFIG_MAP | fields
