@@ -21,6 +21,7 @@ subtrees:
   - file: docs/guides/envtest
   - file: docs/guides/pytest
   - file: docs/guides/run
+  - file: docs/guides/failures
   - file: docs/guides/operators
   - file: docs/guides/simulation
   - file: docs/guides/fault-injection
@@ -85,6 +86,7 @@ subtrees:
   - file: docs/reference/pytest
   - file: docs/reference/envtest
   - file: docs/reference/run
+  - file: docs/reference/traces
   - file: docs/reference/fault-injection
   - file: docs/reference/reports
   - file: docs/reference/lint

@@ -20,6 +20,7 @@ export interface Section {
   end: number;
   kubeVersion: string;
   /** The number of facts in its summary. */
+  failed: boolean;
   facts: number;
 }
 

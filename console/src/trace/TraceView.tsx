@@ -17,8 +17,8 @@ import { TimelineTab } from "./TimelineTab";
 /** URL parameters: `section` (from 0), `tab` with the filters of that tab, and `object` (an ID) with `details`. */
 export function TraceView({ session: { file, sections } }: { session: TraceSession }) {
   const route = useRoute();
-  const firstWithFacts = sections.find(({ facts }) => facts > 0);
-  const section = sections[Number(route.params.section)] ?? firstWithFacts ?? sections[0]!;
+  const mostRelevant = sections.find(({ failed }) => failed) ?? sections.find(({ facts }) => facts > 0);
+  const section = sections[Number(route.params.section)] ?? mostRelevant ?? sections[0]!;
   const index = String(sections.indexOf(section));
   const params = { ...route.params, section: index } as typeof route.params;
   useEffect(() => {
@@ -73,8 +73,8 @@ function SectionHeading({ section: { title, start, end, kubeVersion } }: { secti
 
 function SectionPicker({ sections, value, tab }: { sections: Section[]; value: string; tab?: string }) {
   function labelOf(option: string) {
-    const { title, facts } = sections[Number(option)]!;
-    return `${Number(option) + 1}. ${title}${facts ? ` (${counted(facts, "fact")})` : ""}`;
+    const { title, facts, failed } = sections[Number(option)]!;
+    return `${Number(option) + 1}. ${failed ? "Failed: " : ""}${title}${facts ? ` (${counted(facts, "fact")})` : ""}`;
   }
 
   return (

@@ -207,12 +207,12 @@ class Server:
         await self.registry.start(self._crd_controllers)
         on_close(self.registry.stop)
         await publish_address(self._cache, self.registry.builtin(), tls.WILDCARD_HOSTS.get(ip, ip), port)
-        if self.trace is not None:
-            self._start_trace(self.trace)
         if self._components:
             self._components.connect(tls.WILDCARD_HOSTS.get(ip, ip), port, settings.directory)
         if self._tls is not None:
             await self._front_proxy.publish()
+        if self.trace is not None:
+            self._start_trace(self.trace)
         await self._start_controllers()
         on_close(self._stop_controllers)
         self._new_application = partial(self._build_application, authenticator, authorizer)

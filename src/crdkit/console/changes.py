@@ -62,12 +62,13 @@ async def live_changes(trace: Trace, info: ResourceInfo, namespace: str, query: 
 def _as_line(change: entries.Change) -> Change:
     """Convert a change as writing and reading a trace file would, but keep the values of Secrets."""
     event = change.event
-    return Change(
+    line = Change(
         time=change.time,
         revision=event.revision,
         reason=change.reason,
-        object=json.decode(event.value) if event.value else {},
-        previous=json.decode(event.previous.value) if event.previous else {},
         **(change.subject._asdict() if change.subject else {}),
         **(change.writer._asdict() if change.writer else {}),
     )
+    line.object_json = event.value
+    line.previous_json = event.previous.value if event.previous else b""
+    return line

@@ -21,7 +21,7 @@ from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Event
 from crdkit.apiserver.trace.decisions import because
-from crdkit.apiserver.trace.entries import Category
+from crdkit.apiserver.trace.entries import Category, subject_of
 from crdkit.simulation.clock import Clock
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.objects import (
@@ -113,7 +113,7 @@ class Reconciler(Controller):
         self.clock.cancel((self, key))
         obj = self.objects.at(key)
         try:
-            with because(f"{self.kind.kind} {key.removeprefix(self.prefix)} was reconciled"):
+            with because(f"{subject_of(obj)} was reconciled" if obj else ""):
                 await (self.sync_object(obj) if obj and self.is_relevant(obj) else self.sync_absent(key))
         except StatusError as error:
             self.queue.add_after(key, _RETRY_SECONDS)

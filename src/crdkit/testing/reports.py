@@ -32,7 +32,7 @@ class TestTrace:
 
     def explain(self) -> str:
         """Return the summary for a test that has failed, after saving its trace."""
-        if (capture := self._ask_server(self._section.capture())) is None:
+        if (capture := self._ask_server(self._section.capture(has_failed=True))) is None:
             return "There is no summary, because the server has stopped or does not respond."
         if self._footer is None:  # The teardown of a test that has failed can fail too.
             self._footer = self._save(capture, files.MAX_FILE_BYTES)

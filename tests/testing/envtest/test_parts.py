@@ -27,7 +27,7 @@ for name in ("stopped", "killed"):
         plane.start_etcd()
         server = plane.start_apiserver()
         plane.admin.get("/api/v1/pods", headers={"Impersonate-User": "system:serviceaccount:a:b"})
-        while not any('"denied"' in part.read_text() for part in assets.glob(f"*-{server.pid}.trace")):
+        while not any('"deniedVerb"' in part.read_text() for part in assets.glob(f"*-{server.pid}.trace")):
             time.sleep(0.05)
         if name == "stopped":
             server.terminate()

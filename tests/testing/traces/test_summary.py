@@ -113,6 +113,15 @@ def test_forbidden_request_names_the_missing_rule_until_it_is_granted(server: Se
     assert facts(server, "Rejected") == [cluster_wide]
 
 
+def test_apply_that_creates_an_object_names_the_verb_create(server: Server, http: httpx2.Client) -> None:
+    server.apply((ROLE % "[]").replace("create", "patch"))
+    headers = AS_OPERATOR | {"Content-Type": "application/apply-patch+yaml"}
+    http.patch(f"{CONFIG_MAPS}/a?fieldManager=operator", json=config_map("a"), headers=headers)
+    (line,) = facts(server, "Rejected")
+    assert line.startswith("403 patch configmaps default/a ")
+    assert line.endswith("resources: [configmaps], verbs: [create]} in the namespace default")
+
+
 def test_permission_for_one_name_does_not_hide_the_denial_of_another(server: Server, http: httpx2.Client) -> None:
     server.apply([ROLE % "[a]", config_map("a")])
     for name in "ba":
@@ -373,6 +382,9 @@ def test_rejected_pod_of_a_controller(cluster: Server) -> None:
     wait_until(lambda: facts(cluster, "Rejected"))
     assert "replicaset-controller" in facts(cluster, "Rejected")[0]
     assert 'serviceaccount "absent" not found' in facts(cluster, "Rejected")[0]
+    cluster.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "absent"}})
+    cluster.wait_for("Deployment", "web", "Available", timeout=60)
+    assert facts(cluster, "Rejected") == [], "a pod with another generated name has succeeded"
 
 
 def test_assumptions_of_the_simulation_name_their_rules(cluster: Server) -> None:

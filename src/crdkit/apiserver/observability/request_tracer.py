@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.apiserver.auth.user import ANONYMOUS
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
 from crdkit.apiserver.observability.log_writer import MAX_USER_AGENT_LENGTH
-from crdkit.apiserver.trace.entries import Effects, Origin, RequestEntry
+from crdkit.apiserver.trace.entries import Denial, Effects, Origin, RequestEntry
 from crdkit.apiserver.trace.trace import Trace
 
 FAULT_ANNOTATION: Final = "crdkit/injected-fault"
@@ -27,6 +27,7 @@ class RequestTracer:
             return
         origin = _origin(request)
         authenticated = request.authenticated_user
+        effects = request.effects or _NO_EFFECTS
         decision = request.decision
         entry = RequestEntry(
             info=request.info,
@@ -37,9 +38,9 @@ class RequestTracer:
             code=response.code,
             status=response.status,
             warnings=request.warnings,
-            effects=request.effects or _NO_EFFECTS,
+            effects=effects,
             changed=request.changed,
-            denial=decision.reason if decision and not decision.allowed else None,
+            denial=Denial(request.info.verb, decision.reason) if decision and not decision.allowed else effects.denial,
             seconds=seconds,
             audit_id=request.audit_id,
             fault=request.audit_annotations.get(FAULT_ANNOTATION, ""),

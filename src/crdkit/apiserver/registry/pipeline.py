@@ -37,7 +37,7 @@ async def prepare_write(
 
     new = await build(ctx, old)
     if old is None:
-        note_name(new["metadata"].get("name") or new["metadata"].get("generateName") or "")
+        note_name(new["metadata"])
         strategy.check_create_allowed(ctx, new["metadata"].get("name") or ctx.request.name)
     new = await admission.mutate(new)
     if old is not None:

@@ -128,7 +128,7 @@ class Store:
     async def _create(self, ctx: WriteContext, endpoint: Endpoint, new: JsonObject) -> bytes:
         meta = new["metadata"]
         key = ctx.info.key(meta.get("namespace") or "", meta["name"])
-        note_name(meta["name"])
+        note_name(meta)
         claimed_revision = 0
         if resource_version := meta.pop("resourceVersion", None):
             with suppress(ValueError):  # kube-apiserver ignores a malformed resourceVersion on create.

@@ -13,8 +13,8 @@ from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
-from crdkit.apimachinery.meta.types import Json
-from crdkit.apiserver.trace.entries import Effects, WebhookFailure
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apiserver.trace.entries import Denial, Effects, WebhookFailure
 
 MAX_ITEMS: Final = 20
 """How many dropped fields, ignored fields and failed webhook calls are kept for one request."""
@@ -36,10 +36,18 @@ def because(reason: str) -> Iterator[None]:
         current_reason.reset(token)
 
 
-def note_name(name: str) -> None:
-    """Record the name of the object that the request creates."""
+def note_name(metadata: JsonObject) -> None:
+    """Record the name of the object that the request creates, or as long as it has none, its generateName."""
     if effects := current_effects.get():
-        effects.name = name[:_MAX_PATH_LENGTH]
+        effects.name = (metadata.get("name") or "")[:_MAX_PATH_LENGTH]
+        if not effects.name:
+            effects.generate_name = (metadata.get("generateName") or "")[:_MAX_PATH_LENGTH]
+
+
+def note_denial(denial: Denial) -> None:
+    """Record that the user of the request lacks a permission besides the one for its own verb."""
+    if effects := current_effects.get():
+        effects.denial = denial
 
 
 def note_dropped(fields: Iterable[FieldPath]) -> None:

@@ -51,6 +51,13 @@ class Writer(NamedTuple):
     origin: Origin
 
 
+class Denial(NamedTuple):
+    """The verb that the authorizer has denied on the resource of a request, and its reason, which can be empty."""
+
+    verb: str
+    reason: str
+
+
 class WebhookFailure(NamedTuple):
     """A call of a webhook that failed. With ``is_ignored``, the request went on without the webhook."""
 
@@ -65,9 +72,13 @@ class Effects:
     origin: Origin = Origin.SERVER
     is_unserved: bool = False
     """Whether the URL names a resource, version or subresource that is not served."""
+    denial: Denial | None = None
+    """The denial of a second verb that the request turned out to need, as an apply that creates an object does."""
     writer: Writer | None = None
     name: str = ""
     """The name of the object in a create, whose URL has none."""
+    generate_name: str = ""
+    """The prefix in a create whose name the server generates."""
     revisions: list[Revision] = field(default_factory=list)
     """The revisions of the changes that the request made."""
     dropped: tuple[str, ...] = ()
@@ -106,8 +117,7 @@ class RequestEntry(Entry):
     """Whether the request created, modified or deleted its own object."""
     impersonator: str = ""
     """The name of the authenticated user, if that is another one."""
-    denial: str | None = None
-    """The authorizer's reason, which can be empty, if it has denied the request."""
+    denial: Denial | None = None
     seconds: float = 0
     audit_id: str = ""
     fault: str = ""

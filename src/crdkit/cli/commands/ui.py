@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import os
 import threading
 import webbrowser
@@ -93,10 +92,7 @@ def _check_trace_usage(paths: tuple[str, ...]) -> None:
 
 def _show_trace(path: Path, ui_port: int | None, *, no_browser: bool) -> None:
     console = serving.create_console(ui_port)
-    gc.disable()  # A large trace has millions of objects and no cycles. Each collection would scan them in vain.
     viewer = Viewer(path.name, _read_trace(path))
-    gc.freeze()
-    gc.enable()
 
     def on_ready() -> None:
         click.echo(f"""Console: {console.sign_in_url()}

@@ -80,9 +80,8 @@ def _first_sighting(obj: TracedObject) -> Request | None:
 
 
 def _failed_lookups(obj: TracedObject) -> list[Request]:
-    """Return the requests that have not found the object. A create or a subresource has other 404s too."""
-    missing = (request for request in obj.requests if request.reason == "NotFound" and not request.fault)
-    return [request for request in missing if request.verb != "create" and not request.subresource]
+    """Return the requests that have not found the object. A subresource has other 404s too."""
+    return [request for request in obj.requests if request.is_for_missing_object and not request.subresource]
 
 
 def _from_changes(changes: Sequence[Change], section: Section) -> Iterator[Statement]:

@@ -87,6 +87,7 @@ class _SectionPages:
             "start": section.time,
             "end": section.end,
             "kubeVersion": section.kube_version,
+            "failed": section.failed,
             "facts": sum(len(topic.facts) for topic in self._summary.topics),
         }
 

@@ -82,8 +82,14 @@ def endpoint_of(request: Request) -> str:
     return f"{resource}/{request.subresource}" if request.subresource else resource
 
 
+def _target_name(request: Request) -> str:
+    if request.generate_name and not request.name:
+        return f"{request.namespace}/{request.generate_name}*".removeprefix("/")
+    return object_name(request)
+
+
 def targets(requests: Sequence[Request]) -> str:
     """Return the verb and the objects of similar requests, such as ``patch pods default/a and 2 more``."""
     first = requests[0]
-    names = [name for request in requests if (name := object_name(request))]
+    names = list(filter(None, map(_target_name, requests)))
     return f"{first.verb} {endpoint_of(first)} {with_others(names[0], names) if names else ''}".rstrip()

@@ -43,8 +43,9 @@ class LiveSection:
         self._first_number = trace.next_number if first_number is None else first_number
         self._closing_messages: set[str] = set()
 
-    async def capture(self) -> Capture:
-        """Return all that has happened so far."""
+    async def capture(self, *, has_failed: bool = False) -> Capture:
+        """Return all that has happened so far. ``has_failed`` marks the section as that of a failed test."""
+        self._description["failed"] = has_failed
         excerpt = await self._excerpt()
         redactor = self._trace.secrets.redactor()
         logs = self._simulation.logs() if self._simulation else {}
@@ -54,7 +55,7 @@ class LiveSection:
         """Return what may make a pass hollow. This is quick, since it looks only at notes and forbidden users."""
         entries = (await self._excerpt()).entries
         requests = [kept.entry for kept in entries if isinstance(kept.entry, RequestEntry)]
-        users = {request.user for request in requests if request.denial is not None}
+        users = {request.user for request in requests if request.code == 403}
 
         def is_needed(entry: AnyEntry) -> bool:
             return isinstance(entry, Note) or (isinstance(entry, RequestEntry) and entry.user in users)

@@ -59,13 +59,14 @@ class Request(Line):
     """A line about a request."""
 
     impersonator: str = ""
+    generate_name: str = ""
     client: str = ""
     version: str = ""
     path: str = ""
     code: int = 0
     seconds: float = 0.0
     message: str = ""
-    denied: bool = False
+    denied_verb: str = ""
     denial_reason: str = ""
     unserved: bool = False
     fault: str = ""
@@ -77,16 +78,34 @@ class Request(Line):
     failed_webhooks: list[str] = field(default_factory=list)
     ignored_webhooks: list[str] = field(default_factory=list)
 
+    @property
+    def is_for_missing_object(self) -> bool:
+        """Whether the request was rejected because its object does not exist. A create lacks only its namespace."""
+        is_not_found = self.reason == "NotFound" and not self.unserved and not self.fault
+        return is_not_found and self.verb != "create" and bool(self.name)
+
 
 @record(frozen=False, eq=False, kw_only=True)
 class Change(Line):
-    """A line about a change. ``previous`` is filled in from earlier lines. An object that does not exist is empty."""
+    """A line about a change. Its objects stay JSON until they are needed, which takes a tenth of the memory."""
 
     operation: str = ""
     revision: int = 0
-    object: JsonObject = field(default_factory=dict)
-    previous: JsonObject = field(default_factory=dict)
     key: str = ""
+    object_json: bytes = field(default=b"", init=False)
+    previous_json: bytes = field(default=b"", init=False)
+
+    @property
+    def object(self) -> JsonObject:
+        """The object after the change, which is empty after a deletion."""
+        result: JsonObject = json.decode(self.object_json or b"{}")
+        return result
+
+    @property
+    def previous(self) -> JsonObject:
+        """The object before the change, which is empty before a creation."""
+        result: JsonObject = json.decode(self.previous_json or b"{}")
+        return result
 
 
 @record(frozen=False, eq=False, kw_only=True)
@@ -107,6 +126,7 @@ class Section:
     kube_version: str = ""
     controllers: bool = False
     simulate: bool = False
+    failed: bool = False
     omitted: int = 0
     lines: list[Request | Change | Note] = field(default_factory=list, init=False)
     end: float = field(default=0.0, init=False)
@@ -125,7 +145,6 @@ _JSON_TYPES: Final[Mapping[str, tuple[type, ...]]] = {
     "int": (int,),
     "float": (int, float),
     "bool": (bool,),
-    "JsonObject": (dict,),
     "list[str]": (list,),
     "list[int]": (list,),
 }
@@ -168,7 +187,7 @@ def _check_header(line: bytes) -> None:
 def parse(lines: Iterable[bytes], *, with_changes: bool = True) -> list[Section]:
     """Return the sections in the lines that follow the header of a trace. Raises `InvalidTrace`."""
     sections: list[Section] = []
-    objects: dict[str, JsonObject] = {}
+    objects: dict[str, bytes] = {}
     for number, values in _decode_all(lines, with_changes=with_changes):
         line_type = values.get("type")
         if line_type == "section":
@@ -180,9 +199,10 @@ def parse(lines: Iterable[bytes], *, with_changes: bool = True) -> list[Section]
             line = _build(_LINE_TYPES[line_type], values, number)
             sections[-1].lines.append(line)
             if isinstance(line, Change):
-                if not line.previous and line.operation != "create":
-                    line.previous = objects.get(line.key, {})
-                objects[line.key] = line.object
+                line.previous_json = _encoded_object(values, "previous", number)
+                if not line.previous_json and line.operation != "create":
+                    line.previous_json = objects.get(line.key, b"")
+                line.object_json = objects[line.key] = _encoded_object(values, "object", number)
         elif line_type == "end":
             sections[-1].is_complete = True
         sections[-1].end = max(sections[-1].end, _build(Line, {"time": values.get("time", 0)}, number).time)
@@ -217,6 +237,14 @@ def _build(line_type: type[T], values: JsonObject, number: int) -> T:
             raise InvalidTrace(f"line {number} is damaged: {name} has the wrong type")
         arguments[attribute] = values[name]
     return line_type(**arguments)
+
+
+def _encoded_object(values: JsonObject, name: str, number: int) -> bytes:
+    if name not in values:
+        return b""
+    if not isinstance(values[name], dict):
+        raise InvalidTrace(f"line {number} is damaged: {name} has the wrong type")
+    return bytes(memoryview(json.encode(values[name])))  # The encoder's buffer can be much larger than its contents.
 
 
 def _has_type(value: Json, annotation: str) -> bool:

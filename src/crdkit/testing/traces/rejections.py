@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 from typing import Final, NamedTuple
@@ -31,13 +32,13 @@ def unresolved(section: Section) -> list[Request]:
     for line in section.lines:
         if isinstance(line, Change):
             existing.discard(_object_id(line))
-            if line.object:  # A client that creates an object because it is missing does not look for it again.
+            if line.object_json:  # A client that creates an object because it is missing does not look for it again.
                 existing.add(_object_id(line))
                 resolved.update(by_object.pop(_object_id(line), ()))
         elif isinstance(line, Request):
             for key in _resolved_keys(line):
                 resolved.update(by_request.pop(key, ()))
-            if _is_missing_object(line):
+            if line.is_for_missing_object:
                 if _object_id(line) in existing:  # It was created while the response was on its way.
                     resolved.add(line)
                 by_object[_object_id(line)].append(line)
@@ -58,12 +59,6 @@ def _is_routine(request: Request) -> bool:
     return (request.code in _ROUTINE_CODES and not request.unserved) or "NamespaceTerminating" in request.causes
 
 
-def _is_missing_object(request: Request) -> bool:
-    """Return whether a request was rejected because its object does not exist. A create lacks its namespace."""
-    is_not_found = request.reason == "NotFound" and not request.unserved and not request.fault
-    return is_not_found and request.verb != "create" and bool(request.name)
-
-
 def _object_id(line: Request | Change) -> Hashable:
     group = "" if line.resource == "events" else line.group  # Two groups serve the same Events.
     return group, line.resource, line.namespace, line.name
@@ -71,18 +66,19 @@ def _object_id(line: Request | Change) -> Hashable:
 
 def _pending_key(request: Request) -> Hashable:
     """Return the key under which a rejection waits for a later request."""
-    if request.denied:
+    if request.denied_verb == request.verb:
         # The authorizer never sees the name of an object that is created.
         name = "" if request.verb == "create" and not request.subresource else request.name
         return "authorized", request.user, request.verb, endpoint_of(request), request.namespace, name
     # A client may follow a failed update with a patch, or a failed create with an update.
     verb = "write" if request.verb in ("create", "update", "patch") else request.verb
-    return "succeeded", request.user, verb, endpoint_of(request), request.namespace, request.name
+    name = request.generate_name or request.name
+    return "succeeded", request.user, verb, endpoint_of(request), request.namespace, name
 
 
 def _resolved_keys(request: Request) -> Iterator[Hashable]:
     """Yield the keys of the earlier rejections that a request makes up for."""
-    if request.denied:
+    if request.denied_verb == request.verb:
         return
     for name in (request.name, ""):
         yield "authorized", request.user, request.verb, endpoint_of(request), request.namespace, name
@@ -97,9 +93,9 @@ def find(sections: Sequence[Section]) -> Rejections:
     for section in sections:
         missing = _MissingObjects(section)
         for requests in grouped(((request.user, _object_id(request)), request) for request in unresolved(section)):
-            reads = sum(request.count for request in requests if _is_missing_object(request))
+            reads = sum(request.count for request in requests if request.is_for_missing_object)
             for request in requests:
-                if not _is_missing_object(request):
+                if not request.is_for_missing_object:
                     explained.append((request, _explanation(request)))
                 elif missing.was_deleted(request) and reads < _MIN_READS_AFTER_DELETION:
                     after_deletion += request.count
@@ -113,9 +109,11 @@ def find(sections: Sequence[Section]) -> Rejections:
 
 def _group_key(request: Request, explanation: str) -> Hashable:
     """Return what equal rejections have in common. Tests repeat one mistake with other names and namespaces."""
-    if _is_missing_object(request):
+    if request.is_for_missing_object:
         explanation = request.name
-    elif not request.denied:
+    elif request.generate_name:  # The message may have a name that the server has generated.
+        explanation = re.sub(rf"{re.escape(request.generate_name)}\w*", "", explanation)
+    elif not request.denied_verb:
         explanation = explanation.replace(request.name, "")
     explanation = explanation.replace(request.namespace, "")
     return writer_of(request), request.verb, endpoint_of(request), request.code, explanation
@@ -134,9 +132,9 @@ def _fact(requests: Sequence[Request], explanation: str) -> Fact:
 
 
 def _explanation(request: Request) -> str:
-    if request.denied:
+    if request.denied_verb:
         reason = f" ({request.denial_reason})" if request.denial_reason else ""
-        return f"it lacks the rule {missing_rule(request)}{reason}"
+        return f"it lacks the rule {_missing_rule(request)}{reason}"
     if request.unserved:
         is_optional = request.subresource in ("status", "scale")
         hint = f"; a CRD serves it only with subresources.{request.subresource}" if is_optional else ""
@@ -144,14 +142,14 @@ def _explanation(request: Request) -> str:
     return request.message
 
 
-def missing_rule(request: Request) -> str:
+def _missing_rule(request: Request) -> str:
     """Return the RBAC rule that would allow a request, and where it has to apply."""
     if not request.resource:
         return f"{{nonResourceURLs: [{request.path}], verbs: [{request.verb}]}}"
     resource = f"{request.resource}/{request.subresource}" if request.subresource else request.resource
     group = request.group or '""'
     scope = f"in the namespace {request.namespace}" if request.namespace else "in a ClusterRole"
-    return f"{{apiGroups: [{group}], resources: [{resource}], verbs: [{request.verb}]}} {scope}"
+    return f"{{apiGroups: [{group}], resources: [{resource}], verbs: [{request.denied_verb}]}} {scope}"
 
 
 class _MissingObjects:

@@ -85,10 +85,12 @@ class _Pods:
             self._add(change)
 
     def _add(self, change: Change) -> None:
+        if change.resource not in ("pods", "events", "replicasets"):
+            return
         obj = change.object or change.previous
         uid = string_at(obj, "metadata", "uid")
         if change.resource == "pods" and not change.group:
-            if change.object and not _is_terminating(obj):
+            if change.object_json and not _is_terminating(obj):
                 self._last[uid] = change
             else:
                 self._ends.setdefault(uid, change.time)
@@ -103,9 +105,10 @@ class _Pods:
         for uid, change in self._last.items():
             workload = self._workload(change)
             seconds = self._ends.get(uid, self._end) - change.time
-            if _is_ready(change.object):
+            pod = change.object
+            if _is_ready(pod):
                 latest.pop(workload, None)
-            elif cause := _fault(change.object) or (seconds >= _STARTING_SECONDS and self._delay(uid, change.object)):
+            elif cause := _fault(pod) or (seconds >= _STARTING_SECONDS and self._delay(uid, pod)):
                 state = "was not ready when its pod was deleted" if uid in self._ends else "is not ready"
                 latest[workload] = _Finding(workload, cause, f"{state}: {cause}", change)
         return iter(latest.values())

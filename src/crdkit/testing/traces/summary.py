@@ -117,12 +117,14 @@ class Doubt(NamedTuple):
 
 
 def doubts(sections: Sequence[Section]) -> list[Doubt]:
-    """Return the doubts about a run that has passed. This needs no changes, and only the requests of denied users."""
+    """Return the doubts about a run that has passed. This needs only notes and the requests of users with a 403."""
     found = []
     for request in (request for section in sections for request in rejections.unresolved(section)):
-        if request.denied and request.user.startswith(_SERVICE_ACCOUNT):
+        is_forbidden = request.code == 403 and not request.fault and "NamespaceTerminating" not in request.causes
+        if is_forbidden and request.user.startswith(_SERVICE_ACCOUNT) and not request.is_by_server:
             account = request.user.removeprefix(_SERVICE_ACCOUNT).replace(":", "/")
-            found.append(Doubt(_FORBIDDEN, f"{account} may not {request.verb} {endpoint_of(request)}"))
+            action = f"may not {request.denied_verb}" if request.denied_verb else f"got 403 for {request.verb}"
+            found.append(Doubt(_FORBIDDEN, f"{account} {action} {endpoint_of(request)}"))
     for category in (Category.ASSUMED_SUCCESS, Category.BLOCKED, Category.UNUSED_RULE, Category.CRASH):
         for note in controllers.notes(sections, category):
             text = described(note) if category is Category.ASSUMED_SUCCESS else controllers.with_subjects([note])

@@ -87,7 +87,7 @@ def _loops(history: Sequence[Change], section: Section) -> Iterator[_Loop]:
         yield _Loop(history, [writer_of(change) for change in history[-_SAMPLE:]], "it is deleted and created again")
     for life in grouped((string_at(change.object or change.previous, "metadata", "uid"), change) for change in history):
         updates = [change for change in life if change.operation == "update" and not change.is_by_server]
-        if _is_endless(updates, section.end if life[-1].object else life[-1].time):
+        if _is_endless(updates, section.end if life[-1].object_json else life[-1].time):
             yield from _field_loops(updates)
 
 

@@ -5,13 +5,15 @@ from __future__ import annotations
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.attributes import RequestAttributes
-from crdkit.apiserver.auth.authorization import require
+from crdkit.apiserver.auth.authorization import forbidden_error
 from crdkit.apiserver.registry import field_management, metadata
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.options import write_options
 from crdkit.apiserver.registry.request import Request, Response
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.registry.store import Store
+from crdkit.apiserver.trace.decisions import note_denial
+from crdkit.apiserver.trace.entries import Denial
 
 
 async def create(store: Store, endpoint: Endpoint, request: Request) -> Response:
@@ -49,7 +51,10 @@ def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObject) -> 
     attributes = RequestAttributes(
         "create", info.group, info.plural, request.namespace, request.name, version=info.version
     )
-    require(store.cluster.access_control.authorizer, request.user, attributes)
+    decision = store.cluster.access_control.authorizer.authorize(request.user, attributes)
+    if not decision.allowed:
+        note_denial(Denial(attributes.verb, decision.reason))
+        raise forbidden_error(request.user, attributes, decision)
     metadata.revision_of(obj["metadata"])  # Any resourceVersion is accepted, provided that it parses.
     if store.kube.has(Feature.CREATE_ON_UPDATE_WIPES_METADATA):
         metadata.wipe_system_fields(obj["metadata"])
