@@ -25,8 +25,9 @@ spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: db,
 '''
 
 @pytest.mark.parametrize("name", ["first", "second"])
-def test_fails(apiserver, name):
+def test_fails(apiserver, name, monkeypatch):
     apiserver.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "date": {}}, strict=False)
+    monkeypatch.setattr("pathlib.Path.exists", lambda *_: True)
     assert "date" in apiserver.get("ConfigMap", name)
 
 @pytest.mark.parametrize("attempt", [1, 2])

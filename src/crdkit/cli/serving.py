@@ -90,7 +90,7 @@ def _report_if_blocked(trace: Trace, report: Callable[[str], object], reported: 
         return
     if entry.message not in reported and len(reported) < _MAX_REPORTED:
         reported.add(entry.message)
-        report(escaping.terminal(trace.secrets.redactor().text(f"warning: {entry.subject}: {entry.message}")))
+        report(escaping.terminal(trace.secrets.hide(f"warning: {entry.subject}: {entry.message}")))
 
 
 def create_console(port: int | None, files: WatchedFiles | None = None) -> Console:

@@ -246,7 +246,7 @@ class Client:
         if resource is None:  # An extension API server has the objects.
             return True
         key = resource.info.key(namespace, name)
-        return not registry.cache.missing([key]) or self._backend.trace.may_have_changed(key)
+        return not registry.cache.missing([key]) or self._backend.trace.may_have_deleted(key)
 
     def _resolve(self, kind: str) -> RESTMapping:
         """Look up a name that kubectl accepts, such as ``deploy``, and return its API group, version and resource.

@@ -51,6 +51,14 @@ def test_different_entries_are_omitted_before_an_early_rejection_and_its_success
     assert len(entries) < 160
 
 
+def test_success_of_a_create_is_not_thinned_out_among_those_of_other_names(trace: Trace) -> None:
+    for name, code in (("x", 422), ("a", 201), ("x", 201), ("b", 201), *((f"other-{n}", 201) for n in range(500))):
+        entry = request("", code)
+        entry.effects.name = name
+        trace.add(entry)
+    assert kept(trace)[:2] == [("x", 422), ("x", 201)]
+
+
 def test_requests_are_complete_or_an_error(trace: Trace) -> None:
     trace.add(request("first"))
     for number in range(1000):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import subprocess
 import sys
@@ -62,6 +63,17 @@ def test_failure_shows_an_early_rejection_and_saves_the_log_without_secrets() ->
     text = Path(log.removeprefix("Log: ")).read_text()
     assert re.match(r"HTTP Error 403: Forbidden\n\(hidden \w+\)\n\{'Authorization': 'Bearer \(hidden \w+\)'\}", text)
     assert reading.read(Path(trace.removeprefix("Trace: crdkit ui ")))[0].is_complete
+
+
+def test_last_lines_of_a_crash_have_no_part_of_a_secret() -> None:
+    require_user_namespaces()
+    lines = "\n".join(f"line-{number}-xyzzy" for number in range(30))
+    variables = "envFrom: [{secretRef: {name: a}}], args: ['echo \"$password\"; echo bye; exit 1']"
+    Path("in.yaml").write_text(SECRET.replace("hunter2-xyzzy", json.dumps(lines)))
+    Path("pod.yaml").write_text((POD % f"'op:1', {variables}").replace("spec: {", "spec: {restartPolicy: Never, "))
+    result = run("--exec=op:*=sh -c", "in.yaml", "pod.yaml", "--", "sh", "-c", "sleep 2; false")
+    assert "| bye" in result.stderr
+    assert "xyzzy" not in result.stderr
 
 
 def test_pass_shows_only_what_stayed_forbidden() -> None:

@@ -46,7 +46,7 @@ def request(verb: str, name: str, code: int = 200, **fields) -> dict:
     """Return the line of a request for a ConfigMap."""
     reason = {404: "NotFound", 409: "AlreadyExists"}.get(code, "")
     line = {"type": "request", "client": "kubectl", "verb": verb, "name": name, "code": code, "reason": reason}
-    return line | _CONFIG_MAP | fields
+    return line | {"notFound": code == 404 and verb != "create"} | _CONFIG_MAP | fields
 
 
 def change(

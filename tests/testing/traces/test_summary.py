@@ -148,7 +148,7 @@ def test_missing_object_says_what_became_of_it(server: Server, http: httpx2.Clie
     assert facts(server, "Rejected") == [
         f"404 get configmaps default/old by {CLIENT}, 3 times: it was deleted by cleaner (admin)",
         (
-            f"404 get configmaps default/web by {CLIENT}: nobody created it, only default/web-config, default/old, "
+            f"404 get configmaps default/web by {CLIENT}: nobody created it during the test, unlike default/web-config, default/old, "
             "default/awaited"
         ),
     ]
@@ -179,7 +179,7 @@ def test_field_that_the_storage_version_lacks_is_dropped(server: Server, http: h
     server.apply(CRD.replace("*schema", open_schema))
     http.post(KITES.replace("v1", "v1beta1"), json=kite(tail=1) | {"apiVersion": "example.com/v1beta1"})
     (line,) = facts(server, "Dropped")
-    assert "dropped spec.tail" in line
+    assert line.endswith("dropped spec.tail, which the schema of the storage version lacks")
 
 
 def test_ignored_parts_of_writes(server: Server, http: httpx2.Client) -> None:
@@ -406,6 +406,47 @@ def test_assumptions_of_the_simulation_name_their_rules(cluster: Server) -> None
     cluster.wait_for(
         "Deployment", "web", lambda _: cluster.list("events", fields="reason=NotSimulated,involvedObject.name=web")
     )
+
+
+def test_unready_pod_is_not_excused_by_a_ready_one_beside_it(cluster: Server) -> None:
+    cluster.simulation.behave("pending,reason=ImagePullBackOff", pod="web-0")
+    spec = deployment()["spec"] | {"replicas": 2, "podManagementPolicy": "Parallel"}
+    cluster.apply(deployment() | {"kind": "StatefulSet", "spec": spec})
+    cluster.wait_for("Pod", "web-1", "Ready")
+    wait_until(lambda: facts(cluster, "Stuck"))
+    assert facts(cluster, "Stuck")[0].startswith("a pod of StatefulSet default/web: is not ready: container c: Image")
+
+
+def test_field_of_a_mutating_webhook_that_the_schema_lacks(server: Server) -> None:
+    server.webhooks.mutate("Kite", lambda request: request.object["spec"].update(tail=1))
+    server.apply(KITE)
+    assert facts(server, "Dropped")[0].endswith("dropped spec.tail, which the schema lacks")
+
+
+def test_long_message_keeps_its_end(server: Server, http: httpx2.Client) -> None:
+    server.apply(config_map("a", annotations={"long": "x" * 5000}))
+    http.patch(f"{CONFIG_MAPS}/a", json={"immutable": "yes"}, headers=MERGE)
+    assert facts(server, "Rejected")[0].endswith("ConfigMap.immutable of type bool")
+
+
+def test_404_of_something_else_than_the_object(server: Server, http: httpx2.Client) -> None:
+    headers = {"Content-Type": "application/apply-patch+yaml"}
+    http.patch("/api/v1/namespaces/absent/configmaps/a?fieldManager=a", json=config_map("a"), headers=headers)
+    http.get("/apis/example.com/v1/namespaces/default/absent/a/status")
+    namespace, crd = facts(server, "Rejected")
+    assert namespace.endswith('namespaces "absent" not found')
+    assert crd.endswith("nothing is served at /apis/example.com/v1/namespaces/default/absent/a/status")
+
+
+def test_rejection_is_not_resolved_by_a_dry_run_or_by_another_object(server: Server, http: httpx2.Client) -> None:
+    (stored,) = server.apply(KITE)
+    http.put(f"{KITES}/a", json=stored | {"spec": {"lines": "two"}})
+    http.put(f"{KITES}/a?dryRun=All", json=stored)
+    http.patch(f"{KITES}/a", json={"metadata": {"labels": {"a": "b"}}}, headers=MERGE)
+    server.delete("Kite", "a")
+    assert http.put(f"{KITES}/a", json=server.apply(KITE)[0]).is_success
+    (line,) = facts(server, "Rejected")
+    assert line.startswith("422 update ")
 
 
 def test_provoked_rejection_is_a_fact_too(server: Server) -> None:

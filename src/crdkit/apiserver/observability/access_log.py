@@ -36,7 +36,7 @@ class AccessLog(LogWriter):
         }
         optional = {
             "impersonator": entry.impersonator,
-            "dropped": ",".join(entry.effects.dropped),
+            "dropped": ",".join(entry.effects.dropped + entry.effects.dropped_in_storage),
             "ignored": ",".join(entry.effects.ignored),
             "warnings": str(len(entry.warnings) or ""),
         }

@@ -94,9 +94,8 @@ def _decoded(value: Json) -> Json:
 
 def redact_line(line: bytes, redactor: Redactor) -> bytes:
     """Return the JSON of a line with placeholders for the secrets in its strings."""
-    if not redactor.may_hide(line):
+    if (hide := redactor.for_data(line)) is None:
         return line
-    hide = redactor.for_data(line)
     fields = json.decode(line)
     for name in ("object", "previous"):
         mapping_at(fields, name, "metadata").pop("managedFields", None)  # Their keys contain values.
@@ -155,7 +154,9 @@ def _request_fields(request: RequestEntry, redactor: Redactor) -> JsonObject:
         "seconds": round(request.seconds, 4),
         "revisions": effects.revisions,
         "dropped": effects.dropped,
+        "droppedInStorage": effects.dropped_in_storage,
         "ignored": effects.ignored,
+        "dryRun": effects.is_dry_run,
         "fault": request.fault,
     }
     if request.status or request.warnings or effects.webhook_failures:
@@ -172,22 +173,29 @@ def _messages(request: RequestEntry, redactor: Redactor) -> JsonObject:
 
     def shown(message: str) -> str:
         # A secret is found only if it is whole, so the message is cut afterwards.
-        return HIDDEN_MESSAGE if is_secret else redactor.text(message)[:_MAX_MESSAGE_LENGTH]
+        return HIDDEN_MESSAGE if is_secret else shortened(redactor.text(message), _MAX_MESSAGE_LENGTH)
 
     message = request.message
     if is_secret and status and request.denial is None and status.get("reason") not in _PLAIN_REASONS:
         message = ", ".join(map(_plain_cause, _causes(status))) or HIDDEN_MESSAGE
     failures = request.effects.webhook_failures
+    details = {name: mapping_at(status, "details").get(name) for name in ("kind", "name")}
     return {
         "reason": status.get("reason"),
-        "message": redactor.text(message)[:_MAX_MESSAGE_LENGTH],
+        "message": shortened(redactor.text(message), _MAX_MESSAGE_LENGTH),
         "causes": sorted({cause.get("reason", "") for cause in _causes(status)} - {""}),
+        "notFound": status.get("reason") == "NotFound" and details == {"kind": info.resource, "name": info.name},
         "deniedVerb": request.denial.verb if request.denial else "",
         "denialReason": request.denial.reason if request.denial else "",
         "warnings": [shown(warning) for warning in request.warnings[:_MAX_WARNINGS]],
         "failedWebhooks": [shown(failure.message) for failure in failures if not failure.is_ignored],
         "ignoredWebhooks": [shown(failure.message) for failure in failures if failure.is_ignored],
     }
+
+
+def shortened(text: str, length: int) -> str:
+    """Return about ``length`` characters of a text, from both ends. An error may quote a whole object first."""
+    return text if len(text) <= length else f"{text[: length // 2]} ... {text[-length // 2 :]}"
 
 
 def _causes(status: JsonObject) -> list[JsonObject]:

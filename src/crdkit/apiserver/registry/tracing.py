@@ -29,6 +29,7 @@ async def handle(trace: Trace, request: Request, handler: _Handler) -> Response 
     if request.verb not in _READ_VERBS:
         manager = manager_name(request.query.first("fieldManager") or "", request.user_agent)[:_MAX_MANAGER_LENGTH]
         effects.writer = Writer(request.user.name, manager, request.verb, request.subresource, effects.origin)
+        effects.is_dry_run = "dryRun" in request.query
     is_own_write = effects.origin is Origin.SERVER and effects.writer is not None
     token = current_effects.set(effects)
     try:

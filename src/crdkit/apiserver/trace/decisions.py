@@ -56,6 +56,17 @@ def note_dropped(fields: Iterable[FieldPath]) -> None:
         effects.dropped = _extended(effects.dropped, fields)
 
 
+def note_dropped_in_storage(fields: Iterable[FieldPath]) -> None:
+    """Record that fields were removed from the request's object because its storage version lacks them."""
+    if effects := current_effects.get():
+        effects.dropped_in_storage = _extended(effects.dropped_in_storage, fields)
+
+
+def is_recording() -> bool:
+    """Return whether the current request has a trace, and so whether to do work that only the trace needs."""
+    return current_effects.get() is not None
+
+
 def note_ignored(path: FieldPath, sent: Json, kept: Json, defaults: Callable[[], Sequence[Json]] = tuple) -> None:
     """Record that a write had the value ``sent`` at a path, and that the endpoint keeps the value ``kept`` instead.
 

@@ -72,6 +72,7 @@ class Effects:
     origin: Origin = Origin.SERVER
     is_unserved: bool = False
     """Whether the URL names a resource, version or subresource that is not served."""
+    is_dry_run: bool = False
     denial: Denial | None = None
     """The denial of a second verb that the request turned out to need, as an apply that creates an object does."""
     writer: Writer | None = None
@@ -83,9 +84,16 @@ class Effects:
     """The revisions of the changes that the request made."""
     dropped: tuple[str, ...] = ()
     """The paths of the fields that were removed because the schema lacks them."""
+    dropped_in_storage: tuple[str, ...] = ()
+    """The paths of the fields that were removed because the schema of the storage version lacks them."""
     ignored: tuple[str, ...] = ()
     """The paths of the fields whose new values were discarded because the endpoint does not write them."""
     webhook_failures: tuple[WebhookFailure, ...] = ()
+
+    @property
+    def losses(self) -> tuple[tuple[str | WebhookFailure, ...], ...]:
+        """The fields that were dropped or ignored, and the calls of webhooks that failed."""
+        return self.dropped, self.dropped_in_storage, self.ignored, self.webhook_failures
 
 
 @record(frozen=False, eq=False)

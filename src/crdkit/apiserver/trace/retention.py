@@ -33,8 +33,8 @@ def size_of(entry: AnyEntry) -> int:
     texts = (entry.body, entry.content_type, entry.user, entry.agent, entry.audit_id, entry.info.name)
     # The segments of the path are kept a second time, as the group, namespace and so on.
     size = _ENTRY_BYTES + sum(map(len, texts)) + 2 * len(entry.info.path) + 40 * len(effects.revisions)
-    if entry.status or entry.warnings or effects.dropped or effects.ignored or effects.webhook_failures:
-        size += len(repr((entry.status, entry.warnings, effects.dropped, effects.ignored, effects.webhook_failures)))
+    if entry.status or entry.warnings or any(effects.losses):
+        size += len(repr((entry.status, entry.warnings, effects.losses)))
     return size
 
 
@@ -113,30 +113,30 @@ class Archive:
         self._notable = _Shelf()
         self._ordinary = _Shelf()
         self._rejected: set[Hashable] = set()
+        """The targets of the notable rejections that no success has followed."""
 
     def add(self, entry: AnyEntry) -> None:
         """Add an entry that is newer than the similar ones."""
         key = _series_key(entry)
         has_room = key in self._notable.series or self._notable.size < ARCHIVE_BYTES
-        if has_room and self._is_notable(entry):
+        if self._ends_rejection(entry) or (has_room and _is_notable(entry)):
             self._notable.add(key, entry)
             if isinstance(entry, RequestEntry) and entry.code >= 400:
-                self._rejected.add(_target(entry))
+                self._rejected.add(_target(entry, _name(entry)))
         else:
             self._ordinary.add(key, entry)
         for shelf, limit in ((self._ordinary, ARCHIVE_BYTES), (self._notable, 2 * ARCHIVE_BYTES)):
             while shelf.size > limit:  # The notable series can still grow when their last entries are replaced.
                 self.omitted += shelf.remove_oldest()
 
-    def _is_notable(self, entry: AnyEntry) -> bool:
-        if not isinstance(entry, RequestEntry):
-            return isinstance(entry, Note)
-        if entry.origin is Origin.STRANGER or entry.code in (404, 409):  # The last two are part of reconciling.
+    def _ends_rejection(self, entry: AnyEntry) -> bool:
+        """Return whether an entry is the first success after a notable rejection, which must not outlive it."""
+        if not self._rejected or not isinstance(entry, RequestEntry) or entry.code >= 400:
             return False
-        effects = entry.effects
-        has_decisions = effects.dropped or effects.ignored or effects.webhook_failures
-        # A rejection must not outlive the success that followed it.
-        return entry.code >= 400 or bool(has_decisions) or _target(entry) in self._rejected
+        # A create that the authorizer has denied has no name.
+        ended = self._rejected & {_target(entry, _name(entry)), _target(entry, entry.info.name)}
+        self._rejected -= ended
+        return bool(ended)
 
     def __iter__(self) -> Iterator[Kept]:
         for shelf in (self._notable, self._ordinary):
@@ -146,9 +146,21 @@ class Archive:
                     yield Kept(series.last, series.count - 2)
 
 
-def _target(request: RequestEntry) -> Hashable:
+def _is_notable(entry: AnyEntry) -> bool:
+    if not isinstance(entry, RequestEntry):
+        return isinstance(entry, Note)
+    if entry.origin is Origin.STRANGER or entry.code in (404, 409):  # The last two are part of reconciling.
+        return False
+    return entry.code >= 400 or any(entry.effects.losses)
+
+
+def _name(request: RequestEntry) -> str:
+    return request.effects.generate_name or request.name
+
+
+def _target(request: RequestEntry, name: str) -> Hashable:
     info = request.info
-    return request.user, info.verb, info.group, info.resource or info.path, info.subresource, info.namespace, info.name
+    return request.user, info.verb, info.group, info.resource or info.path, info.subresource, info.namespace, name
 
 
 def _series_key(entry: AnyEntry) -> Hashable:
@@ -156,5 +168,4 @@ def _series_key(entry: AnyEntry) -> Hashable:
         return entry.event.key
     if isinstance(entry, Note):
         return entry.category, entry.message, entry.subject
-    effects = entry.effects
-    return _target(entry), entry.code, effects.dropped, effects.ignored, bool(effects.webhook_failures)
+    return _target(entry, _name(entry)), entry.code, entry.effects.losses, entry.effects.is_dry_run

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import json as stdlib_json
 import os
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
-from typing import Final
+from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
@@ -20,10 +21,23 @@ MAX_BYTES: Final = 16 * 1024 * 1024
 """The limit on the remembered values. Beyond it, the oldest are forgotten."""
 _VALUE_BYTES: Final = 1000
 """The cost of a value apart from its text, which also limits the size of the pattern that finds the values."""
-_COMMON_WORDS: Final = ("secret", "secrets", "password", "username", "database", "default", "example", "localhost")
+_COMMON_WORDS: Final = (
+    "secret",
+    "secrets",
+    "password",
+    "username",
+    "database",
+    "default",
+    "example",
+    "localhost",
+    "system",
+)
 """What the Secrets of tests often hold. Hiding these words in every name and message would protect nothing."""
 _SAMPLE_LENGTH: Final = 16
-_PLAIN_RUN: Final = re.compile(r"[ !#-%'-;=?-\[\]-~]+")
+_MIN_SAMPLE_LENGTH: Final = 3
+_MAX_NEWER: Final = 500
+"""How many new values have a pattern of their own, so that a new Secret does not compile that for all values again."""
+_PLAIN_RUN: Final = re.compile(r'[^\x00-\x1f"\\<>&\u2028\u2029]+')
 """Characters that JSON never escapes."""
 _KEY_TYPES: Final = ("", "RSA ", "EC ", "DSA ", "OPENSSH ", "ENCRYPTED ")
 _ENCODED_KEYS: Final = [base64.b64encode(f"-----BEGIN {name}PRIVATE KEY".encode()).decode()[:28] for name in _KEY_TYPES]
@@ -40,6 +54,47 @@ _CREDENTIAL: Final = re.compile(
 _CREDENTIAL_SAMPLES: Final = ("eyJ", "PRIVATE KEY-----", *_ENCODED_KEYS)
 
 
+class _Finder:
+    """Finds out which of some values a text may contain, in a time that does not depend on their number."""
+
+    def __init__(self, values: Iterable[str]) -> None:
+        self._values = list(values)
+
+    @cached_property
+    def _by_sample(self) -> dict[bytes, list[str]]:
+        by_sample: dict[bytes, list[str]] = {}
+        for value in self._values:
+            if len(sample := _sample(value)) >= _MIN_SAMPLE_LENGTH:
+                by_sample.setdefault(sample, []).append(value)
+        return by_sample
+
+    @cached_property
+    def _pattern(self) -> Any:
+        import re2  # noqa: PLC0415 (start-up time)
+
+        options = re2.Options()
+        options.encoding = re2.Options.Encoding.LATIN1
+        options.max_mem = 128 * 1024 * 1024
+        return re2.compile(b"|".join(map(re2.escape, sorted(self._by_sample))), options)
+
+    def candidates(self, data: bytes) -> set[str]:
+        """Return the values whose samples occur in some JSON or text."""
+        samples: set[bytes] = set()
+        position = 0
+        while self._by_sample and (match := self._pattern.search(data, position)):
+            start = match.start()
+            samples.update(data[start : start + length] for length in range(_MIN_SAMPLE_LENGTH, _SAMPLE_LENGTH + 1))
+            position = start + 1  # Samples can overlap.
+        return {value for sample in samples for value in self._by_sample.get(sample, ())}
+
+
+def _sample(value: str) -> bytes:
+    """Return a part of a value that is the same in JSON. It is from the middle, since all PEM files begin alike."""
+    run = max(_PLAIN_RUN.findall(value[:4096]), key=len, default="").encode(errors="replace")
+    start = max(len(run) - _SAMPLE_LENGTH, 0) // 2
+    return bytes(run[start : start + _SAMPLE_LENGTH])
+
+
 class Redactor:
     """Hides some secret values, and whatever has the form of a token or a private key. Any thread may use it.
 
@@ -47,8 +102,8 @@ class Redactor:
     with a random ``key`` that is never written down, so it does not help to guess the value.
     """
 
-    def __init__(self, values: Iterable[str], key: bytes) -> None:
-        self._values = list(values)
+    def __init__(self, finders: Sequence[_Finder], key: bytes) -> None:
+        self._finders = finders
         self._key = key
 
     def placeholder(self, value: str) -> str:
@@ -56,13 +111,13 @@ class Redactor:
         digest = hashlib.blake2b(value.encode(errors="replace"), key=self._key, digest_size=4)
         return f"(hidden {digest.hexdigest()})"
 
-    def may_hide(self, data: bytes) -> bool:
-        """Return whether some JSON or text may have anything to hide. This is much quicker than hiding it."""
-        return self._search(data) is not None
-
-    def for_data(self, data: bytes) -> Callable[[str], str]:
-        """Return a function that hides the secrets in the strings of the JSON ``data``."""
-        values = [value for value, sample in self._samples if sample in data]
+    def for_data(self, data: bytes) -> Callable[[str], str] | None:
+        """Return a function that hides the secrets in the strings of some JSON or text, or None if it has none."""
+        candidates = {value for finder in self._finders for value in finder.candidates(data)}
+        if not candidates:
+            return None
+        # The longest come first, since they may contain others.
+        values = sorted(candidates.difference(_CREDENTIAL_SAMPLES), key=len, reverse=True)
 
         def hide(text: str) -> str:
             for value in values:
@@ -74,8 +129,8 @@ class Redactor:
 
     def text(self, text: str) -> str:
         """Return a text without its secrets."""
-        data = text.encode(errors="replace")
-        return self.for_data(data)(text) if self.may_hide(data) else text
+        hide = self.for_data(text.encode(errors="replace"))
+        return hide(text) if hide else text
 
     def secret(self, obj: JsonObject) -> JsonObject:
         """Hide the values of a Secret in place, and return it. kubectl and other tools copy them into annotations."""
@@ -83,29 +138,6 @@ class Redactor:
             for name, value in values.items():
                 values[name] = self.placeholder(value or "")
         return obj
-
-    @cached_property
-    def _samples(self) -> list[tuple[str, bytes]]:
-        """Each value with a part that is the same in JSON. The longest come first, since they may contain others."""
-        return [(value, _sample(value)) for value in sorted(self._values, key=len, reverse=True)]
-
-    @cached_property
-    def _search(self) -> Callable[[bytes], object]:
-        import re2  # noqa: PLC0415 (start-up time)
-
-        options = re2.Options()
-        options.max_mem = 128 * 1024 * 1024
-        options.never_capture = True
-        samples = {*(sample for _, sample in self._samples), *map(str.encode, _CREDENTIAL_SAMPLES)}
-        search: Callable[[bytes], object] = re2.compile(b"|".join(map(re2.escape, sorted(samples))), options).search
-        return search
-
-
-def _sample(value: str) -> bytes:
-    """Return up to `_SAMPLE_LENGTH` plain characters from the middle of a value. All PEM files begin and end alike."""
-    run = max(_PLAIN_RUN.findall(value[:4096]), key=len, default="")
-    start = max(len(run) - _SAMPLE_LENGTH, 0) // 2
-    return run[start : start + _SAMPLE_LENGTH].encode()
 
 
 class SecretValues:
@@ -120,36 +152,50 @@ class SecretValues:
         """Forget the values of Secrets."""
         self._values: dict[str, None] = {}
         self._size = 0
+        self._older: list[_Finder] = []
+        self._newer: list[str] = []
         self._redactor: Redactor | None = None
 
     def redactor(self) -> Redactor:
         """Return a redactor for the values that are known now. It is the same one until more become known."""
         if self._redactor is None:
-            self._redactor = Redactor([*self._tokens, *self._values], self._key)
+            newer = _Finder([*_CREDENTIAL_SAMPLES, *self._tokens, *self._newer])
+            self._redactor = Redactor([*self._older, newer], self._key)
         return self._redactor
 
-    def _add(self, value: str) -> None:
-        if value in self._values:
-            return
-        self._values[value] = None
-        self._size += len(value) + _VALUE_BYTES
-        self._redactor = None
-        while self._size > MAX_BYTES:
-            oldest = next(iter(self._values))
-            del self._values[oldest]
-            self._size -= len(oldest) + _VALUE_BYTES
+    def hide(self, text: str) -> str:
+        """Return a text without the secrets that are known now."""
+        return self.redactor().text(text)
 
     def add_secret(self, stored: bytes) -> None:
         """Remember the values of a Secret, given its JSON."""
         for value in _spellings(json.decode(stored)):
-            self._add(value)
+            if value not in self._values:
+                self._add(value)
+
+    def _add(self, value: str) -> None:
+        self._values[value] = None
+        self._size += len(value) + _VALUE_BYTES
+        self._newer.append(value)
+        self._redactor = None
+        needs_room = self._size > MAX_BYTES
+        while needs_room and self._size > MAX_BYTES * 3 // 4:
+            oldest = next(iter(self._values))
+            del self._values[oldest]
+            self._size -= len(oldest) + _VALUE_BYTES
+        if needs_room or len(self._newer) > _MAX_NEWER:
+            self._older = [_Finder(self._values)]
+            self._newer = []
 
 
 def _spellings(secret: JsonObject) -> Iterator[str]:
     """Yield each value of a Secret as text, in base64, and as a message or an annotation would quote it."""
     public = f"{secret['metadata'].get('namespace')}/{secret['metadata']['name']}"
     for encoded in filter(None, mapping_at(secret, "data").values()):
-        text = base64.b64decode(encoded).decode(errors="replace").strip()
+        try:
+            text = base64.b64decode(encoded).decode().strip()
+        except UnicodeDecodeError:  # JSON can hold such bytes only in base64.
+            text = encoded
         # The user in postgres-credentials is often postgres, and the Secret of a token has the name of its namespace.
         if len(text) >= MIN_LENGTH and text not in public and text.lower() not in _COMMON_WORDS:
-            yield from (text, encoded, json.encode(text).decode()[1:-1])
+            yield from (text, encoded, json.encode(text).decode()[1:-1], stdlib_json.dumps(text)[1:-1])

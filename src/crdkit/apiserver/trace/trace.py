@@ -18,6 +18,7 @@ from crdkit.apiserver.trace.secrets import SecretValues
 OBJECTS: Final = "/registry/"
 INTERNAL: Final = "/registry/crdkit/"
 """The prefix of the server's own records, such as its signing key, which no client sees."""
+_MAX_DELETED: Final = 200_000
 
 
 class TraceOverflow(RuntimeError):
@@ -52,6 +53,8 @@ class Trace:
         self._others = Window()
         self._archive = Archive()
         self._unclaimed: dict[Revision, Change] = {}
+        self._deleted: set[int] = set()
+        """The hashes of the keys of deleted objects."""
         self._first_request = self.next_number
 
     def follow(self, cache: Cache, tokens: Iterable[str]) -> None:
@@ -73,6 +76,8 @@ class Trace:
             return
         if event.value and event.key.startswith(SECRET.prefix):
             self.secrets.add_secret(event.value)
+        if not event.value and len(self._deleted) < _MAX_DELETED:
+            self._deleted.add(hash(event.key))
         change = self._unclaimed[event.revision] = Change(event)
         self.add(change)
 
@@ -121,9 +126,9 @@ class Trace:
         changes = [entry for entry in entries if isinstance(entry, Change) and entry.event.key.startswith(prefix)]
         return sorted(changes, key=lambda change: change.number)
 
-    def may_have_changed(self, key: str) -> bool:
-        """Return whether the trace has a change of the object at a storage key, or may have discarded one."""
-        return bool(self._archive.omitted) or any(change.event.key == key for change in self.changes(key))
+    def may_have_deleted(self, key: str) -> bool:
+        """Return whether an object at a storage key has been deleted, or too many objects have been to tell."""
+        return hash(key) in self._deleted or len(self._deleted) >= _MAX_DELETED
 
     def latest_requests(self) -> list[RequestEntry]:
         """Return the requests of clients and tests since `forget_requests` that are still kept. Any thread may."""

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     from crdkit.testing.envtest.kind.installation import StandIn
 
 _NOT_STARTED: Final = (126, 127)
-"""The exit statuses of a command that could not be started."""
+"""The exit statuses of a command that could not be started, or of a script that could not start one."""
 
 
 @click.command(
@@ -145,10 +145,10 @@ def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
 
 async def _conclude(section: LiveSection, simulation: Simulation | None, trace_file: Path | None, status: int) -> int:
     """Report what the server saw if the command has failed, or else only the doubts. Return the exit status."""
-    if status in _NOT_STARTED:
-        return status
     if status != 0:
-        _explain(await section.capture(), trace_file)
+        capture = await section.capture()
+        if status not in _NOT_STARTED or capture.summarize().topics:
+            _explain(capture, trace_file)
         return status
     for line in summary.render_doubts(await section.doubts()):
         click.echo(f"crdkit run: {line}", err=True)

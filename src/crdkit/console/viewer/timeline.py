@@ -102,7 +102,9 @@ def filters_for(line: Line) -> JsonObject | None:
 
 
 def _has_remarks(request: Request) -> bool:
-    return bool(request.warnings or request.dropped or request.ignored or request.ignored_webhooks)
+    return any(
+        (request.warnings, request.dropped, request.dropped_in_storage, request.ignored, request.ignored_webhooks)
+    )
 
 
 def _statuses(line: Line) -> Iterator[str]:
@@ -125,6 +127,7 @@ def _remarks(row: Row) -> Iterator[tuple[str, str, str]]:
         yield "Injected fault", line.fault, "note"
         yield "Impersonated by", line.impersonator, "neutral"
         yield "Dropped", ", ".join(line.dropped), "warning"
+        yield "Dropped in storage", ", ".join(line.dropped_in_storage), "warning"
         yield "Ignored", ", ".join(line.ignored), "warning"
         yield from (("Warning", text, "warning") for text in line.warnings)
         yield from (("Webhook failed", text, "error") for text in line.failed_webhooks)

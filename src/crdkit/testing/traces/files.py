@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import io
 import os
 import shlex
 import time
@@ -54,9 +55,14 @@ def append(path: Path, lines: Iterable[bytes], *, limit: int = MAX_FILE_BYTES) -
     Raises `OSError`, also if the file already has ``limit`` bytes.
     """
     data = b"".join(lines)
-    if not path.exists():
-        _create(path)
-    with path.open("ab", buffering=0) as file:
+    # The mocks of a failed test are still active, and tests of operators often replace open() and Path's methods.
+    flags = os.O_WRONLY | os.O_APPEND | getattr(os, "O_BINARY", 0)
+    try:
+        descriptor = os.open(path, flags)
+    except FileNotFoundError:
+        _create(path, flags)
+        descriptor = os.open(path, flags)
+    with io.FileIO(descriptor, "a") as file:
         if file.tell() >= limit:
             raise OSError(errno.EFBIG, f"it has reached {limit >> 20} MiB")
         written = file.write(data)
@@ -65,15 +71,17 @@ def append(path: Path, lines: Iterable[bytes], *, limit: int = MAX_FILE_BYTES) -
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
 
-def _create(path: Path) -> None:
+def _create(path: Path, flags: int) -> None:
     """Create a trace without sections, unless another process is quicker. No process sees it without its header."""
+    path.parent.mkdir(parents=True, exist_ok=True)
     draft = path.with_name(f".{path.name}.{os.getpid()}.new")
-    write_private(draft, HEADER)
     try:
+        with io.FileIO(os.open(draft, flags | os.O_CREAT | os.O_EXCL, 0o600), "a") as file:
+            file.write(HEADER)
         with contextlib.suppress(FileExistsError):
             path.hardlink_to(draft)
     finally:
-        draft.unlink()
+        draft.unlink(missing_ok=True)
     if path.parent == _default_directory():
         for old in sorted(path.parent.glob("*.jsonl"))[:-KEPT_RUNS]:
             _remove(old)

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from crdkit.apimachinery.meta.offload import run_in_thread
 from crdkit.apiserver.observability.trace_file import end_line, section_lines
 from crdkit.apiserver.settings import Settings
 from crdkit.apiserver.trace.entries import AnyEntry, Note, RequestEntry
+from crdkit.apiserver.trace.secrets import Redactor
 from crdkit.apiserver.trace.trace import Excerpt, Trace
 from crdkit.testing.traces import reading, summary
 
@@ -49,7 +51,12 @@ class LiveSection:
         excerpt = await self._excerpt()
         redactor = self._trace.secrets.redactor()
         logs = self._simulation.logs() if self._simulation else {}
-        return Capture(self._lines(excerpt), {name: redactor.text(text).encode() for name, text in logs.items()})
+
+        def encode() -> Capture:
+            hidden = {name: redactor.text(text).encode() for name, text in logs.items()}
+            return Capture(self._lines(excerpt, redactor), hidden)
+
+        return await run_in_thread(encode)
 
     async def doubts(self) -> list[summary.Doubt]:
         """Return what may make a pass hollow. This is quick, since it looks only at notes and forbidden users."""
@@ -61,7 +68,9 @@ class LiveSection:
             return isinstance(entry, Note) or (isinstance(entry, RequestEntry) and entry.user in users)
 
         needed = [kept for kept in entries if is_needed(kept.entry)]
-        return summary.doubts(reading.parse(self._lines(Excerpt(needed, 0)))) if needed else []
+        if not needed:
+            return []
+        return summary.doubts(reading.parse(self._lines(Excerpt(needed, 0), self._trace.secrets.redactor())))
 
     async def _excerpt(self) -> Excerpt:
         for note in await self._simulation.closing_notes() if self._simulation else ():
@@ -70,5 +79,5 @@ class LiveSection:
                 self._trace.add(note)
         return self._trace.excerpt(self._first_number)
 
-    def _lines(self, excerpt: Excerpt) -> list[bytes]:
-        return [*section_lines(self._description, excerpt, self._trace.secrets.redactor()), end_line()]
+    def _lines(self, excerpt: Excerpt, redactor: Redactor) -> list[bytes]:
+        return [*section_lines(self._description, excerpt, redactor), end_line()]

@@ -69,20 +69,22 @@ class Request(Line):
     denied_verb: str = ""
     denial_reason: str = ""
     unserved: bool = False
+    not_found: bool = False
+    dry_run: bool = False
     fault: str = ""
     revisions: list[int] = field(default_factory=list)
     causes: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     dropped: list[str] = field(default_factory=list)
+    dropped_in_storage: list[str] = field(default_factory=list)
     ignored: list[str] = field(default_factory=list)
     failed_webhooks: list[str] = field(default_factory=list)
     ignored_webhooks: list[str] = field(default_factory=list)
 
     @property
     def is_for_missing_object(self) -> bool:
-        """Whether the request was rejected because its object does not exist. A create lacks only its namespace."""
-        is_not_found = self.reason == "NotFound" and not self.unserved and not self.fault
-        return is_not_found and self.verb != "create" and bool(self.name)
+        """Whether the request was rejected because its object does not exist."""
+        return self.not_found and not self.unserved and not self.fault
 
 
 @record(frozen=False, eq=False, kw_only=True)

@@ -5,15 +5,17 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Sequence
+from itertools import chain, islice
 from typing import Final, NamedTuple
 
-from crdkit.testing.traces.facts import Fact, endpoint_of, grouped, listed, object_name, targets, times, writer_of
+from crdkit.testing.traces.facts import Fact, endpoint_of, grouped, object_name, targets, times, writer_of
 from crdkit.testing.traces.reading import Change, Request, Section
 
 _MIN_READS_AFTER_DELETION: Final = 3
 """A test that waits for a deletion ends with a 404 or two. More of them mean that a client wants the object."""
-_ROUTINE_CODES: Final = (404, 409)
-"""The errors that are part of reconciling."""
+_EXISTENCE: Final = "existence"
+_ANY_WRITE: Final = "write"
+_MAX_SIMILAR: Final = 3
 
 
 class Rejections(NamedTuple):
@@ -25,65 +27,97 @@ class Rejections(NamedTuple):
 
 def unresolved(section: Section) -> list[Request]:
     """Return the rejected requests of a section that nothing later has made up for."""
-    by_request: defaultdict[Hashable, list[Request]] = defaultdict(list)
-    by_object: defaultdict[Hashable, list[Request]] = defaultdict(list)
-    resolved: set[Request] = set()
-    existing: set[Hashable] = set()
+    pending = _Pending()
     for line in section.lines:
         if isinstance(line, Change):
-            existing.discard(_object_id(line))
-            if line.object_json:  # A client that creates an object because it is missing does not look for it again.
-                existing.add(_object_id(line))
-                resolved.update(by_object.pop(_object_id(line), ()))
+            pending.on_change(line)
         elif isinstance(line, Request):
-            for key in _resolved_keys(line):
-                resolved.update(by_request.pop(key, ()))
-            if line.is_for_missing_object:
-                if _object_id(line) in existing:  # It was created while the response was on its way.
-                    resolved.add(line)
-                by_object[_object_id(line)].append(line)
-            if line.code >= 400:
-                by_request[_pending_key(line)].append(line)
-    requests = section.of_type(Request)
-    return [request for request in requests if request.code >= 400 and request not in resolved and _counts(request)]
+            pending.on_request(line)
+    rejected = (request for request in section.of_type(Request) if request.code >= 400)
+    return [request for request in rejected if request not in pending.resolved and _counts(request)]
+
+
+class _Pending:
+    """Follows the lines of a section, and collects the rejections that a later line has ``resolved``."""
+
+    def __init__(self) -> None:
+        self.resolved: set[Request] = set()
+        self._denied: defaultdict[Hashable, list[Request]] = defaultdict(list)
+        self._by_object: dict[Hashable, dict[Hashable, list[Request]]] = {}
+        """The other rejections by their object, and then by the request that would resolve them."""
+        self._existing: set[Hashable] = set()
+
+    def on_change(self, change: Change) -> None:
+        object_id = _object_id(change)
+        if change.operation == "delete":
+            self._existing.discard(object_id)
+            return
+        self._existing.add(object_id)
+        waiting = self._by_object.get(object_id, {})
+        # A client that creates an object because it is missing does not look for it again.
+        self.resolved.update(waiting.pop(_EXISTENCE, ()))
+        if change.operation == "create":  # A later test may reuse a name, and its updates are about another object.
+            for key in [key for key, requests in waiting.items() if _needs_same_object(requests[0])]:
+                del waiting[key]
+
+    def on_request(self, request: Request) -> None:
+        # The authorizer never sees the name of an object that is created.
+        name = "" if request.verb == "create" and not request.subresource else request.name
+        permission = request.user, request.verb, endpoint_of(request), request.namespace, name
+        if request.denied_verb == request.verb:
+            self._denied[permission].append(request)
+            return
+        self.resolved.update(self._denied.pop(permission, ()))
+        if request.code < 400:
+            waiting = self._by_object.get(_object_id(request), {})
+            for key in _success_keys(request):
+                self.resolved.update(waiting.pop(key, ()))
+        elif request.is_for_missing_object and _object_id(request) in self._existing:
+            self.resolved.add(request)  # The object was created while the response was on its way.
+        else:
+            self._by_object.setdefault(_object_id(request), {}).setdefault(_pending_key(request), []).append(request)
+
+
+def _needs_same_object(request: Request) -> bool:
+    """Return whether a request was rejected as a change to an object that existed. An apply can also create one."""
+    return request.verb == "update" or bool(request.subresource)
+
+
+def _pending_key(request: Request) -> Hashable:
+    """Return the key under which a rejection waits for a success on its object."""
+    if request.is_for_missing_object:
+        return _EXISTENCE
+    # A client may follow a conflict with a patch, or an AlreadyExists with an update.
+    verb = _ANY_WRITE if request.code == 409 else request.verb
+    return request.user, verb, request.subresource, request.dry_run
+
+
+def _success_keys(request: Request) -> Iterator[Hashable]:
+    """Yield the keys of the rejections that a success resolves. A dry run resolves only those of dry runs."""
+    verbs = (request.verb, _ANY_WRITE) if request.verb in ("create", "update", "patch") else (request.verb,)
+    for verb in verbs:
+        for dry_run in (True, request.dry_run):
+            yield request.user, verb, request.subresource, dry_run
 
 
 def _counts(request: Request) -> bool:
     """Return whether a rejection is worth a line. Our controllers react to a concurrent change by themselves."""
     if not request.is_by_server:
         return True
-    return not _is_routine(request) and request.resource != "events"
+    return not _is_routine(request) and request.code != 404 and request.resource != "events"
 
 
 def _is_routine(request: Request) -> bool:
-    return (request.code in _ROUTINE_CODES and not request.unserved) or "NamespaceTerminating" in request.causes
+    """Return whether a rejection is a usual part of reconciling, of looking for an optional API, or of cleaning up."""
+    is_absent = request.is_for_missing_object or (request.code == 404 and not request.resource)
+    return is_absent or request.code == 409 or "NamespaceTerminating" in request.causes
 
 
 def _object_id(line: Request | Change) -> Hashable:
+    if isinstance(line, Request) and (line.generate_name or not line.resource):
+        return line.group, line.resource or line.path, line.namespace, f"{line.generate_name}*"
     group = "" if line.resource == "events" else line.group  # Two groups serve the same Events.
     return group, line.resource, line.namespace, line.name
-
-
-def _pending_key(request: Request) -> Hashable:
-    """Return the key under which a rejection waits for a later request."""
-    if request.denied_verb == request.verb:
-        # The authorizer never sees the name of an object that is created.
-        name = "" if request.verb == "create" and not request.subresource else request.name
-        return "authorized", request.user, request.verb, endpoint_of(request), request.namespace, name
-    # A client may follow a failed update with a patch, or a failed create with an update.
-    verb = "write" if request.verb in ("create", "update", "patch") else request.verb
-    name = request.generate_name or request.name
-    return "succeeded", request.user, verb, endpoint_of(request), request.namespace, name
-
-
-def _resolved_keys(request: Request) -> Iterator[Hashable]:
-    """Yield the keys of the earlier rejections that a request makes up for."""
-    if request.denied_verb == request.verb:
-        return
-    for name in (request.name, ""):
-        yield "authorized", request.user, request.verb, endpoint_of(request), request.namespace, name
-    if request.code < 400:
-        yield _pending_key(request)
 
 
 def find(sections: Sequence[Section]) -> Rejections:
@@ -136,7 +170,7 @@ def _explanation(request: Request) -> str:
         reason = f" ({request.denial_reason})" if request.denial_reason else ""
         return f"it lacks the rule {_missing_rule(request)}{reason}"
     if request.unserved:
-        is_optional = request.subresource in ("status", "scale")
+        is_optional = request.subresource in ("status", "scale") and request.not_found  # Only if the CRD exists.
         hint = f"; a CRD serves it only with subresources.{request.subresource}" if is_optional else ""
         return f"nothing is served at {request.path}{hint}"
     return request.message
@@ -181,5 +215,7 @@ class _MissingObjects:
             return f"it was {verb} by {writer_of(deletion)}{reason}"
         if not self._is_complete:
             return request.message
-        similar = [name for key in self._similarities(request) for name in self._created.get(key, ())]
-        return f"nobody created it, only {listed(similar)}" if similar else "nobody created it"
+        names = chain.from_iterable(self._created.get(key, ()) for key in self._similarities(request))
+        similar = list(islice(names, _MAX_SIMILAR + 1))
+        contrast = f", unlike {', '.join(similar[:_MAX_SIMILAR])}" if similar else ""
+        return f"nobody created it during the test{contrast}{' and others' if len(similar) > _MAX_SIMILAR else ''}"

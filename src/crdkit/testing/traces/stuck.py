@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
@@ -12,6 +13,8 @@ from crdkit.testing.traces.reading import Change, Section
 
 _STARTING_SECONDS: Final = 3.0
 """How long a pod may be starting without any fault, before it counts as stuck."""
+_CLEANUP_SECONDS: Final = 0.5
+"""Pods that are deleted within this time of each other have gone with their workload."""
 _STARTING: Final = ("ContainerCreating", "PodInitializing")
 _CONTAINERS: Final = ("initContainerStatuses", "containerStatuses")
 
@@ -100,18 +103,25 @@ class _Pods:
             self._owners[uid] = _controller(obj)
 
     def unready(self) -> Iterator[_Finding]:
-        """Yield each workload of which a pod was not ready, unless a later pod has become ready."""
-        latest: dict[str, _Finding] = {}
+        """Yield each workload of which a pod was not ready, unless a later pod has replaced it and become ready."""
+        findings: dict[str, dict[str, _Finding]] = {}
         for uid, change in self._last.items():
             workload = self._workload(change)
-            seconds = self._ends.get(uid, self._end) - change.time
+            earlier = findings.setdefault(workload, {})
             pod = change.object
+            seconds = self._ends.get(uid, self._end) - change.time
             if _is_ready(pod):
-                latest.pop(workload, None)
+                findings[workload] = {other: earlier[other] for other in earlier if not self._is_replaced(other, uid)}
             elif cause := _fault(pod) or (seconds >= _STARTING_SECONDS and self._delay(uid, pod)):
                 state = "was not ready when its pod was deleted" if uid in self._ends else "is not ready"
-                latest[workload] = _Finding(workload, cause, f"{state}: {cause}", change)
-        return iter(latest.values())
+                earlier[uid] = _Finding(workload, cause, f"{state}: {cause}", change)
+        return (list(by_pod.values())[-1] for by_pod in findings.values() if by_pod)
+
+    def _is_replaced(self, uid: str, later_uid: str) -> bool:
+        """Return whether a pod has failed, or was deleted well before a later pod of its workload."""
+        if string_at(self._last[uid].object, "status", "phase") == "Failed":
+            return True
+        return self._ends.get(uid, math.inf) + _CLEANUP_SECONDS < self._ends.get(later_uid, math.inf)
 
     def _workload(self, change: Change) -> str:
         owner = _controller(change.object)

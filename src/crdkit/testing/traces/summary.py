@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.entries import Category
 from crdkit.checkers.report import escaping
 from crdkit.testing.traces import controllers, rejections, stuck, writes
@@ -13,7 +14,7 @@ from crdkit.testing.traces.reading import Section
 
 TITLE: Final = "what the API server saw"
 MAX_LINES: Final = 30
-_MAX_LINE_LENGTH: Final = 500
+_MAX_LINE_LENGTH: Final = 600
 _MAX_DETAILS: Final = 8
 """How many lines of details a summary has in all, such as the last output of a program that has crashed."""
 _SERVICE_ACCOUNT: Final = "system:serviceaccount:"
@@ -104,9 +105,7 @@ def _most_important(facts: Sequence[Fact], count: int) -> list[Fact]:
 
 
 def _escaped(line: str) -> str:
-    if len(line) > _MAX_LINE_LENGTH:
-        line = f"{line[:_MAX_LINE_LENGTH]}..."
-    return escaping.terminal(line)
+    return escaping.terminal(shortened(line, _MAX_LINE_LENGTH))
 
 
 class Doubt(NamedTuple):

@@ -49,6 +49,8 @@ def without_effect(sections: Sequence[Section]) -> list[Fact]:
 def _losses(request: Request) -> Iterator[tuple[Request, str]]:
     if request.dropped:
         yield request, f"dropped {listed(request.dropped)}, which the schema lacks"
+    if request.dropped_in_storage:
+        yield request, f"dropped {listed(request.dropped_in_storage)}, which the schema of the storage version lacks"
     if request.ignored and request.subresource:
         yield request, f"ignored {listed(request.ignored)}, which /{request.subresource} does not write"
     elif request.ignored:
@@ -121,7 +123,9 @@ def _without_counters(obj: JsonObject) -> JsonObject:
 
 def _idle_loops(section: Section) -> Iterator[Fact]:
     """Yield a fact for each object that got very many writes which changed nothing."""
-    writes = (request for request in section.of_type(Request) if request.verb in ("update", "patch"))
+    writes = (
+        request for request in section.of_type(Request) if request.verb in ("update", "patch") and not request.dry_run
+    )
     idle = (write for write in writes if write.code < 400 and not write.revisions and not write.is_by_server)
     for group in grouped(((endpoint_of(write), write.namespace, write.name), write) for write in idle):
         if sum(write.count for write in group) >= _MANY_WRITES:

@@ -106,7 +106,7 @@ class Codec(ABC):
 
         ``obj`` may be modified in place. ``converted`` is as in `decode_object`. Raises `ObjectDecodeError`.
         """
-        self.decode_object(obj, converted=converted)
+        _note_unknown(self.decode_object(obj, converted=converted))
         return self.to_external(obj)
 
     def convert_mutated(self, obj: JsonObject) -> JsonObject:
@@ -146,13 +146,17 @@ def apply_field_validation(strict_errors: Sequence[str], request: Request, optio
         return None
     if options.field_validation == STRICT:
         return "strict decoding error: " + ", ".join(strict_errors)
-    note_dropped(error.path for error in strict_errors if isinstance(error, UnknownField))
+    _note_unknown(strict_errors)
     if options.field_validation == IGNORE:
         return None
     for error in strict_errors:
         is_yaml = error.startswith(bodies.YAML_ERRORS_HEADER)
         request.warnings += [line.strip() for line in error.split("\n")[1:]] if is_yaml else [error]
     return None
+
+
+def _note_unknown(strict_errors: Sequence[str]) -> None:
+    note_dropped(error.path for error in strict_errors if isinstance(error, UnknownField))
 
 
 def type_of(obj: JsonObject) -> tuple[str, str]:

@@ -21,6 +21,7 @@ from crdkit.apiserver.registry.encoding.codec import Codec, ObjectDecodeError, t
 from crdkit.apiserver.registry.metadata import metadata_of
 from crdkit.apiserver.registry.options import IGNORE, WriteOptions
 from crdkit.apiserver.registry.request import Request
+from crdkit.apiserver.trace.decisions import is_recording, note_dropped
 
 if TYPE_CHECKING:
     from crdkit.apiextensions.schema.compiled import CompiledSchema
@@ -95,6 +96,8 @@ class CustomCodec(Codec):
         _require_kind(obj)
         if (schema := self._schema_for(obj)) is not None:
             schema.apply_defaults(obj)
+            if is_recording():  # The unknown fields are stored, but each read prunes them.
+                note_dropped(schema.prune(deep_copy(obj)))
         return obj
 
     @override

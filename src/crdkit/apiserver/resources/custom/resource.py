@@ -24,7 +24,7 @@ from crdkit.apiserver.resources.custom.conversion_calls import ConversionCalls
 from crdkit.apiserver.resources.custom.scale import CustomScaleEndpoint
 from crdkit.apiserver.resources.custom.strategy import CustomStatusStrategy, CustomStrategy, FindCRD
 from crdkit.apiserver.storage.types import Entry, Precondition, Revision
-from crdkit.apiserver.trace.decisions import note_dropped
+from crdkit.apiserver.trace.decisions import note_dropped_in_storage
 
 
 class CustomResource(Resource):
@@ -97,7 +97,7 @@ class CustomResource(Resource):
             copy: JsonObject = json.decode(json.encode(obj))
             copy["metadata"].pop("resourceVersion", None)
             obj, pruned = await self._convert_and_prune(copy, self.crd.storage_version)
-            note_dropped(pruned)
+            note_dropped_in_storage(pruned)
         return self.serializations.encode(obj)
 
     @override

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from itertools import islice
 from typing import Final
 
@@ -15,6 +15,7 @@ MAX_LOG_BYTES: Final = 10 * 1024 * 1024
 MAX_FINISHED_BYTES: Final = 20 * 1024 * 1024
 """How much is kept for all programs that have exited. Beyond that, the oldest keep only `TAIL_BYTES`."""
 TAIL_BYTES: Final = 4096
+_SEARCHED_BYTES: Final = 64 * 1024
 _MAX_LOGGED_RUNS: Final = 200
 _ENTRY_BYTES: Final = 200
 """The memory that an entry takes apart from its text."""
@@ -34,6 +35,8 @@ class Output:
         self._entries: deque[LogEntry] = deque()
         self._count = 0
         self.size = 0
+        self.hide_secrets: Callable[[str], str] = str
+        """Is applied to the text for a report, before that is cut. A part of a secret could not be recognized."""
 
     def append(self, text: bytes, now: float) -> None:
         """Add text that the program has written at a time in Unix seconds."""
@@ -64,7 +67,7 @@ class Output:
 
     def last_lines(self, count: int = 15) -> list[str]:
         """Return the last lines, for a report."""
-        return plain_text(self.tail()).splitlines()[-count:]
+        return self.hide_secrets(plain_text(self.tail(_SEARCHED_BYTES)))[-TAIL_BYTES:].splitlines()[-count:]
 
     def keep_only_tail(self) -> None:
         """Discard all but the last `TAIL_BYTES`."""
