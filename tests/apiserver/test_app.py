@@ -303,4 +303,4 @@ def test_extra_filters_see_only_authorized_requests() -> None:
             client.token = token
             client.request("POST /api/v1/namespaces", body=body)
             assert client.read_response()[0] == code
-        assert [request._recorded.raw_body for request in server.requests()] == [body]
+        assert [request._recorded.body for request in server.requests()] == [body]

@@ -30,8 +30,8 @@ export function ObjectsTab({ params: { section, search = "", object } }: { param
             {items.length ? (
               <ObjectGrid key={page} objects={items} selected={object} />
             ) : (
-              <EmptyState icon="search" title="This section names no such object">
-                {absence} It may have existed before the section began.
+              <EmptyState icon="search" title="The trace names no such object">
+                {absence}
               </EmptyState>
             )}
             <Pager noun="object" {...{ total, page, pages }} onChange={setPage} />

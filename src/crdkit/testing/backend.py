@@ -101,14 +101,16 @@ class Backend:
 
         return self.run(call())
 
-    async def request(self, method: str, path: str, content: bytes, content_type: str) -> Response:
+    async def request(
+        self, method: str, path: str, content: bytes, content_type: str, *, is_poll: bool = False
+    ) -> Response:
         """Handle a request as the administrator, without going through the network. Raises `ValueError` for a watch."""
         headers = [
             (b"authorization", f"Bearer {self.address.token}".encode()),
             (b"content-type", content_type.encode()),
             (b"user-agent", USER_AGENT),
         ]
-        request = HttpRequest(method, *target.split(path.encode()), Headers(headers), content)
+        request = HttpRequest(method, *target.split(path.encode()), Headers(headers), content, is_poll=is_poll)
         response = await self.server.application.handle(request)
         body = response.body.joined() if isinstance(response.body, ChunkedBody) else response.body
         if isinstance(body, bytes):

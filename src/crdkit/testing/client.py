@@ -221,6 +221,8 @@ class Client:
             reason: str | None = "it does not exist"
             if (obj := self._find(path)) is not None and (reason := waiting.unmet_reason(condition, obj)) is None:
                 return obj
+        if obj is None:
+            self.request("GET", path)  # The summary then says what has become of the object.
         raise WaitTimeout(f"timed out waiting for {kind} {name}: {reason}\n{self._describe(obj, name)}")
 
     def wait_for_deletion(
@@ -271,7 +273,7 @@ class Client:
         return self._resolve(kind).path(namespace or "default", name, subresource)
 
     def _find(self, path: str) -> JsonObject | None:
-        response = self.request("GET", path)
+        response = self._backend.run(self._backend.request("GET", path, b"", JSON, is_poll=True))
         return None if response.code == 404 else _checked(response)
 
     def _describe(self, obj: JsonObject | None, name: str) -> str:

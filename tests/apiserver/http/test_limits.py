@@ -130,7 +130,7 @@ def test_idle_connections_retain_no_request_data(server: Server, connect: Connec
             client.request(f"POST /{filler}", *headers, *["ab:"] * 2000, body=filler.encode())
             assert client.read_response()[0] == 404
         del filler, headers
-        server.clear_requests()
+        server._backend.call(server._backend.trace.clear)
         wait_until(lambda: tracemalloc.get_traced_memory()[0] < 400_000)
     finally:
         tracemalloc.stop()

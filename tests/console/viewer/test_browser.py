@@ -33,7 +33,7 @@ def visit(page, signed_in):
 def test_facts_lead_to_histories_and_requests(page, visit) -> None:
     visit("")
     expect(page.get_by_role("heading", level=1)).to_have_text("test_databases.py::test_database_gets_its_config")
-    page.get_by_role("link", name="History of ConfigMap default/orders").click()
+    page.get_by_role("link", name="History of ConfigMap default/orders").last.click()
     statements = page.get_by_label("Creation and deletion").get_by_role("listitem")
     expect(statements).to_contain_text([f"Created by {OPERATOR}.", 'because its ownerReference has the UID "orders"'])
 
@@ -57,7 +57,7 @@ def test_timeline_keeps_its_filters_in_the_url(page, visit) -> None:
     visit("tab=timeline")
     rows = page.locator(".timeline li")
     page.get_by_label("Status").select_option("Rejected")
-    expect(rows.locator(".badge")).to_have_text(["404", "403"])
+    expect(rows.locator(".badge")).to_have_text(["404", "403", "404"])
     page.get_by_label("Status").select_option("")
     page.get_by_label("Client").select_option(OPERATOR)
     page.get_by_label("Filter by object").press_sequentially("configmap orders")
@@ -70,7 +70,7 @@ def test_object_that_never_existed(page, visit) -> None:
     page.get_by_role("link", name="ConfigMap default/defaults").click()
     expect(page.get_by_label("Creation and deletion")).to_contain_text(re.compile("did not exist.*Nobody created"))
     page.get_by_label("Find a kind or name").fill("typo")
-    expect(page.get_by_role("status").filter(has_text="no such object")).to_contain_text("may have existed before")
+    expect(page.get_by_role("status").filter(has_text="no such object")).to_contain_text("It never existed, unless")
 
 
 @pytest.mark.parametrize(("theme", "width"), [("light", 1400), ("dark", 400)])

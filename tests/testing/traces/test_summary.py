@@ -11,7 +11,7 @@ import httpx2
 import pytest
 
 from crdkit.apiserver.trace import retention
-from crdkit.testing import Rejected, Server
+from crdkit.testing import Rejected, Server, WaitTimeout
 from crdkit.testing.traces import stuck, summary
 from tests.support.testing.kites import CRD, KITE, KITES, kite
 from tests.support.waiting import wait_until
@@ -152,7 +152,7 @@ def test_missing_object_says_what_became_of_it(server: Server, http: httpx2.Clie
             "default/awaited"
         ),
     ]
-    assert server.summary().endswith("Left out: 1 with a 404 after the deletion of the object.")
+    assert server.summary().endswith("Left out: 404s for objects that had been deleted (1).")
 
 
 def test_missing_subresource_is_not_taken_for_a_missing_object(server: Server, http: httpx2.Client) -> None:
@@ -268,7 +268,9 @@ def test_finalizer_names_who_added_it(server: Server, http: httpx2.Client) -> No
     http.patch(f"{KITES}/a", json={"metadata": {"finalizers": ["example.com/line"]}}, headers=MERGE)
     server.delete("Kite", "a")
     (line,) = facts(server, "Stuck")
-    assert re.fullmatch(r"Kite default/a: has waited [\d.]+s for the finalizer example.com/line, added by (.*)", line)
+    assert re.fullmatch(
+        r"Kite default/a: the deletion has waited [\d.]+s for the finalizer example.com/line, added by (.*)", line
+    )
     assert line.endswith(CLIENT)
 
 
@@ -338,6 +340,7 @@ def test_controllers_that_do_not_run() -> None:
         _, owner = server.apply([CRD, KITE])
         server.apply([config_map("a", ownerReferences=reference(owner)), deployment()])
         server.delete("Kite", "a")
+        assert server.summary().startswith(NOTHING)
         assert facts(server, "Not simulated") == [
             "ConfigMap default/a: the owner was deleted, but no garbage collector runs without --controllers",
             (
@@ -350,12 +353,10 @@ def test_controllers_that_do_not_run() -> None:
 def test_workload_that_was_not_ready_is_reported_after_its_cleanup(cluster: Server) -> None:
     cluster.apply(deployment(envFrom=[{"secretRef": {"name": "absent"}}]))
     fault = 'container c: CreateContainerConfigError: secret "absent" not found'
-    wait_until(lambda: facts(cluster, "Stuck") == [f"a pod of Deployment default/web: is not ready: {fault}"])
+    wait_until(lambda: facts(cluster, "Stuck") == [f"Deployment default/web: a pod is not ready: {fault}"])
     cluster.delete("Deployment", "web")
     wait_until(lambda: not cluster.list("pods"))
-    assert facts(cluster, "Stuck") == [
-        f"a pod of Deployment default/web: was not ready when its pod was deleted: {fault}"
-    ]
+    assert facts(cluster, "Stuck") == [f"Deployment default/web: a pod was not ready when it was deleted: {fault}"]
 
 
 def test_workload_that_has_recovered_is_not_stuck(cluster: Server) -> None:
@@ -414,7 +415,7 @@ def test_unready_pod_is_not_excused_by_a_ready_one_beside_it(cluster: Server) ->
     cluster.apply(deployment() | {"kind": "StatefulSet", "spec": spec})
     cluster.wait_for("Pod", "web-1", "Ready")
     wait_until(lambda: facts(cluster, "Stuck"))
-    assert facts(cluster, "Stuck")[0].startswith("a pod of StatefulSet default/web: is not ready: container c: Image")
+    assert facts(cluster, "Stuck")[0].startswith("StatefulSet default/web: a pod is not ready: container c: Image")
 
 
 def test_field_of_a_mutating_webhook_that_the_schema_lacks(server: Server) -> None:
@@ -453,3 +454,14 @@ def test_provoked_rejection_is_a_fact_too(server: Server) -> None:
     with pytest.raises(Rejected):
         server.apply(kite(lines="two"))
     assert facts(server, "Rejected")[0].startswith("422 create kites.example.com default/a by crdkit-testing (admin)")
+
+
+def test_wait_for_a_misspelled_name(server: Server) -> None:
+    server.apply(config_map("blue-order"))
+    with pytest.raises(WaitTimeout):
+        server.wait_for("ConfigMap", "blue-ordr", timeout=0.1)
+    (line,) = facts(server, "Rejected")
+    assert line == (
+        "404 get configmaps default/blue-ordr by crdkit-testing (admin): "
+        "nobody created it during the test, unlike default/blue-order"
+    )

@@ -79,6 +79,8 @@ class HttpRequest:
     abort_connection: Callable[[], None] | None = None
     raw_query: bytes = b""
     """The query as a client has sent it over the network."""
+    is_poll: bool = False
+    """Whether the test client sends the request again and again while it waits, so that a trace leaves it out."""
 
     audit_id: str = ""
     kube: KubeVersion = DEFAULT

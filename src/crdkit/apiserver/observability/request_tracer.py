@@ -22,8 +22,8 @@ class RequestTracer:
         self._trace = trace
 
     def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
-        """Add a request to the trace, unless it is a GET in this process. A test that waits sends 50 a second."""
-        if request.in_process and request.method == "GET":
+        """Add a request to the trace. A test's own GETs count only if they fail, and not while it is polling."""
+        if request.in_process and request.method == "GET" and (request.is_poll or response.code < 400):
             return
         origin = _origin(request)
         authenticated = request.authenticated_user

@@ -49,6 +49,13 @@ def unchanged(section: Section) -> str:
     return "Nobody created, changed or deleted it in this section."
 
 
+def unnamed(section: Section) -> str:
+    """Return what follows for an object that no line of a section names."""
+    if section.omitted or not section.is_complete:
+        return unchanged(section)
+    return "It never existed, unless it was there before this test or server began, as the namespace default is."
+
+
 def _from_requests(obj: TracedObject) -> Iterator[Statement]:
     """Yield what the responses show about an object without changes."""
     sighting = _first_sighting(obj)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import groupby
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -14,6 +15,7 @@ from crdkit.testing.traces.reading import Change, Line, Note, Request, Section
 
 _REMARKS: Final = "Warnings or ignored parts"
 _NOTES: Final = "Notes"
+_OUTSIDE: Final = "All but the server itself"
 
 
 class Row(NamedTuple):
@@ -25,6 +27,8 @@ class Row(NamedTuple):
     search_text: str
     clients: Sequence[str]
     statuses: Sequence[str]
+    repeats: int = 0
+    """The number of equal requests right after this one."""
 
 
 def has_words(text: str, query: str) -> bool:
@@ -47,7 +51,10 @@ class Timeline:
                 self._rows.append(self._row(line, []))
             elif line.revision not in requested:
                 self._rows.append(self._row(line, [line]))
-        self.clients = sorted({client for row in self._rows for client in row.clients})
+        self._rows.sort(key=lambda row: _start_of(row.line))
+        outside = {client for row in self._rows if not row.line.is_by_server for client in row.clients}
+        clients = {client for row in self._rows for client in row.clients}
+        self.clients = sorted(clients, key=lambda client: (client != _OUTSIDE, client not in outside, client))
         statuses = {status for row in self._rows for status in row.statuses}
         self.statuses = sorted(statuses, key=lambda status: (status.isdecimal(), status))
 
@@ -57,7 +64,11 @@ class Timeline:
         search_text = " ".join([self._target(line), *(f"{obj.id} {obj.title}" for obj in objects)])
         statuses = [*_statuses(line), *(["Changed an object"] if changes else [])]
         # One operator often has several names, such as a field manager and a User-Agent, but only one user.
-        clients = [client_of(line), *filter(None, [line.user])]
+        clients = [client_of(line)]
+        if line.user:
+            clients.append(f"Any program of {line.user}")
+        if not line.is_by_server:
+            clients.append(_OUTSIDE)
         return Row(line, changes, [obj.id for obj in objects], search_text, clients, statuses)
 
     def _target(self, line: Line) -> str:
@@ -71,16 +82,18 @@ class Timeline:
         """Return the rows that pass the filters that are not empty. ``about`` is an object's ID, or some words."""
         rows = [row for row in self._rows if client in ("", *row.clients) and status in ("", *row.statuses)]
         if about in self._objects.by_id:
-            return [row for row in rows if about in row.object_ids]
-        return [row for row in rows if has_words(row.search_text, about)] if about else rows
+            rows = [row for row in rows if about in row.object_ids]
+        elif about:
+            rows = [row for row in rows if has_words(row.search_text, about)]
+        return list(_collapsed(rows))
 
     def describe(self, row: Row) -> JsonObject:
         """Return a row as the browser shows it."""
         line = row.line
         obj = self._objects.object_of(line)
         return {
-            "time": line.time,
-            "repeats": line.repeats,
+            "time": _start_of(line),
+            "repeats": line.repeats + row.repeats,
             "type": type(line).__name__.lower(),
             "code": line.code if isinstance(line, Request) else None,
             "action": line.operation if isinstance(line, Change) else action_of(line),
@@ -89,6 +102,25 @@ class Timeline:
             "client": client_of(line),
             "remarks": [{"label": label, "text": text, "tone": tone} for label, text, tone in _remarks(row) if text],
         }
+
+
+def _start_of(line: Line) -> float:
+    """Return when a line began. A watcher can react to a write before the writer has got its response."""
+    return line.time - line.seconds if isinstance(line, Request) else line.time
+
+
+def _collapsed(rows: Sequence[Row]) -> Iterator[Row]:
+    """Yield one row for each run of equal reads, as a test that waits sends them."""
+
+    def identity(row: Row) -> object:
+        line = row.line
+        if not isinstance(line, Request) or line.verb not in ("get", "list"):
+            return line
+        return row.search_text, row.clients, action_of(line), line.code, list(_remarks(row))
+
+    for _, run in groupby(rows, identity):
+        first, *others = run
+        yield first._replace(repeats=sum(row.line.count for row in others))
 
 
 def filters_for(line: Line) -> JsonObject | None:

@@ -117,7 +117,7 @@ class _SectionPages:
         words = query.first("search") or ""
         found = [obj for obj in self._objects.by_id.values() if has_words(f"{obj.id} {obj.title}", words)]
         found.sort(key=lambda obj: obj.title.lower())
-        return page_of(found, query, _PAGE_SIZE, _describe_object) | {"absence": existence.unchanged(self._section)}
+        return page_of(found, query, _PAGE_SIZE, _describe_object) | {"absence": existence.unnamed(self._section)}
 
     def _selected(self, query: Query) -> TracedObject:
         """Return the object that a query names. If no line names it, the result has no lines."""

@@ -8,6 +8,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from itertools import chain, islice
 from typing import Final, NamedTuple
 
+from crdkit.apiserver.trace.entries import Origin
 from crdkit.testing.traces.facts import Fact, endpoint_of, grouped, object_name, targets, times, writer_of
 from crdkit.testing.traces.reading import Change, Request, Section
 
@@ -128,10 +129,11 @@ def find(sections: Sequence[Section]) -> Rejections:
         missing = _MissingObjects(section)
         for requests in grouped(((request.user, _object_id(request)), request) for request in unresolved(section)):
             reads = sum(request.count for request in requests if request.is_for_missing_object)
+            is_wanted = reads >= _MIN_READS_AFTER_DELETION or requests[0].origin == Origin.TEST
             for request in requests:
                 if not request.is_for_missing_object:
                     explained.append((request, _explanation(request)))
-                elif missing.was_deleted(request) and reads < _MIN_READS_AFTER_DELETION:
+                elif missing.was_deleted(request) and not is_wanted:
                     after_deletion += request.count
                 else:
                     explained.append((request, missing.explanation(request)))
@@ -168,7 +170,8 @@ def _fact(requests: Sequence[Request], explanation: str) -> Fact:
 def _explanation(request: Request) -> str:
     if request.denied_verb:
         reason = f" ({request.denial_reason})" if request.denial_reason else ""
-        return f"it lacks the rule {_missing_rule(request)}{reason}"
+        subject = "it" if request.denied_verb == request.verb else "it would create the object, and"
+        return f"{subject} lacks the rule {_missing_rule(request)}{reason}"
     if request.unserved:
         is_optional = request.subresource in ("status", "scale") and request.not_found  # Only if the CRD exists.
         hint = f"; a CRD serves it only with subresources.{request.subresource}" if is_optional else ""

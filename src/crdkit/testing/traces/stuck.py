@@ -56,7 +56,7 @@ def _terminating(section: Section) -> Iterator[_Finding]:
             waiting.append((deletions[-1] if deletions else history[0], history))
     for deletion, history in sorted(waiting, key=lambda pair: pair[0].time):
         for finalizer in _finalizers(history[-1].object):
-            text = f"has waited {section.end - deletion.time:.1f}s for the finalizer {finalizer}"
+            text = f"the deletion has waited {section.end - deletion.time:.1f}s for the finalizer {finalizer}"
             additions = [change for change in history if finalizer in _finalizers(change.object)]
             additions = [change for change in additions if finalizer not in _finalizers(change.previous)]
             if author := writer_of(additions[-1]) if additions else _manager_of(finalizer, history[-1].object):
@@ -113,7 +113,7 @@ class _Pods:
             if _is_ready(pod):
                 findings[workload] = {other: earlier[other] for other in earlier if not self._is_replaced(other, uid)}
             elif cause := _fault(pod) or (seconds >= _STARTING_SECONDS and self._delay(uid, pod)):
-                state = "was not ready when its pod was deleted" if uid in self._ends else "is not ready"
+                state = "a pod was not ready when it was deleted" if uid in self._ends else "a pod is not ready"
                 earlier[uid] = _Finding(workload, cause, f"{state}: {cause}", change)
         return (list(by_pod.values())[-1] for by_pod in findings.values() if by_pod)
 
@@ -128,7 +128,7 @@ class _Pods:
         owner = self._owners.get(string_at(owner, "uid")) or owner
         if not owner:
             return described(change)
-        return f"a pod of {string_at(owner, 'kind')} {change.namespace}/{string_at(owner, 'name')}"
+        return f"{string_at(owner, 'kind')} {change.namespace}/{string_at(owner, 'name')}"
 
     def _delay(self, uid: str, pod: JsonObject) -> str:
         """Return what a pod without a fault in its status waits for. One that nothing runs has no conditions."""

@@ -25,6 +25,7 @@ _DOUBTS: Final[Mapping[str, str]] = {
     Category.UNUSED_RULE: "{}",
     Category.CRASH: "{}",
 }
+_NOT_SIMULATED: Final = "Not simulated"
 _NOTHING: Final = "The server saw no lasting rejection, dropped field, stuck object or endless writes."
 
 
@@ -52,12 +53,12 @@ def summarize(sections: Sequence[Section]) -> Summary:
         Topic("Garbage collected, although no owner was deleted", "collected", controllers.collected(sections)),
         Topic("Stuck", "stuck", stuck.find(sections)),
         Topic("Written without end", "written without end", writes.loops(sections)),
-        Topic("Not simulated", "not simulated", controllers.not_simulated(sections)),
+        Topic(_NOT_SIMULATED, "not simulated", controllers.not_simulated(sections)),
         Topic("Programs that failed", "failed", controllers.crashes(sections)),
     ]
     omissions = []
     if rejected.after_deletion:
-        omissions.append(f"{rejected.after_deletion:,} with a 404 after the deletion of the object")
+        omissions.append(f"404s for objects that had been deleted ({rejected.after_deletion:,})")
     if omitted := sum(section.omitted for section in sections):
         omissions.append(f"{omitted:,} old entries that no longer fitted into the trace")
     if not all(section.is_complete for section in sections):
@@ -72,9 +73,10 @@ def render(summary: Summary, footer: Sequence[str] = ()) -> list[str]:
         return list(map(_escaped, [_NOTHING + caveat, *footer]))
     detailed = next((fact for topic in reversed(summary.topics) for fact in topic.facts if fact.details), None)
     details = list(detailed.details[-_MAX_DETAILS:]) if detailed else []
+    # Nearly every run lacks some part of a cluster, which must not read as if the server had seen a mistake.
+    lines = [_NOTHING] if all(topic.heading == _NOT_SIMULATED for topic in summary.topics) else []
     # One line is for the caller's title, and one for the omissions.
-    shares = _shares(summary.topics, MAX_LINES - 2 - len(footer) - len(details) - len(summary.topics))
-    lines = []
+    shares = _shares(summary.topics, MAX_LINES - 2 - len([*lines, *summary.topics, *details, *footer]))
     omissions = []
     for topic, share in zip(summary.topics, shares, strict=True):
         lines.append(f"{topic.heading}:")
