@@ -41,7 +41,7 @@ async def test_file_is_usable_before_it_is_closed(tmp_path: Path) -> None:
 
 
 async def test_file_is_bounded_and_counts_what_it_has_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(trace_file, "FLUSH_SECONDS", 0)
+    monkeypatch.setattr(trace_file, "FLUSH_SECONDS", 0.001)
     monkeypatch.setattr(trace_file, "MAX_GROWTH_BYTES", 20_000)
     monkeypatch.setattr(retention, "WINDOW_BYTES", 20_000)
     trace = Trace()

@@ -6,14 +6,16 @@ import asyncio
 import logging
 import os
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from itertools import chain, takewhile
 from pathlib import Path
 from typing import Final
 
+from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.directories import write_private
-from crdkit.apiserver.observability.trace_format import HEADER, LineEncoder, encode_line, redact_line
+from crdkit.apiserver.observability.trace_format import HEADER, LineEncoder, encode_line, redact_lines
 from crdkit.apiserver.trace.entries import AnyEntry, Change
 from crdkit.apiserver.trace.retention import Kept
 from crdkit.apiserver.trace.secrets import Redactor
@@ -21,7 +23,7 @@ from crdkit.apiserver.trace.trace import Excerpt, Trace
 
 logger = logging.getLogger(__name__)
 
-FLUSH_SECONDS: Final = 0.1
+FLUSH_SECONDS: Final = 0.25
 MAX_GROWTH_BYTES: Final = 64 * 1024 * 1024
 """When this much has been appended, the file is written again with only the entries that the trace still has."""
 _MAX_PENDING: Final = 5000
@@ -32,8 +34,9 @@ def section_lines(
     description: JsonObject, excerpt: Excerpt, redactor: Redactor, encoder: LineEncoder | None = None
 ) -> Iterator[bytes]:
     """Yield the first line of a section, with the fields in ``description``, and a line for each entry."""
-    yield encode_line({"type": "section", **description, "omitted": excerpt.omitted}, redactor)
-    yield from (encoder or LineEncoder()).encode(excerpt.entries, redactor)
+    encoder = encoder or LineEncoder()
+    first = encode_line({"type": "section", **description, "omitted": excerpt.omitted})
+    return redact_lines(chain([first], (encoder.encode(kept, redactor) for kept in excerpt.entries)), redactor)
 
 
 def end_line() -> bytes:
@@ -57,13 +60,13 @@ class TraceFile:
         self._growth = 0
         self._first_redactor: Redactor | None = None
         self._wake = asyncio.Event()
-        self._is_closing = False
+        self._closing = asyncio.Event()
         trace.listeners.append(self._on_entry)
         self._task = asyncio.create_task(self._run(), name="trace file")
 
     async def close(self) -> None:
         """Write the remaining entries and end the section."""
-        self._is_closing = True
+        self._closing.set()
         self._wake.set()
         await asyncio.wait([self._task], timeout=_STOP_SECONDS)
 
@@ -77,9 +80,10 @@ class TraceFile:
     async def _run(self) -> None:
         try:
             await self._flush()
-            while not self._is_closing:
+            while not self._closing.is_set():
                 await self._wake.wait()
-                await asyncio.sleep(FLUSH_SECONDS)
+                with suppress(TimeoutError):
+                    await asyncio.wait_for(self._closing.wait(), FLUSH_SECONDS)
                 await self._flush()
             await self._flush()
             await asyncio.to_thread(self._finish, self._trace.secrets.redactor())
@@ -101,13 +105,15 @@ class TraceFile:
         del self._pending[: len(ready)]
         if self._pending:
             self._wake.set()
-        await asyncio.to_thread(self._append, ready, redactor)
+        # A thread that runs Python code would contend with the event loop for the GIL. Searching and writing do not.
+        lines = [self._encoder.encode(Kept(entry), redactor) async for entry in time_sliced(ready)]
+        await asyncio.to_thread(self._append, redact_lines(lines, redactor))
 
     def _is_complete(self, entry: AnyEntry) -> bool:
         """Return whether an entry can be written. A change gets its writer a moment after the commit, if at all."""
         if not isinstance(entry, Change) or entry.subject is not None:
             return True
-        return self._is_closing or abs(time.time() - entry.time) > FLUSH_SECONDS
+        return self._closing.is_set() or abs(time.time() - entry.time) > FLUSH_SECONDS
 
     def _rewrite(self, excerpt: Excerpt, redactor: Redactor) -> None:
         self._encoder = LineEncoder()
@@ -115,19 +121,16 @@ class TraceFile:
         self._first_redactor = redactor
         write_private(self._path, chain([HEADER], section_lines(self._description, excerpt, redactor, self._encoder)))
 
-    def _append(self, entries: Sequence[AnyEntry], redactor: Redactor) -> None:
-        self._append_lines(self._encoder.encode(map(Kept, entries), redactor))
-
-    def _append_lines(self, lines: Iterable[bytes]) -> None:
+    def _append(self, lines: Iterable[bytes]) -> None:
         with open(self._path, "ab", opener=lambda path, flags: os.open(path, flags & ~os.O_CREAT)) as file:
             self._growth += file.write(b"".join(lines))
 
     def _finish(self, redactor: Redactor) -> None:
         """End the section, and hide the values that became secrets after they had been written elsewhere."""
-        self._append_lines([end_line()])
+        self._append([end_line()])
         if redactor is self._first_redactor:
             return
         with self._path.open("rb") as file:
             next(file)
-            lines = [redact_line(line[:-1], redactor) + b"\n" for line in file]
+            lines = list(redact_lines(file, redactor))
         write_private(self._path, [HEADER, *lines])

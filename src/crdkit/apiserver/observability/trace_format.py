@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from itertools import accumulate, islice
 from typing import Final
 
 import orjson
@@ -26,6 +27,7 @@ HEADER: Final = json.encode({"format": FORMAT, "version": VERSION}) + b"\n"
 HIDDEN_MESSAGE: Final = "(hidden, since it may quote a secret)"
 _MAX_MESSAGE_LENGTH: Final = 2000
 _MAX_WARNINGS: Final = 20
+_BATCH_LINES: Final = 50
 _FIXED_FIELDS: Final = ("type", "operation", "category", "origin", "verb", "kind", "group", "resource", "subresource")
 """The fields of a line whose values are terms of ours or of the API. One can equal a secret only by chance."""
 _SECRET_ENDPOINTS: Final = (("secrets", ""), ("tokenreviews", ""), ("serviceaccounts", "token"))
@@ -42,18 +44,18 @@ class LineEncoder:
         self._revisions: dict[str, Revision] = {}
         """The last revision of each object that the earlier lines have."""
 
-    def encode(self, entries: Iterable[Kept], redactor: Redactor) -> Iterator[bytes]:
-        """Yield a line for each entry."""
-        for entry, repeats in entries:
-            if isinstance(entry, Change):
-                fields = self._change_fields(entry, redactor)
-            elif isinstance(entry, Note):
-                fields = _note_fields(entry)
-            else:
-                fields = _request_fields(entry, redactor)
-            fields["time"] = round(entry.time, 3)
-            fields["repeats"] = repeats
-            yield encode_line(fields, redactor)
+    def encode(self, kept: Kept, redactor: Redactor) -> bytes:
+        """Return the line for an entry. It still has to pass through `redact_lines`."""
+        entry = kept.entry
+        if isinstance(entry, Change):
+            fields = self._change_fields(entry, redactor)
+        elif isinstance(entry, Note):
+            fields = _note_fields(entry)
+        else:
+            fields = _request_fields(entry, redactor)
+        fields["time"] = round(entry.time, 3)
+        fields["repeats"] = kept.repeats
+        return encode_line(fields)
 
     def _change_fields(self, change: Change, redactor: Redactor) -> JsonObject:
         event = change.event
@@ -78,22 +80,35 @@ class LineEncoder:
         return fields
 
 
-def encode_line(fields: JsonObject, redactor: Redactor) -> bytes:
-    """Return the line with the fields that are not empty, after hiding the secrets in it."""
+def encode_line(fields: JsonObject) -> bytes:
+    """Return the line with the fields that are not empty. It still has to pass through `redact_lines`."""
     fields = {name: value for name, value in fields.items() if value}
     try:
-        line = orjson.dumps(fields)
+        return orjson.dumps(fields, option=orjson.OPT_APPEND_NEWLINE)
     except orjson.JSONEncodeError:  # A path or a header was not UTF-8.
-        line = json.encode({name: _decoded(value) for name, value in fields.items()})
-    return redact_line(line, redactor) + b"\n"
+        return json.encode({name: _decoded(value) for name, value in fields.items()}) + b"\n"
 
 
 def _decoded(value: Json) -> Json:
     return json.decode(orjson.dumps(value)) if isinstance(value, orjson.Fragment) else value
 
 
-def redact_line(line: bytes, redactor: Redactor) -> bytes:
-    """Return the JSON of a line with placeholders for the secrets in its strings."""
+def redact_lines(lines: Iterable[bytes], redactor: Redactor) -> Iterator[bytes]:
+    """Yield each line with placeholders for the secrets in its strings."""
+    remaining = iter(lines)
+    # Few lines have a secret, and a search of many lines takes hardly longer than that of one.
+    while batch := list(islice(remaining, _BATCH_LINES)):
+        data = b"".join(batch)
+        found = redactor.find(data, 0)
+        for line, end in zip(batch, accumulate(map(len, batch)), strict=True):
+            if found < end:
+                yield _redacted(line, redactor)
+                found = redactor.find(data, end)
+            else:
+                yield line
+
+
+def _redacted(line: bytes, redactor: Redactor) -> bytes:
     if (hide := redactor.for_data(line)) is None:
         return line
     fields = json.decode(line)
@@ -101,7 +116,7 @@ def redact_line(line: bytes, redactor: Redactor) -> bytes:
         mapping_at(fields, name, "metadata").pop("managedFields", None)  # Their keys contain values.
     for name in fields.keys() - _FIXED_FIELDS:
         fields[name] = _with_hidden_strings(fields[name], hide)
-    return json.encode(fields)
+    return json.encode(fields) + b"\n"
 
 
 def _with_hidden_strings(value: Json, hide: Callable[[str], str]) -> Json:

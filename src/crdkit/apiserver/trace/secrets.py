@@ -77,14 +77,17 @@ class _Finder:
         options.max_mem = 128 * 1024 * 1024
         return re2.compile(b"|".join(map(re2.escape, sorted(self._by_sample))), options)
 
+    def find(self, data: bytes, position: int) -> int:
+        """Return where the next sample of a value is in some JSON or text, or the length of that if there is none."""
+        match = self._pattern.search(data, position) if self._by_sample else None
+        return match.start() if match else len(data)
+
     def candidates(self, data: bytes) -> set[str]:
         """Return the values whose samples occur in some JSON or text."""
         samples: set[bytes] = set()
-        position = 0
-        while self._by_sample and (match := self._pattern.search(data, position)):
-            start = match.start()
+        start = -1
+        while (start := self.find(data, start + 1)) < len(data):  # Samples can overlap.
             samples.update(data[start : start + length] for length in range(_MIN_SAMPLE_LENGTH, _SAMPLE_LENGTH + 1))
-            position = start + 1  # Samples can overlap.
         return {value for sample in samples for value in self._by_sample.get(sample, ())}
 
 
@@ -110,6 +113,10 @@ class Redactor:
         """Return the text that stands for a value."""
         digest = hashlib.blake2b(value.encode(errors="replace"), key=self._key, digest_size=4)
         return f"(hidden {digest.hexdigest()})"
+
+    def find(self, data: bytes, position: int) -> int:
+        """Return the next place in some JSON or text that may have to be hidden, or its length if there is none."""
+        return min(finder.find(data, position) for finder in self._finders)
 
     def for_data(self, data: bytes) -> Callable[[str], str] | None:
         """Return a function that hides the secrets in the strings of some JSON or text, or None if it has none."""
