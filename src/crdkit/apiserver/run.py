@@ -228,7 +228,8 @@ class Server:
         if settings.trace_file is not None:
             from crdkit.apiserver.observability.trace_file import TraceFile
 
-            file = TraceFile(trace, settings.trace_file, settings.describe_section(str(Path.cwd())))
+            description = settings.describe_section(str(Path.cwd()))
+            file = TraceFile(trace, settings.trace_file, description, is_draft=settings.trace_is_draft)
             self._backend.push_async_callback(file.close)
 
     def _extension_client(self) -> ExtensionClient | None:

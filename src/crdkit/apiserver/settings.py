@@ -75,6 +75,8 @@ class Settings:
     trace: Trace | None = None
     """The trace to record in. If this is None, the server creates one only if another setting needs it."""
     trace_file: Path | None = None
+    trace_is_draft: bool = False
+    """Whether another process reads ``trace_file``, and hides the secrets in it, as ``crdkit envtest`` does."""
     access_log: bool = False
     audit_log: Path | None = None
     audit_policy: AuditPolicy | None = None

@@ -315,6 +315,7 @@ class ServerFlags:
     proxy_client_cert_file: Path | None = None
     proxy_client_key_file: Path | None = None
     trace_file: Path | None = None
+    trace_is_draft: bool = False
     access_log: bool = False
     audit_log_path: Path | None = None
     audit_policy_file: AuditPolicy | None = None
@@ -447,6 +448,7 @@ def settings(flags: ServerFlags, directory: Path, programs: Programs | None = No
         shutdown_timeout=flags.shutdown_timeout,
         fault_injection=flags.fault_injection,
         trace_file=flags.trace_file,
+        trace_is_draft=flags.trace_is_draft,
         access_log=flags.access_log,
         audit_log=flags.audit_log_path,
         audit_policy=flags.audit_policy_file,

@@ -26,6 +26,9 @@ for name in ("stopped", "killed"):
         plane.assets = assets
         plane.start_etcd()
         server = plane.start_apiserver()
+        values = {"password": "hunter2-xyzzy"}
+        plane.admin.post("/api/v1/namespaces/default/configmaps", json={"metadata": {"name": "a"}, "data": values})
+        plane.admin.post("/api/v1/namespaces/default/secrets", json={"metadata": {"name": "a"}, "stringData": values})
         plane.admin.get("/api/v1/pods", headers={"Impersonate-User": "system:serviceaccount:a:b"})
         while not any('"deniedVerb"' in part.read_text() for part in assets.glob(f"*-{server.pid}.trace")):
             time.sleep(0.05)
@@ -53,7 +56,11 @@ def test_failed_suite_gets_one_summary_and_one_trace(tmp_path: Path) -> None:
     assert title == "crdkit envtest: what the API server saw"
     assert rejection.startswith("  403 list pods by python-httpx2 (system:serviceaccount:a:b), 2 times: it lacks")
     assert omissions == "Left out: the last moments of a server that did not stop normally."
-    sections = reading.read(Path(location.removeprefix("Trace: crdkit ui ")))
+    path = Path(location.removeprefix("Trace: crdkit ui "))
+    assert '"kind":"ConfigMap"' in path.read_text()
+    assert "xyzzy" not in path.read_text()
+    assert "aHVudGVyMi14eXp6eQ" not in path.read_text()
+    sections = reading.read(path)
     assert [section.is_complete for section in sections] == [True, False]
     assert sections[0].of_type(reading.Request)[-1].impersonator == "tester"
 

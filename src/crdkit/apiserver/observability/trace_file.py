@@ -8,17 +8,18 @@ import os
 import time
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from itertools import chain, takewhile
+from itertools import chain, islice, takewhile
 from pathlib import Path
 from typing import Final
 
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.directories import write_private
 from crdkit.apiserver.observability.trace_format import HEADER, LineEncoder, encode_line, redact_lines
 from crdkit.apiserver.trace.entries import AnyEntry, Change
 from crdkit.apiserver.trace.retention import Kept
-from crdkit.apiserver.trace.secrets import Redactor
+from crdkit.apiserver.trace.secrets import Redactor, SecretValues
 from crdkit.apiserver.trace.trace import Excerpt, Trace
 
 logger = logging.getLogger(__name__)
@@ -26,17 +27,38 @@ logger = logging.getLogger(__name__)
 FLUSH_SECONDS: Final = 0.25
 MAX_GROWTH_BYTES: Final = 64 * 1024 * 1024
 """When this much has been appended, the file is written again with only the entries that the trace still has."""
+_SECRETS: Final = b'{"type":"secrets"'
+_CHANGE: Final = b'{"type":"change"'
 _MAX_PENDING: Final = 5000
 _STOP_SECONDS: Final = 10.0
 
 
-def section_lines(
-    description: JsonObject, excerpt: Excerpt, redactor: Redactor, encoder: LineEncoder | None = None
-) -> Iterator[bytes]:
+def section_lines(description: JsonObject, excerpt: Excerpt, redactor: Redactor) -> Iterator[bytes]:
     """Yield the first line of a section, with the fields in ``description``, and a line for each entry."""
-    encoder = encoder or LineEncoder()
-    first = encode_line({"type": "section", **description, "omitted": excerpt.omitted})
-    return redact_lines(chain([first], (encoder.encode(kept, redactor) for kept in excerpt.entries)), redactor)
+    return redact_lines(_encode_section(description, excerpt, redactor, LineEncoder()), redactor)
+
+
+def _encode_section(
+    description: JsonObject, excerpt: Excerpt, redactor: Redactor, encoder: LineEncoder
+) -> Iterator[bytes]:
+    yield encode_line({"type": "section", **description, "omitted": excerpt.omitted})
+    for kept in excerpt.entries:
+        yield encoder.encode(kept, redactor)
+
+
+def read_draft(path: Path, *, with_changes: bool) -> list[bytes]:
+    """Return the lines of the section in a draft, without secrets. Raises `OSError`."""
+    values: list[str] = []
+    lines = []
+    with path.open("rb") as file:
+        for line in islice(file, 1, None):
+            if not line.endswith(b"\n"):  # The server was killed, or the disk became full.
+                break
+            if line.startswith(_SECRETS):
+                values += json.decode(line)["values"]
+            elif with_changes or not line.startswith(_CHANGE):
+                lines.append(line)
+    return list(redact_lines(lines, SecretValues(values).redactor()))
 
 
 def end_line() -> bytes:
@@ -47,11 +69,16 @@ def end_line() -> bytes:
 class TraceFile:
     """Keeps a file with mode 0600 up to date with a trace. ``description`` has the fields of its section.
 
+    Hiding the copies of secret values is half of the work. A file that ``is_draft`` lists those values instead, for
+    `read_draft`, since nobody reads most of it after a pass. It must be as private and short-lived as the database.
+
     If the file cannot be written, that is logged once, and the server goes on without it.
     """
 
-    def __init__(self, trace: Trace, path: Path, description: JsonObject) -> None:
+    def __init__(self, trace: Trace, path: Path, description: JsonObject, *, is_draft: bool = False) -> None:
         self._trace = trace
+        self._is_draft = is_draft
+        self._listed_values: set[str] = set()
         self._path = path
         self._description = description
         self._encoder = LineEncoder()
@@ -107,7 +134,7 @@ class TraceFile:
             self._wake.set()
         # A thread that runs Python code would contend with the event loop for the GIL. Searching and writing do not.
         lines = [self._encoder.encode(Kept(entry), redactor) async for entry in time_sliced(ready)]
-        await asyncio.to_thread(self._append, redact_lines(lines, redactor))
+        await asyncio.to_thread(self._append, self._protected(lines, redactor))
 
     def _is_complete(self, entry: AnyEntry) -> bool:
         """Return whether an entry can be written. A change gets its writer a moment after the commit, if at all."""
@@ -119,7 +146,19 @@ class TraceFile:
         self._encoder = LineEncoder()
         self._growth = 0
         self._first_redactor = redactor
-        write_private(self._path, chain([HEADER], section_lines(self._description, excerpt, redactor, self._encoder)))
+        self._listed_values = set()
+        lines = _encode_section(self._description, excerpt, redactor, self._encoder)
+        write_private(self._path, chain([HEADER], self._protected(lines, redactor)))
+
+    def _protected(self, lines: Iterable[bytes], redactor: Redactor) -> Iterator[bytes]:
+        """Yield some lines without secrets, or in a draft after the secret values that it does not list yet."""
+        if not self._is_draft:
+            yield from redact_lines(lines, redactor)
+            return
+        if values := redactor.values() - self._listed_values:
+            self._listed_values |= values
+            yield encode_line({"type": "secrets", "values": list(values)})
+        yield from lines
 
     def _append(self, lines: Iterable[bytes]) -> None:
         with open(self._path, "ab", opener=lambda path, flags: os.open(path, flags & ~os.O_CREAT)) as file:
@@ -128,7 +167,7 @@ class TraceFile:
     def _finish(self, redactor: Redactor) -> None:
         """End the section, and hide the values that became secrets after they had been written elsewhere."""
         self._append([end_line()])
-        if redactor is self._first_redactor:
+        if self._is_draft or redactor is self._first_redactor:
             return
         with self._path.open("rb") as file:
             next(file)

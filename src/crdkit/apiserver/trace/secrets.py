@@ -58,12 +58,12 @@ class _Finder:
     """Finds out which of some values a text may contain, in a time that does not depend on their number."""
 
     def __init__(self, values: Iterable[str]) -> None:
-        self._values = list(values)
+        self.values = list(values)
 
     @cached_property
     def _by_sample(self) -> dict[bytes, list[str]]:
         by_sample: dict[bytes, list[str]] = {}
-        for value in self._values:
+        for value in self.values:
             if len(sample := _sample(value)) >= _MIN_SAMPLE_LENGTH:
                 by_sample.setdefault(sample, []).append(value)
         return by_sample
@@ -108,6 +108,10 @@ class Redactor:
     def __init__(self, finders: Sequence[_Finder], key: bytes) -> None:
         self._finders = finders
         self._key = key
+
+    def values(self) -> set[str]:
+        """Return the secret values, from which a `SecretValues` in another process can make the same redactor."""
+        return {value for finder in self._finders for value in finder.values}.difference(_CREDENTIAL_SAMPLES)
 
     def placeholder(self, value: str) -> str:
         """Return the text that stands for a value."""

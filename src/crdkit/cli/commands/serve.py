@@ -47,6 +47,7 @@ def serve(*, flags: ServerFlags, ui: bool, ui_port: int | None, output: str, rea
     is_envtest = bool(report)
     if is_envtest:
         flags.shutdown_timeout = _ENVTEST_SHUTDOWN_SECONDS
+        flags.trace_is_draft = True
     with _removing(ready_file), serving.configured(flags) as settings:
         from crdkit.apiserver.process import run  # noqa: PLC0415 (the certificate is generated meanwhile)
 

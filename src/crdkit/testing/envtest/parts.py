@@ -7,35 +7,33 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
+from crdkit.apiserver.observability.trace_file import read_draft
 from crdkit.testing.traces import files, reading, summary
 
 
 def conclude(parts: Sequence[Path], trace_file: Path | None, *, has_failed: bool) -> list[str]:
-    """Return the lines to print after a suite, given the trace of each of its servers.
+    """Return the lines to print after a suite, given the draft of a trace from each of its servers.
 
     They are joined in ``trace_file``. Without one, those of a failed suite are joined in the cache directory.
     """
-    try:
-        sections = [section for part in parts for section in reading.read(part, with_changes=has_failed)]
-    except (OSError, reading.InvalidTrace) as error:
-        return [f"crdkit envtest: cannot read the trace of a server: {error}"]
+    path = trace_file or files.default_path(time.time(), os.getpid())
+    is_kept = has_failed or trace_file is not None
+    sections = []
+    problems = []
+    for part in parts:
+        try:
+            lines = read_draft(part, with_changes=is_kept)
+            sections += reading.parse(lines)
+        except (OSError, ValueError) as error:
+            return [f"crdkit envtest: cannot read the trace of a server: {error}"]
+        try:
+            if is_kept:
+                files.append(path, lines)
+        except OSError as error:
+            problems = [files.failure(path, error)]
     if not has_failed:
-        problems = _join(parts, trace_file) if trace_file else []
         return [f"crdkit envtest: {line}" for line in (*summary.render_doubts(summary.doubts(sections)), *problems)]
     if not sections:  # A server that could not start has already said why.
         return []
-    path = trace_file or files.default_path(time.time(), os.getpid())
-    footer = _join(parts, path) or [files.location(path)]
+    footer = problems or [files.location(path)]
     return [f"crdkit envtest: {summary.TITLE}", *summary.render(summary.summarize(sections), footer)]
-
-
-def _join(parts: Sequence[Path], path: Path) -> list[str]:
-    """Append the sections of some traces to the one at ``path``. Return a line if that fails."""
-    try:
-        for part in parts:
-            with part.open("rb") as file:
-                next(file)
-                files.append(path, (line for line in file if line.endswith(b"\n")))
-    except OSError as error:
-        return [files.failure(path, error)]
-    return []

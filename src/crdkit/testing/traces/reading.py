@@ -18,7 +18,6 @@ T = TypeVar("T")
 
 _MAX_LINE_BYTES: Final = 32 * 1024 * 1024
 _MAGIC: Final = b'{"format":"%s"' % FORMAT.encode()
-_CHANGE: Final = b'{"type":"change"'
 
 
 class InvalidTrace(ValueError):
@@ -163,11 +162,8 @@ def is_trace(path: Path) -> bool:
         return False
 
 
-def read(path: Path, *, with_changes: bool = True) -> list[Section]:
-    """Return the sections of a trace file. Raises `InvalidTrace` or `OSError`.
-
-    Changes take most of the time. Without them, a summary would be wrong.
-    """
+def read(path: Path) -> list[Section]:
+    """Return the sections of a trace file. Raises `InvalidTrace` or `OSError`."""
     if not is_trace(path):
         path.stat()
         raise InvalidTrace(f"{path} is not a trace of crdkit")
@@ -175,7 +171,7 @@ def read(path: Path, *, with_changes: bool = True) -> list[Section]:
         lines = iter(partial(file.readline, _MAX_LINE_BYTES), b"")
         try:
             _check_header(next(lines))
-            return parse(lines, with_changes=with_changes)
+            return parse(lines)
         except InvalidTrace as error:
             raise InvalidTrace(f"{path}: {error}") from error
 
@@ -186,11 +182,11 @@ def _check_header(line: bytes) -> None:
         raise InvalidTrace(f"this version of crdkit reads only traces of version {VERSION}")
 
 
-def parse(lines: Iterable[bytes], *, with_changes: bool = True) -> list[Section]:
+def parse(lines: Iterable[bytes]) -> list[Section]:
     """Return the sections in the lines that follow the header of a trace. Raises `InvalidTrace`."""
     sections: list[Section] = []
     objects: dict[str, bytes] = {}
-    for number, values in _decode_all(lines, with_changes=with_changes):
+    for number, values in _decode_all(lines):
         line_type = values.get("type")
         if line_type == "section":
             sections.append(_build(Section, values, number))
@@ -211,12 +207,11 @@ def parse(lines: Iterable[bytes], *, with_changes: bool = True) -> list[Section]
     return sections
 
 
-def _decode_all(lines: Iterable[bytes], *, with_changes: bool) -> Iterator[tuple[int, JsonObject]]:
+def _decode_all(lines: Iterable[bytes]) -> Iterator[tuple[int, JsonObject]]:
     for number, line in enumerate(lines, 2):
         if not line.endswith(b"\n") and len(line) < _MAX_LINE_BYTES:
             return  # The server was killed, or the disk became full, in the middle of the last line.
-        if with_changes or not line.startswith(_CHANGE):
-            yield number, _decode(line, number)
+        yield number, _decode(line, number)
 
 
 def _decode(line: bytes, number: int) -> JsonObject:
