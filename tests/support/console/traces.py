@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import json
 import shutil
-import subprocess
-import sys
 from collections.abc import Iterable
 from pathlib import Path
 
 from crdkit.apiserver.observability.trace_format import HEADER
 from crdkit.testing.traces import reading
 from tests.support.console.ui_process import DEMO
+from tests.support.pytest_process import run_pytest
 
 SECTION = {"type": "section", "title": "test", "time": 100, "kubeVersion": "1.34.0", "controllers": True}
 END = {"type": "end", "time": 200}
@@ -22,9 +21,8 @@ def failed_trace(directory: Path) -> Path:
     """Run a suite with a test that passes and one that fails, and return the path of its trace."""
     shutil.copy(Path(__file__).with_name("failing_suite.py"), directory / "test_databases.py")
     (directory / "pytest.ini").write_text(f"[pytest]\ncrdkit_crds = {(DEMO / 'crd.yaml').as_posix()}\n")
-    command = [sys.executable, "-m", "pytest", "--crdkit-trace-file", "trace.jsonl"]
-    result = subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
-    assert "1 failed, 1 passed" in result.stdout, result.stdout + result.stderr
+    output = run_pytest(directory, "--crdkit-trace-file=trace.jsonl").stdout
+    assert "1 failed, 1 passed" in output, output
     return directory / "trace.jsonl"
 
 
