@@ -74,8 +74,9 @@ def test_programs_run_without_namespaces_on_macos(tmp_path: Path) -> None:
     spec = {"containers": [container], "securityContext": {"runAsUser": 101}}
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": spec}
     (tmp_path / "pod.json").write_text(json.dumps(pod))
-    result = run(AS_ON_MACOS, "run", "--exec=shell=sh -c", f"{tmp_path}/pod.json", "--", "ls", f"{tmp_path}/ran")
-    assert result.returncode == 0, result.stderr
+    script = f"ls {tmp_path}/ran && exit 3"  # Only the summary of a failure says what was not simulated.
+    result = run(AS_ON_MACOS, "run", "--exec=shell=sh -c", f"{tmp_path}/pod.json", "--", "sh", "-c", script)
+    assert result.returncode == 3, result.stderr
     assert "darwin has no namespaces" in result.stderr
     assert result.stderr.count("the program runs as you") == 1
 

@@ -45,7 +45,7 @@ _CREDENTIAL: Final = re.compile(
     "|".join(
         [
             r"eyJ[\w-]{10,}+(?:\.[\w-]*+){0,2}",
-            r"-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----(?:[^-]++|-(?!----))*+(?:-----END [A-Z ]{1,40}-----)?",
+            r"-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----(?>[^-]++|-(?!----))*+(?:-----END [A-Z ]{1,40}-----)?",
             *(rf"{prefix}[\w+/=]*+" for prefix in _ENCODED_KEYS),
         ]
     )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import re
+import string
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 from itertools import chain, islice
@@ -17,6 +17,7 @@ _MIN_READS_AFTER_DELETION: Final = 3
 _EXISTENCE: Final = "existence"
 _ANY_WRITE: Final = "write"
 _MAX_SIMILAR: Final = 3
+_SUFFIX_CHARACTERS: Final = string.ascii_lowercase + string.digits
 
 
 class Rejections(NamedTuple):
@@ -148,7 +149,8 @@ def _group_key(request: Request, explanation: str) -> Hashable:
     if request.is_for_missing_object:
         explanation = request.name
     elif request.generate_name:  # The message may have a name that the server has generated.
-        explanation = re.sub(rf"{re.escape(request.generate_name)}\w*", "", explanation)
+        first, *others = explanation.split(request.generate_name)
+        explanation = first + "".join(part.lstrip(_SUFFIX_CHARACTERS) for part in others)
     elif not request.denied_verb:
         explanation = explanation.replace(request.name, "")
     explanation = explanation.replace(request.namespace, "")
