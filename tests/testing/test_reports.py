@@ -1,4 +1,4 @@
-"""What the pytest plugin prints and saves for failed and passing tests."""
+"""The output and the trace file of the pytest plugin, for failed and passing tests."""
 
 from __future__ import annotations
 

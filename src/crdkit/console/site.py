@@ -22,7 +22,7 @@ _CONTENT_TYPES: Final = {
 
 
 class Site(ABC):
-    """Handles the HTTP requests that browsers send. ``mode`` tells the page whether it shows a server or a trace.
+    """Handles the HTTP requests that browsers send. ``mode`` is whether the page shows a server or a trace.
 
     The static files are served from memory, so that a crafted URL cannot read other files on disk. They hold no
     cluster data, so they need no authentication.

@@ -208,7 +208,9 @@ def _warn_of_omissions(server: Server, item: pytest.Item) -> None:
 
     for fault in server.faults.unused():
         warnings.warn(f"no request met the injected {fault}", UnusedFaultWarning, stacklevel=1)
-    for doubt in item.stash[_TRACE].doubts() if server.simulates else ():
+    if not server.simulates:
+        return
+    for doubt in item.stash[_TRACE].doubts():
         if doubt.sort in (Category.BLOCKED, Category.UNUSED_RULE):
             warnings.warn(doubt.text, SimulationWarning, stacklevel=1)
 

@@ -78,7 +78,9 @@ def note_ignored(path: FieldPath, sent: Json, kept: Json, defaults: Callable[[],
         return
     values = islice(paths.scalars(sent), _MAX_COMPARED_VALUES)
     changed = [(inner, value) for inner, value in values if value and value != paths.get(kept, inner)]
-    for default in defaults() if changed else ():
+    if not changed:
+        return
+    for default in defaults():
         changed = [(inner, value) for inner, value in changed if value != paths.get(default, inner)]
     effects.ignored = _extended(effects.ignored, (path.join(inner) for inner, _ in changed))
 

@@ -67,7 +67,7 @@ class WebhookFailure(NamedTuple):
 
 @record(frozen=False, eq=False)
 class Effects:
-    """What the server did for one request, beyond what the response shows."""
+    """The changes and silent decisions of one request, which its response does not show."""
 
     origin: Origin = Origin.SERVER
     is_unserved: bool = False
@@ -172,7 +172,7 @@ class Change(Entry):
 
 
 class Category(enum.StrEnum):
-    """What a note is about."""
+    """The type of decision that a note records."""
 
     NO_OWNER = "noOwner"
     """The garbage collector has deleted an object, although it has not seen the deletion of an owner."""

@@ -127,7 +127,7 @@ class Trace:
         return sorted(changes, key=lambda change: change.number)
 
     def may_have_deleted(self, key: str) -> bool:
-        """Return whether an object at a storage key has been deleted, or too many objects have been to tell."""
+        """Return whether an object at a storage key has been deleted. After too many deletions, this is always true."""
         return hash(key) in self._deleted or len(self._deleted) >= _MAX_DELETED
 
     def latest_requests(self) -> list[RequestEntry]:

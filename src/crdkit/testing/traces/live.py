@@ -73,10 +73,11 @@ class LiveSection:
         return summary.doubts(reading.parse(self._lines(Excerpt(needed, 0), self._trace.secrets.redactor())))
 
     async def _excerpt(self) -> Excerpt:
-        for note in await self._simulation.closing_notes() if self._simulation else ():
-            if note.message not in self._closing_messages:
-                self._closing_messages.add(note.message)
-                self._trace.add(note)
+        if self._simulation is not None:
+            for note in await self._simulation.closing_notes():
+                if note.message not in self._closing_messages:
+                    self._closing_messages.add(note.message)
+                    self._trace.add(note)
         return self._trace.excerpt(self._first_number)
 
     def _lines(self, excerpt: Excerpt, redactor: Redactor) -> list[bytes]:
