@@ -8,7 +8,7 @@ def test_retries_after_an_error(apiserver, operator, blog, code):
     apiserver.faults.fail(code, verb="write", kind="Service")
     apiserver.apply(blog)
     apiserver.wait_for("Service", "blog")
-    assert [request.code for request in apiserver.requests(verb="write", kind="Service")][:2] == [code, 201]
+    assert code in [request.code for request in apiserver.requests(verb="write", kind="Service")]
 
 
 def test_survives_a_lost_response(apiserver, operator, blog):

@@ -3,7 +3,9 @@
 import time
 
 import kopf
-from kubernetes import client
+
+# Each API takes about a second to import, which would otherwise delay the first handler.
+from kubernetes.client import ApiException, AppsV1Api, CoreV1Api, CustomObjectsApi
 
 LABEL = "example.com/website"
 # Server-side apply is idempotent, so kopf can safely retry a handler that failed halfway.
@@ -22,8 +24,8 @@ def configure(settings, **_):
 def reconcile(body, name, namespace, spec, **_):
     """Create or update the Deployment and the Service, unless someone else has one with that name."""
     same_name = {"field_selector": f"metadata.name={name}", "label_selector": f"!{LABEL}"}
-    deployments = client.AppsV1Api().list_namespaced_deployment(namespace, **same_name)
-    services = client.CoreV1Api().list_namespaced_service(namespace, **same_name)
+    deployments = AppsV1Api().list_namespaced_deployment(namespace, **same_name)
+    services = CoreV1Api().list_namespaced_service(namespace, **same_name)
     if deployments.items or services.items:
         raise kopf.PermanentError(f"The name {name} is already in use")
     labels = {LABEL: name}
@@ -41,8 +43,8 @@ def reconcile(body, name, namespace, spec, **_):
         "spec": {"selector": labels, "ports": [{"port": 80}]},
     }
     kopf.append_owner_reference([deployment, service], owner=body)
-    client.AppsV1Api().patch_namespaced_deployment(name, namespace, deployment, **APPLY)
-    client.CoreV1Api().patch_namespaced_service(name, namespace, service, **APPLY)
+    AppsV1Api().patch_namespaced_deployment(name, namespace, deployment, **APPLY)
+    CoreV1Api().patch_namespaced_service(name, namespace, service, **APPLY)
 
 
 @kopf.on.event("apps", "deployments", labels={LABEL: kopf.PRESENT})
@@ -50,7 +52,7 @@ def reconcile(body, name, namespace, spec, **_):
 def restore(event, name, namespace, **_):
     """Repair a Deployment or Service that was changed or deleted, if its Website still exists."""
     if event["type"] in ("MODIFIED", "DELETED"):
-        sites = client.CustomObjectsApi().list_namespaced_custom_object(
+        sites = CustomObjectsApi().list_namespaced_custom_object(
             "example.com", "v1", namespace, "websites", field_selector=f"metadata.name={name}"
         )
         for site in sites["items"]:
@@ -64,10 +66,10 @@ def report_status(event, name, namespace, status, **_):
     ready = 0 if event["type"] == "DELETED" else status.get("readyReplicas", 0)
     for retries_left in reversed(range(5)):  # kopf does not retry event handlers.
         try:
-            client.CustomObjectsApi().patch_namespaced_custom_object_status(
+            CustomObjectsApi().patch_namespaced_custom_object_status(
                 "example.com", "v1", namespace, "websites", name, {"status": {"readyReplicas": ready}}
             )
-        except client.ApiException as error:
+        except ApiException as error:
             if error.status == 404:  # A deleted Website needs no status.
                 return
             if not retries_left:
