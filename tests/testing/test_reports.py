@@ -101,6 +101,13 @@ def test_trace_that_cannot_be_written_changes_no_outcome(tmp_path: Path) -> None
     assert "The trace could not be written to " in output
 
 
+@pytest.mark.parametrize("workers", ["0", "2"])
+def test_passing_run_reports_a_trace_that_cannot_be_written(tmp_path: Path, workers: str) -> None:
+    output = run(tmp_path, TESTS, "--crdkit-trace-file=pytest.ini/trace.jsonl", "-k", "passes", "-n", workers)
+    assert "2 passed" in output
+    assert output.count(f"crdkit: The trace could not be written to {tmp_path}/pytest.ini/trace.jsonl: ") == 1
+
+
 def test_assertion_in_another_thread_fails_its_test(tmp_path: Path) -> None:
     output = run(tmp_path, HANDLERS)
     assert "FAILED test_operator.py::test_exec - AssertionError" in output

@@ -33,6 +33,8 @@ _RUN: Final = pytest.StashKey[tuple[float, int]]()
 """The start time and the ID of pytest's main process, which name the default trace file."""
 _DOUBTS: Final = "crdkit_doubts"
 """The attribute of the report of a test that has passed."""
+_SAVE_ERRORS: Final = "crdkit_save_errors"
+"""The attribute of the report of its teardown."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -121,7 +123,7 @@ def _read_options(config: pytest.Config) -> None:
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Report an unknown Kubernetes release, and what may make the passes hollow.
+    """Report an unknown Kubernetes release, what may make the passes hollow, and a trace that was not saved.
 
     A Python warning would fail a suite that turns warnings into errors.
     """
@@ -131,6 +133,9 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
         from crdkit.testing.traces.summary import Doubt, render_doubts
 
         lines += [f"crdkit: {line}" for line in render_doubts([Doubt(*pair) for pair in pairs])]
+    teardowns = terminalreporter.stats.get("", [])
+    if errors := [error for report in teardowns for error in getattr(report, _SAVE_ERRORS, ())]:
+        lines.append(f"crdkit: {errors[0]}")
     for line in lines:
         terminalreporter.write_line(line, yellow=True)
 
@@ -296,7 +301,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
         # pytest-xdist passes on only plain values. An unused rule gets a warning instead.
         setattr(report, _DOUBTS, [list(doubt) for doubt in trace.doubts() if doubt.sort != Category.UNUSED_RULE])
     elif report.when == "teardown" and _chosen_trace_file(item.config):
-        trace.keep()
+        setattr(report, _SAVE_ERRORS, trace.keep())
     return report
 
 

@@ -35,13 +35,20 @@ class TestTrace:
         if (capture := self._ask_server(self._section.capture(has_failed=True))) is None:
             return "There is no summary, because the server has stopped or does not respond."
         if self._footer is None:  # The teardown of a test that has failed can fail too.
-            self._footer = self._save(capture, files.MAX_FILE_BYTES)
+            self._footer = self._save(capture)
         return "\n".join(summary.render(capture.summarize(), self._footer))
 
-    def keep(self) -> None:
-        """Save the trace of a test that has not failed. Half of the file is reserved for those that do."""
-        if self._footer is None and (capture := self._ask_server(self._section.capture())):
-            self._footer = self._save(capture, files.MAX_FILE_BYTES // 2)
+    def keep(self) -> list[str]:
+        """Save the files of a test that has not failed, and return a line that says why if that is not possible."""
+        if self._footer is not None:
+            return []
+        if (capture := self._ask_server(self._section.capture())) is None:
+            return ["The trace lacks a test, because the server has stopped or does not respond."]
+        try:
+            files.append(self._path, capture.lines, limit=files.MAX_FILE_BYTES // 2)  # The rest is for failed tests.
+        except OSError as error:
+            return [files.failure(self._path, error)]
+        return files.save_logs(self._log_directory(), capture.logs)
 
     def doubts(self) -> list[summary.Doubt]:
         """Return what may make the pass of the test hollow."""
@@ -54,13 +61,17 @@ class TestTrace:
         except (TimeoutError, RuntimeError):
             return None
 
-    def _save(self, capture: Capture, limit: int) -> list[str]:
-        """Write the files of the test, and return the lines that say where they are."""
+    def _save(self, capture: Capture) -> list[str]:
+        """Write the files of a failed test, and return the lines that say where they are."""
         try:
-            files.append(self._path, capture.lines, limit=limit)
+            files.append(self._path, capture.lines)
         except OSError as error:
             return [files.failure(self._path, error)]
+        directory = self._log_directory()
+        logs = files.save_logs(directory, capture.logs) or files.log_location(directory, capture.logs)
+        return [*logs, files.location(self._path)]
+
+    def _log_directory(self) -> Path:
         readable = re.sub(r"[^\w.-]+", "-", self._title, flags=re.ASCII)[-_MAX_NAME_LENGTH:]
         digest = hashlib.sha256(self._title.encode(errors="replace")).hexdigest()[:8]
-        directory = files.log_directory(self._path) / f"{readable}-{digest}"
-        return [*files.save_logs(directory, capture.logs), files.location(self._path)]
+        return files.log_directory(self._path) / f"{readable}-{digest}"

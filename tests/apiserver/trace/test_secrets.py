@@ -32,6 +32,10 @@ def test_overlapping_and_foreign_values(values: tuple[str, ...]) -> None:
             assert known(*values).hide(f"<{text}>").endswith(")>")
 
 
+def test_common_word_stays_visible_but_not_a_value_that_contains_it() -> None:
+    assert known("Password", "Password1").hide("Password: Password1").startswith("Password: (hidden ")
+
+
 def test_binary_value_is_found_in_base64() -> None:
     assert known(bytes(range(128, 160))).hide(base64.b64encode(bytes(range(128, 160))).decode()).startswith("(hidden ")
 

@@ -44,13 +44,13 @@ def run(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run([*RUN, *arguments], capture_output=True, text=True, check=False)
 
 
-def run_operator(status: int) -> subprocess.CompletedProcess[str]:
+def run_operator(status: int, *options: str) -> subprocess.CompletedProcess[str]:
     require_user_namespaces()
     Path("pod.yaml").write_text(POD % "'op:1', resources: {limits: {cpu: 1}}")
     Path("operator_.py").write_text(OPERATOR)
     program = f"op:*={sys.executable} operator_.py {Path.cwd()}/done"
     script = f"until test -e done; do sleep 0.1; done; sleep 0.5; exit {status}"
-    return run("--exec", program, "in.yaml", "pod.yaml", "--", "sh", "-c", script)
+    return run(*options, "--exec", program, "in.yaml", "pod.yaml", "--", "sh", "-c", script)
 
 
 def test_failure_shows_an_early_rejection_and_saves_the_log_without_secrets() -> None:
@@ -83,6 +83,13 @@ def test_pass_shows_only_what_stayed_forbidden() -> None:
     )
     assert (result.returncode, result.stderr.splitlines()) == (0, [line])
     assert not Path("cache/crdkit/traces").exists()
+
+
+def test_pass_reports_logs_that_cannot_be_written() -> None:
+    Path("trace.logs").touch()
+    result = run_operator(0, "--trace-file=trace")
+    assert result.returncode == 0
+    assert result.stderr.splitlines()[-1].startswith("crdkit run: The logs of the programs could not be written to ")
 
 
 def test_invalid_image_is_reported_while_the_command_runs() -> None:

@@ -15,9 +15,9 @@ SECTION = [b'{"type":"section"}\n']
 @pytest.mark.skipif(os.name != "posix", reason="needs file modes")
 def test_only_the_owner_can_read_a_trace_and_its_logs(tmp_path: Path) -> None:
     files.append(tmp_path / "trace", SECTION)
-    assert files.save_logs(files.log_directory(tmp_path / "trace"), {"a.log": b"a"}) == [
-        f"Log: {tmp_path}/trace.logs/a.log"
-    ]
+    directory = files.log_directory(tmp_path / "trace")
+    assert files.save_logs(directory, {"a.log": b"a"}) == []
+    assert files.log_location(directory, {"a.log": b"a"}) == [f"Log: {tmp_path}/trace.logs/a.log"]
     assert {path.stat().st_mode & 0o777 for path in tmp_path.rglob("*") if path.is_file()} == {0o600}
 
 

@@ -150,10 +150,11 @@ async def _conclude(section: LiveSection, simulation: Simulation | None, trace_f
         if status not in _NOT_STARTED or capture.summarize().topics:
             _explain(capture, trace_file)
         return status
-    for line in summary.render_doubts(await section.doubts()):
-        click.echo(f"crdkit run: {line}", err=True)
+    lines = summary.render_doubts(await section.doubts())
     if trace_file and simulation and simulation.programs:
-        files.save_logs(files.log_directory(trace_file), (await section.capture()).logs)
+        lines += files.save_logs(files.log_directory(trace_file), (await section.capture()).logs)
+    for line in lines:
+        click.echo(f"crdkit run: {line}", err=True)
     if simulation and simulation.programs and not simulation.has_matched_program():
         reporting.warn("crdkit run: no container had an image that --exec names, so none of the programs was run")
         return 1
@@ -166,7 +167,9 @@ def _explain(capture: Capture, trace_file: Path | None) -> None:
     try:
         if not (trace_file and trace_file.exists()):
             files.append(path, capture.lines)
-        footer = [*files.save_logs(files.log_directory(path), capture.logs), files.location(path)]
+        directory = files.log_directory(path)
+        footer = files.save_logs(directory, capture.logs) or files.log_location(directory, capture.logs)
+        footer.append(files.location(path))
     except OSError as error:
         footer = [files.failure(path, error)]
     click.echo("\n".join([f"crdkit run: {summary.TITLE}", *summary.render(capture.summarize(), footer)]), err=True)

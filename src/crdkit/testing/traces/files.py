@@ -93,12 +93,17 @@ def log_directory(path: Path) -> Path:
 
 
 def save_logs(directory: Path, logs: Mapping[str, bytes]) -> list[str]:
-    """Write logs to files with their names, and return the line of a summary that says where, if there are any."""
+    """Write logs to files with their names, and return a line that says why if that fails."""
     try:
         for name, content in logs.items():
             write_private(directory / name, content)
     except OSError as error:
         return [f"The logs of the programs could not be written to {directory}: {error.strerror}"]
+    return []
+
+
+def log_location(directory: Path, logs: Mapping[str, bytes]) -> list[str]:
+    """Return the line of a summary that says where the saved logs are, if there are any."""
     if len(logs) == 1:
         return [f"Log: {directory / next(iter(logs))}"]
     return [f"Logs of {len(logs)} programs: {directory}"] if logs else []
