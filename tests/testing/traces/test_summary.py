@@ -159,7 +159,7 @@ def test_missing_subresource_is_not_taken_for_a_missing_object(server: Server, h
     server.apply([CRD.replace("subresources: {status: {}}", ""), KITE])
     http.patch(f"{KITES}/a/status", json={}, headers=MERGE)
     (line,) = facts(server, "Rejected")
-    assert line.endswith(f"nothing is served at {KITES}/a/status; a CRD serves it only with subresources.status")
+    assert line.endswith(f"nothing was served at {KITES}/a/status; a CRD serves it only with subresources.status")
 
 
 @pytest.mark.parametrize("query", ["", "?fieldValidation=Ignore"])
@@ -436,7 +436,7 @@ def test_404_of_something_else_than_the_object(server: Server, http: httpx2.Clie
     http.get("/apis/example.com/v1/namespaces/default/absent/a/status")
     namespace, crd = facts(server, "Rejected")
     assert namespace.endswith('namespaces "absent" not found')
-    assert crd.endswith("nothing is served at /apis/example.com/v1/namespaces/default/absent/a/status")
+    assert crd.endswith("nothing was served at /apis/example.com/v1/namespaces/default/absent/a/status")
 
 
 def test_rejection_is_not_resolved_by_a_dry_run_or_by_another_object(server: Server, http: httpx2.Client) -> None:
@@ -448,6 +448,64 @@ def test_rejection_is_not_resolved_by_a_dry_run_or_by_another_object(server: Ser
     assert http.put(f"{KITES}/a", json=server.apply(KITE)[0]).is_success
     (line,) = facts(server, "Rejected")
     assert line.startswith("422 update ")
+
+
+def test_patch_is_not_resolved_by_one_of_another_object(server: Server, http: httpx2.Client) -> None:
+    for lines in ("two", 3):
+        http.post(KITES, json=kite())
+        http.patch(f"{KITES}/a", json={"spec": {"lines": lines}}, headers=MERGE)
+        server.delete("Kite", "a")
+    (line,) = facts(server, "Rejected")
+    assert line.startswith("422 patch ")
+
+
+def test_rejection_is_not_resolved_by_another_object_with_the_same_prefix(server: Server, http: httpx2.Client) -> None:
+    for lines in ("two", 2):
+        http.post(KITES, json=kite(lines=lines) | {"metadata": {"generateName": "test-"}})
+    (line,) = facts(server, "Rejected")
+    assert line.startswith("422 create kites.example.com default/test-* ")
+
+
+@pytest.mark.parametrize("window_bytes", [1, retention.WINDOW_BYTES])
+@pytest.mark.parametrize("field", ["name", "generateName"])
+def test_retry_resolves_a_create_whose_name_was_not_read(
+    server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch, field: str, window_bytes: int
+) -> None:
+    monkeypatch.setattr(retention, "WINDOW_BYTES", window_bytes)
+    for number in range(4):
+        body = {"metadata": {"generateName": "a-", "labels": {"number": str(number)}}}
+        if field == "name":
+            body["metadata"]["name"] = f"a-{number}"
+        server.faults.fail(500, verb="create")
+        assert [http.post(CONFIG_MAPS, json=body).status_code for _ in range(2)] == [500, 201]
+    assert server.summary() == NOTHING
+
+
+def test_retry_resolves_a_create_from_before_its_crd(server: Server, http: httpx2.Client) -> None:
+    path = KITES.replace("example.com", "example.org")
+    body = kite() | {"apiVersion": "example.org/v1"}
+    assert http.post(path, json=body).status_code == 404
+    server.apply(CRD.replace("example.com", "example.org"))
+    assert http.post(path, json=body).status_code == 201
+    assert server.summary() == NOTHING
+
+
+def test_retry_resolves_the_conflict_of_a_delete(server: Server, http: httpx2.Client) -> None:
+    server.apply(KITE)
+    assert http.request("DELETE", f"{KITES}/a", json={"preconditions": {"resourceVersion": "1"}}).status_code == 409
+    http.delete(f"{KITES}/a")
+    assert server.summary() == NOTHING
+
+
+def test_deleted_object_is_not_counted_with_one_that_never_existed(server: Server, http: httpx2.Client) -> None:
+    server.apply(config_map("a"))
+    http.delete(f"{CONFIG_MAPS}/a")
+    for namespace in ["kube-public", "default"] * 3:
+        http.get(f"/api/v1/namespaces/{namespace}/configmaps/a")
+    assert [line.partition(": ")[2] for line in facts(server, "Rejected")] == [
+        "nobody created it during the test, unlike default/a",
+        f"it was deleted by {CLIENT}",
+    ]
 
 
 def test_provoked_rejection_is_a_fact_too(server: Server) -> None:

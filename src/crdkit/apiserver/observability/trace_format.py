@@ -163,6 +163,7 @@ def _request_fields(request: RequestEntry, redactor: Redactor) -> JsonObject:
         "namespace": "" if (info.group, info.resource) == ("", "namespaces") else info.namespace,
         "name": request.name,
         "generateName": effects.generate_name,
+        "digest": redactor.digest(request.body) if info.verb == "create" and request.body else "",
         "path": info.path if effects.is_unserved or not info.is_resource else "",
         "unserved": effects.is_unserved,
         "code": request.code,

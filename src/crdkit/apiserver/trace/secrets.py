@@ -115,8 +115,11 @@ class Redactor:
 
     def placeholder(self, value: str) -> str:
         """Return the text that stands for a value."""
-        digest = hashlib.blake2b(value.encode(errors="replace"), key=self._key, digest_size=4)
-        return f"(hidden {digest.hexdigest()})"
+        return f"(hidden {self.digest(value.encode(errors='replace'))})"
+
+    def digest(self, data: bytes) -> str:
+        """Return a short text that is the same for equal data, and does not help to guess the data."""
+        return hashlib.blake2b(data, key=self._key, digest_size=4).hexdigest()
 
     def find(self, data: bytes, position: int) -> int:
         """Return the next place in some JSON or text that may have to be hidden, or its length if there is none."""

@@ -59,6 +59,7 @@ class Request(Line):
 
     impersonator: str = ""
     generate_name: str = ""
+    digest: str = ""
     client: str = ""
     version: str = ""
     path: str = ""

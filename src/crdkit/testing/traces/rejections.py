@@ -16,6 +16,7 @@ _MIN_READS_AFTER_DELETION: Final = 3
 """A test that waits for a deletion ends with a 404 or two. More of them mean that a client wants the object."""
 _EXISTENCE: Final = "existence"
 _ANY_WRITE: Final = "write"
+_WRITES: Final = ("create", "update", "patch")
 _MAX_SIMILAR: Final = 3
 _SUFFIX_CHARACTERS: Final = string.ascii_lowercase + string.digits
 
@@ -25,6 +26,14 @@ class Rejections(NamedTuple):
 
     facts: list[Fact]
     after_deletion: int
+
+
+class _Explained(NamedTuple):
+    """A rejection. Similar requests with the same ``cause`` share a fact, which has the ``text`` of the first."""
+
+    request: Request
+    text: str
+    cause: Hashable
 
 
 def unresolved(section: Section) -> list[Request]:
@@ -59,7 +68,7 @@ class _Pending:
         # A client that creates an object because it is missing does not look for it again.
         self.resolved.update(waiting.pop(_EXISTENCE, ()))
         if change.operation == "create":  # A later test may reuse a name, and its updates are about another object.
-            for key in [key for key, requests in waiting.items() if _needs_same_object(requests[0])]:
+            for key in [key for key, requests in waiting.items() if _needs_same_object(requests[0], change)]:
                 del waiting[key]
 
     def on_request(self, request: Request) -> None:
@@ -71,17 +80,20 @@ class _Pending:
             return
         self.resolved.update(self._denied.pop(permission, ()))
         if request.code < 400:
-            waiting = self._by_object.get(_object_id(request), {})
-            for key in _success_keys(request):
-                self.resolved.update(waiting.pop(key, ()))
+            for object_id in (_object_id(request), _body_id(request, request.digest), _body_id(request, "")):
+                waiting = self._by_object.get(object_id, {})
+                for key in _success_keys(request):
+                    self.resolved.update(waiting.pop(key, ()))
         elif request.is_for_missing_object and _object_id(request) in self._existing:
             self.resolved.add(request)  # The object was created while the response was on its way.
         else:
-            self._by_object.setdefault(_object_id(request), {}).setdefault(_pending_key(request), []).append(request)
+            self._by_object.setdefault(_awaited_id(request), {}).setdefault(_pending_key(request), []).append(request)
 
 
-def _needs_same_object(request: Request) -> bool:
-    """Return whether a request was rejected as a change to an object that existed. An apply can also create one."""
+def _needs_same_object(request: Request, creation: Change) -> bool:
+    """Return whether a rejected request was about an earlier object than the one that a change has created."""
+    if request.verb == "patch" and not request.subresource:
+        return creation.verb != "patch"  # A client may delete an object with an immutable field, and apply it again.
     return request.verb == "update" or bool(request.subresource)
 
 
@@ -90,13 +102,13 @@ def _pending_key(request: Request) -> Hashable:
     if request.is_for_missing_object:
         return _EXISTENCE
     # A client may follow a conflict with a patch, or an AlreadyExists with an update.
-    verb = _ANY_WRITE if request.code == 409 else request.verb
+    verb = _ANY_WRITE if request.code == 409 and request.verb in _WRITES else request.verb
     return request.user, verb, request.subresource, request.dry_run
 
 
 def _success_keys(request: Request) -> Iterator[Hashable]:
     """Yield the keys of the rejections that a success resolves. A dry run resolves only those of dry runs."""
-    verbs = (request.verb, _ANY_WRITE) if request.verb in ("create", "update", "patch") else (request.verb,)
+    verbs = (request.verb, _ANY_WRITE) if request.verb in _WRITES else (request.verb,)
     for verb in verbs:
         for dry_run in (True, request.dry_run):
             yield request.user, verb, request.subresource, dry_run
@@ -122,9 +134,21 @@ def _object_id(line: Request | Change) -> Hashable:
     return group, line.resource, line.namespace, line.name
 
 
+def _awaited_id(request: Request) -> Hashable:
+    """Return the object on which a rejection waits for a success. Only its body identifies one without a name."""
+    is_unnamed = request.verb == "create" and (request.generate_name or not request.name)
+    if is_unnamed and (request.digest or request.unserved):  # The body for a missing CRD is not read, so any will do.
+        return _body_id(request, request.digest)
+    return _object_id(request)
+
+
+def _body_id(request: Request, digest: str) -> Hashable:
+    return f"{request.version}/{endpoint_of(request)}", request.namespace, digest
+
+
 def find(sections: Sequence[Section]) -> Rejections:
     """Return one fact for each group of equal rejections, the repeated ones first."""
-    explained: list[tuple[Request, str]] = []
+    explained: list[_Explained] = []
     after_deletion = 0
     for section in sections:
         missing = _MissingObjects(section)
@@ -133,28 +157,30 @@ def find(sections: Sequence[Section]) -> Rejections:
             is_wanted = reads >= _MIN_READS_AFTER_DELETION or requests[0].origin == Origin.TEST
             for request in requests:
                 if not request.is_for_missing_object:
-                    explained.append((request, _explanation(request)))
+                    text = _explanation(request)
+                    explained.append(_Explained(request, text, _without_names(request, text)))
                 elif missing.was_deleted(request) and not is_wanted:
                     after_deletion += request.count
                 else:
-                    explained.append((request, missing.explanation(request)))
-    explained.sort(key=lambda pair: pair[0].time)
-    groups = grouped((_group_key(request, text), (request, text)) for request, text in explained)
-    groups.sort(key=lambda group: _rank([request for request, _ in group]))
-    return Rejections([_fact([request for request, _ in group], group[0][1]) for group in groups], after_deletion)
+                    explained.append(missing.explain(request))
+    explained.sort(key=lambda item: item.request.time)
+    groups = grouped((_group_key(item.request, item.cause), item) for item in explained)
+    groups.sort(key=lambda group: _rank([item.request for item in group]))
+    return Rejections([_fact([item.request for item in group], group[0].text) for group in groups], after_deletion)
 
 
-def _group_key(request: Request, explanation: str) -> Hashable:
-    """Return what equal rejections have in common. Tests repeat one mistake with other names and namespaces."""
-    if request.is_for_missing_object:
-        explanation = request.name
-    elif request.generate_name:  # The message may have a name that the server has generated.
+def _group_key(request: Request, cause: Hashable) -> Hashable:
+    return writer_of(request), request.verb, endpoint_of(request), request.code, cause
+
+
+def _without_names(request: Request, explanation: str) -> str:
+    """Return what equal explanations have in common. Tests repeat one mistake with other names and namespaces."""
+    if request.generate_name:  # The message may have a name that the server has generated.
         first, *others = explanation.split(request.generate_name)
         explanation = first + "".join(part.lstrip(_SUFFIX_CHARACTERS) for part in others)
     elif not request.denied_verb:
         explanation = explanation.replace(request.name, "")
-    explanation = explanation.replace(request.namespace, "")
-    return writer_of(request), request.verb, endpoint_of(request), request.code, explanation
+    return explanation.replace(request.namespace, "")
 
 
 def _rank(requests: Sequence[Request]) -> tuple[bool, bool, int]:
@@ -177,7 +203,7 @@ def _explanation(request: Request) -> str:
     if request.unserved:
         is_optional = request.subresource in ("status", "scale") and request.not_found  # Only if the CRD exists.
         hint = f"; a CRD serves it only with subresources.{request.subresource}" if is_optional else ""
-        return f"nothing is served at {request.path}{hint}"
+        return f"nothing was served at {request.path}{hint}"
     return request.message
 
 
@@ -195,7 +221,7 @@ class _MissingObjects:
     """Says what has become of the objects that requests did not find."""
 
     def __init__(self, section: Section) -> None:
-        self._is_complete = not section.omitted
+        self._is_complete = section.is_complete and not section.omitted
         self._deletions: dict[Hashable, Change] = {}
         self._created: defaultdict[Hashable, dict[str, None]] = defaultdict(dict)
         """The objects that clients have created, by their resource and their namespace, and also by their name."""
@@ -213,7 +239,12 @@ class _MissingObjects:
     def was_deleted(self, request: Request) -> bool:
         return _object_id(request) in self._deletions
 
-    def explanation(self, request: Request) -> str:
+    def explain(self, request: Request) -> _Explained:
+        deletion = self._deletions.get(_object_id(request))
+        cause = request.name, writer_of(deletion) if deletion else "", self._is_complete
+        return _Explained(request, self._text(request), cause)
+
+    def _text(self, request: Request) -> str:
         if deletion := self._deletions.get(_object_id(request)):
             reason = f", because {deletion.reason}" if deletion.reason else ""
             verb = "deleted" if deletion.verb in ("", "delete", "deletecollection") else "finalized"
