@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -61,7 +62,21 @@ def echo(line: str) -> None:
 
 def write(output: str, *, err: bool = False, newline: bool = True) -> None:
     """Print output as it is. It must come from a function in `escaping`, or be the data that a command produces."""
-    click.echo(output, err=err, nl=newline)  # noqa: TID251 (the one place that prints)
+    try:
+        click.echo(output, err=err, nl=newline)  # noqa: TID251 (the one place that prints)
+    except OSError:
+        if not err:  # Standard error on a full disk must not change the result, and there is nowhere to report it.
+            raise
+
+
+def exit_with(status: int) -> NoReturn:
+    """Exit with the status of the user's command, even if standard error cannot be written."""
+    try:
+        if sys.stderr:  # It is None if the descriptor was closed.
+            sys.stderr.flush()
+    except OSError:
+        sys.stderr = io.StringIO()  # Python would try again, and exit with 120.
+    sys.exit(status)
 
 
 @contextmanager

@@ -125,6 +125,14 @@ def test_full_disk_changes_no_exit_status(status: int) -> None:
     assert b"Traceback" not in result.stderr
 
 
+@pytest.mark.parametrize("status", [0, 3])
+def test_output_on_a_full_disk_changes_no_exit_status(status: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
+    command = [*RUN, "--trace-file=in.yaml/trace", "--", "sh", "-c", f"exit {status}"]
+    with Path("/dev/full").open("wb") as full:
+        assert subprocess.run(command, stderr=full, check=False).returncode == status
+
+
 def test_file_that_is_no_trace_is_not_replaced() -> None:
     result = run("--trace-file", "in.yaml", "--", "true")
     assert (result.returncode, Path("in.yaml").read_text()) == (2, SECRET)

@@ -84,9 +84,9 @@ def envtest(
         if print_path:
             click.echo(stand_ins.install(default_cache_directory() / "envtest"))
         else:
-            report = functools.partial(click.echo, err=True)
+            report = functools.partial(reporting.write, err=True)
             status = runner.run(command, stand_ins, report, allow_unused=allow_unused, trace_file=values["trace_file"])
-            raise SystemExit(status)
+            reporting.exit_with(status)
     except OSError as error:
         raise click.ClickException(f"{error.filename}: {error.strerror}" if error.filename else str(error)) from error
 

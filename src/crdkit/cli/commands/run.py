@@ -116,12 +116,15 @@ def run(  # noqa: PLR0913 (one parameter per option)
         components = cast("SimulatedComponents | None", settings.components)
         simulation = components.simulation if components else None
         kind = _kind_stand_in(settings) if fake_kind else None
-        report = partial(click.echo, err=True)
-        traced = serving.with_trace(kind.settings if kind else settings, lambda line: report(f"crdkit run: {line}"))
+        traced = serving.with_trace(kind.settings if kind else settings, _report)
         status = process.run_job(traced, partial(job, simulation, kind))
     if status is None:
         raise click.Abort
-    raise SystemExit(status)
+    reporting.exit_with(status)
+
+
+def _report(message: str) -> None:
+    reporting.write(f"crdkit run: {message}", err=True)
 
 
 def _kind_stand_in(settings: Settings) -> StandIn:
@@ -154,7 +157,7 @@ async def _conclude(section: LiveSection, simulation: Simulation | None, trace_f
     if trace_file and simulation and simulation.programs:
         lines += files.save_logs(files.log_directory(trace_file), (await section.capture()).logs)
     for line in lines:
-        click.echo(f"crdkit run: {line}", err=True)
+        _report(line)
     if simulation and simulation.programs and not simulation.has_matched_program():
         reporting.warn("crdkit run: no container had an image that --exec names, so none of the programs was run")
         return 1
@@ -172,7 +175,7 @@ def _explain(capture: Capture, trace_file: Path | None) -> None:
         footer.append(files.location(path))
     except OSError as error:
         footer = [files.failure(path, error)]
-    click.echo("\n".join([f"crdkit run: {summary.TITLE}", *summary.render(capture.summarize(), footer)]), err=True)
+    _report("\n".join([summary.TITLE, *summary.render(capture.summarize(), footer)]))
 
 
 async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
