@@ -78,3 +78,11 @@ async def test_file_that_cannot_be_written_is_given_up(tmp_path: Path, caplog: p
     await file.close()
     assert "cannot write the trace to " in caplog.text
     assert trace.listeners == []
+
+
+async def test_file_is_removed_if_its_secrets_cannot_be_hidden(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    file = TraceFile(Trace(), tmp_path / "trace", {})
+    await wait_for((tmp_path / "trace").exists)
+    monkeypatch.setattr(trace_file, "RESERVED_BYTES", 1 << 62)
+    await file.close()
+    assert not (tmp_path / "trace").exists()

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
+import base64
+import json
 import subprocess
 import sys
 from pathlib import Path
@@ -9,6 +12,10 @@ from typing import Final
 
 import pytest
 
+from crdkit.apiserver.observability import trace_file
+from crdkit.apiserver.trace.entries import Category, Note
+from crdkit.apiserver.trace.trace import Trace
+from crdkit.testing.envtest import parts
 from crdkit.testing.traces import reading
 from tests.support import ROOT
 
@@ -69,3 +76,52 @@ def test_option_keeps_the_trace_of_a_passing_suite(tmp_path: Path) -> None:
     lines = run_suite(tmp_path, 0, "--trace-file", str(tmp_path / "trace"))
     assert lines == ["crdkit envtest: requests of a ServiceAccount stayed forbidden: a/b may not list pods"]
     assert len(reading.read(tmp_path / "trace")) == 2
+
+
+def test_passing_suite_reports_its_doubts_without_a_trace(tmp_path: Path) -> None:
+    lines = run_suite(tmp_path, 0)
+    assert lines == ["crdkit envtest: requests of a ServiceAccount stayed forbidden: a/b may not list pods"]
+    assert not (tmp_path / "cache/crdkit/traces").exists()
+
+
+def write_draft(path: Path, message: str, password: bytes = b"") -> Trace:
+    """Write the draft of a server that has one note and one Secret."""
+
+    async def write() -> None:
+        await trace_file.TraceFile(trace, path, {}, is_draft=True).close()
+
+    trace = Trace()
+    secret = {"metadata": {"name": "a"}, "data": {"password": base64.b64encode(password).decode()}}
+    trace.secrets.add_secret(json.dumps(secret).encode())
+    trace.add(Note(Category.BLOCKED, message))
+    asyncio.run(write())
+    return trace
+
+
+def test_secret_of_one_server_is_hidden_on_the_others(tmp_path: Path) -> None:
+    spoke = write_draft(tmp_path / "spoke", "copied hunter2")
+    write_draft(tmp_path / "hub", "stored", b"hunter2")
+    lines = parts.conclude([tmp_path / "spoke", tmp_path / "hub"], tmp_path / "trace", has_failed=True)
+    redactor = spoke.secrets.redactor()
+    assert f"  copied {redactor.placeholder('hunter2')}" in lines
+    assert "hunter2" not in (tmp_path / "trace").read_text()
+    assert redactor.key.hex() not in (tmp_path / "trace").read_text()
+
+
+@pytest.mark.parametrize("has_failed", [False, True])
+def test_draft_leaves_the_last_free_space_and_its_loss_is_reported(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_failed: bool
+) -> None:
+    monkeypatch.setattr(trace_file, "RESERVED_BYTES", 1 << 62)
+    write_draft(tmp_path / "draft", "lost")
+    assert (tmp_path / "draft").read_bytes() == b""
+    (line,) = parts.conclude([tmp_path / "draft"], None, has_failed=has_failed)
+    assert line.startswith("crdkit envtest: The trace of a server is missing: it could not be written")
+
+
+def test_summary_says_which_servers_it_has_no_room_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(parts, "MAX_SUMMARIZED_BYTES", 1)
+    for name in ("first", "second"):
+        write_draft(tmp_path / name, name)
+    lines = parts.conclude([tmp_path / "first", tmp_path / "second"], None, has_failed=True)
+    assert lines[-3:-1] == ["  first", "Left out: all servers after the first 1, since the trace is full."]

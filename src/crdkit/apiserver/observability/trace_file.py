@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import errno
 import logging
 import os
+import shutil
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from itertools import chain, islice, takewhile
 from pathlib import Path
@@ -19,7 +21,7 @@ from crdkit.apiserver.directories import write_private
 from crdkit.apiserver.observability.trace_format import HEADER, LineEncoder, encode_line, redact_lines
 from crdkit.apiserver.trace.entries import AnyEntry, Change
 from crdkit.apiserver.trace.retention import Kept
-from crdkit.apiserver.trace.secrets import Redactor, SecretValues
+from crdkit.apiserver.trace.secrets import Redactor
 from crdkit.apiserver.trace.trace import Excerpt, Trace
 
 logger = logging.getLogger(__name__)
@@ -27,8 +29,9 @@ logger = logging.getLogger(__name__)
 FLUSH_SECONDS: Final = 0.25
 MAX_GROWTH_BYTES: Final = 64 * 1024 * 1024
 """When this much has been appended, the file is written again with only the entries that the trace still has."""
+RESERVED_BYTES: Final = 16 * 1024 * 1024
+"""The free space that the file leaves to the database and the tests, which may be on the same disk."""
 _SECRETS: Final = b'{"type":"secrets"'
-_CHANGE: Final = b'{"type":"change"'
 _MAX_PENDING: Final = 5000
 _STOP_SECONDS: Final = 10.0
 
@@ -46,19 +49,27 @@ def _encode_section(
         yield encoder.encode(kept, redactor)
 
 
-def read_draft(path: Path, *, with_changes: bool) -> list[bytes]:
-    """Return the lines of the section in a draft, without secrets. Raises `OSError`."""
-    values: list[str] = []
-    lines = []
+def draft_secrets(path: Path) -> set[str]:
+    """Return the secret values that a draft lists. Raises `OSError` or `ValueError`."""
+    lists = (json.decode(line) for line in _draft_lines(path) if line.startswith(_SECRETS))
+    return {value for fields in lists for value in fields.get("values", ())}
+
+
+def read_draft(path: Path, redactor: Redactor, is_needed: Callable[[bytes], bool] | None = None) -> list[bytes]:
+    """Return all or the needed lines of the section in a draft, without secrets. Raises `OSError` or `ValueError`."""
+    lines = _draft_lines(path)
+    first = next(lines, None)
+    if first is None:
+        raise ValueError("it could not be written, as happens if the temporary directory is almost full")
+    key = bytes.fromhex(json.decode(first)["key"])
+    section = (line for line in lines if not line.startswith(_SECRETS))
+    return list(redact_lines(filter(is_needed, section), redactor.with_key(key)))
+
+
+def _draft_lines(path: Path) -> Iterator[bytes]:
+    """Yield the lines after the header of a draft. That of a server that was killed can end with half a line."""
     with path.open("rb") as file:
-        for line in islice(file, 1, None):
-            if not line.endswith(b"\n"):  # The server was killed, or the disk became full.
-                break
-            if line.startswith(_SECRETS):
-                values += json.decode(line)["values"]
-            elif with_changes or not line.startswith(_CHANGE):
-                lines.append(line)
-    return list(redact_lines(lines, SecretValues(values).redactor()))
+        yield from (line for line in islice(file, 1, None) if line.endswith(b"\n"))
 
 
 def end_line() -> bytes:
@@ -72,7 +83,7 @@ class TraceFile:
     Hiding the copies of secret values is half of the work. A file that ``is_draft`` lists those values instead, for
     `read_draft`, since nobody reads most of it after a pass. It must be as private and short-lived as the database.
 
-    If the file cannot be written, that is logged once, and the server goes on without it.
+    If the file cannot be written, that is logged once, and it is discarded. The server goes on without it.
     """
 
     def __init__(self, trace: Trace, path: Path, description: JsonObject, *, is_draft: bool = False) -> None:
@@ -116,6 +127,7 @@ class TraceFile:
             await asyncio.to_thread(self._finish, self._trace.secrets.redactor())
         except OSError as error:
             logger.warning("cannot write the trace to %s: %s", self._path, error.strerror)
+            await asyncio.to_thread(self._discard)
         finally:
             self._trace.listeners.remove(self._on_entry)
             self._pending.clear()
@@ -148,7 +160,10 @@ class TraceFile:
         self._first_redactor = redactor
         self._listed_values = set()
         lines = _encode_section(self._description, excerpt, redactor, self._encoder)
-        write_private(self._path, chain([HEADER], self._protected(lines, redactor)))
+        start = [HEADER]
+        if self._is_draft:
+            start.append(encode_line({"type": "secrets", "key": redactor.key.hex()}))
+        write_private(self._path, chain(start, self._protected(lines, redactor)))
 
     def _protected(self, lines: Iterable[bytes], redactor: Redactor) -> Iterator[bytes]:
         """Yield some lines without secrets, or in a draft after the secret values that it does not list yet."""
@@ -161,8 +176,18 @@ class TraceFile:
         yield from lines
 
     def _append(self, lines: Iterable[bytes]) -> None:
+        data = b"".join(lines)
+        if shutil.disk_usage(self._path.parent).free < len(data) + RESERVED_BYTES:
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         with open(self._path, "ab", opener=lambda path, flags: os.open(path, flags & ~os.O_CREAT)) as file:
-            self._growth += file.write(b"".join(lines))
+            self._growth += file.write(data)
+
+    def _discard(self) -> None:
+        """Remove the file, in which `_finish` has not hidden everything. An empty draft marks the loss."""
+        with suppress(OSError):  # The first error has been logged.
+            self._path.unlink(missing_ok=True)
+            if self._is_draft:
+                self._path.touch(0o600)
 
     def _finish(self, redactor: Redactor) -> None:
         """End the section, and hide the values that became secrets after they had been written elsewhere."""

@@ -102,12 +102,16 @@ class Redactor:
     """Hides some secret values, and whatever has the form of a token or a private key. Any thread may use it.
 
     Each is replaced by a placeholder such as ``(hidden 3fa2b1c0)``, which is the same for equal values. It is a hash
-    with a random ``key`` that is never written down, so it does not help to guess the value.
+    with a random ``key`` that is as private as the values, so it does not help to guess the value.
     """
 
     def __init__(self, finders: Sequence[_Finder], key: bytes) -> None:
         self._finders = finders
-        self._key = key
+        self.key = key
+
+    def with_key(self, key: bytes) -> Redactor:
+        """Return a redactor for the same values that has the placeholders of another server."""
+        return Redactor(self._finders, key)
 
     def values(self) -> set[str]:
         """Return the secret values, from which a `SecretValues` in another process can make the same redactor."""
@@ -119,7 +123,7 @@ class Redactor:
 
     def digest(self, data: bytes) -> str:
         """Return a short text that is the same for equal data, and does not help to guess the data."""
-        return hashlib.blake2b(data, key=self._key, digest_size=4).hexdigest()
+        return hashlib.blake2b(data, key=self.key, digest_size=4).hexdigest()
 
     def find(self, data: bytes, position: int) -> int:
         """Return the next place in some JSON or text that may have to be hidden, or its length if there is none."""

@@ -4,11 +4,17 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
+from typing import Final
 
-from crdkit.apiserver.observability.trace_file import read_draft
+from crdkit.apiserver.observability.trace_file import draft_secrets, read_draft
+from crdkit.apiserver.trace.secrets import SecretValues
 from crdkit.testing.traces import files, reading, summary
+
+MAX_SUMMARIZED_BYTES: Final = files.MAX_FILE_BYTES
+"""The size from which a summary takes no more servers, since it needs all of their entries in memory."""
 
 
 def conclude(parts: Sequence[Path], trace_file: Path | None, *, has_failed: bool) -> list[str]:
@@ -16,24 +22,82 @@ def conclude(parts: Sequence[Path], trace_file: Path | None, *, has_failed: bool
 
     They are joined in ``trace_file``. Without one, those of a failed suite are joined in the cache directory.
     """
-    path = trace_file or files.default_path(time.time(), os.getpid())
-    is_kept = has_failed or trace_file is not None
-    sections = []
-    problems = []
-    for part in parts:
-        try:
-            lines = read_draft(part, with_changes=is_kept)
-            sections += reading.parse(lines)
-        except (OSError, ValueError) as error:
-            return [f"crdkit envtest: cannot read the trace of a server: {error}"]
-        try:
-            if is_kept:
-                files.append(path, lines)
-        except OSError as error:
-            problems = [files.failure(path, error)]
-    if not has_failed:
-        return [f"crdkit envtest: {line}" for line in (*summary.render_doubts(summary.doubts(sections)), *problems)]
-    if not sections:  # A server that could not start has already said why.
+    if not parts:  # A server that could not start has already said why.
         return []
-    footer = problems or [files.location(path)]
-    return [f"crdkit envtest: {summary.TITLE}", *summary.render(summary.summarize(sections), footer)]
+    drafts = _Drafts(parts)
+    if has_failed:
+        return _explain(drafts, trace_file or files.default_path(time.time(), os.getpid()))
+    doubts = []
+    for lines, sections in drafts.read(None if trace_file else _may_raise_doubt):
+        doubts += summary.doubts(sections)
+        if trace_file:
+            drafts.save(trace_file, lines)
+    return [f"crdkit envtest: {line}" for line in (*summary.render_doubts(doubts), *drafts.problems())]
+
+
+def _may_raise_doubt(line: bytes) -> bool:
+    """Return whether `summary.doubts` needs a line. Decoding all of them would delay the end of each passing suite."""
+    if line.startswith(b'{"type":"request"'):
+        return b'"user":"system:serviceaccount:' in line
+    return not line.startswith(b'{"type":"change"')
+
+
+def _explain(drafts: _Drafts, path: Path) -> list[str]:
+    """Join the drafts of a failed suite at a path, and return their summary."""
+    summarized: list[reading.Section] = []
+    size = 0
+    footer = []
+    for lines, sections in drafts.read():
+        if size >= MAX_SUMMARIZED_BYTES:
+            footer.append(f"Left out: all servers after the first {len(summarized):,}, since the trace is full.")
+            break
+        size += sum(map(len, lines))
+        summarized += sections
+        drafts.save(path, lines)
+    footer += drafts.problems()
+    if not summarized:
+        return [f"crdkit envtest: {line}" for line in footer]
+    if not drafts.write_error:
+        footer.append(files.location(path))
+    return [f"crdkit envtest: {summary.TITLE}", *summary.render(summary.summarize(summarized), footer)]
+
+
+class _Drafts:
+    """Reads and saves the drafts of a suite one at a time, and remembers what has failed."""
+
+    def __init__(self, paths: Sequence[Path]) -> None:
+        self._paths = paths
+        self._read_error = ""
+        self.write_error = ""
+
+    def read(
+        self, is_needed: Callable[[bytes], bool] | None = None
+    ) -> Iterator[tuple[list[bytes], list[reading.Section]]]:
+        """Yield the lines of each draft, also parsed, without the secrets of any server. Operators copy those."""
+        values: set[str] = set()
+        readable = []
+        for path in self._paths:
+            with self._noting_error():
+                values |= draft_secrets(path)
+                readable.append(path)
+        redactor = SecretValues(values).redactor()
+        for path in readable:
+            with self._noting_error():
+                lines = read_draft(path, redactor, is_needed)
+                yield lines, reading.parse(lines)
+
+    @contextmanager
+    def _noting_error(self) -> Iterator[None]:
+        try:
+            yield
+        except (OSError, ValueError) as error:
+            self._read_error = f"The trace of a server is missing: {error}"
+
+    def save(self, path: Path, lines: Sequence[bytes]) -> None:
+        try:
+            files.append(path, lines)
+        except OSError as error:
+            self.write_error = files.failure(path, error)
+
+    def problems(self) -> list[str]:
+        return [error for error in (self._read_error, self.write_error) if error]

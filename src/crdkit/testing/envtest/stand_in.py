@@ -53,7 +53,8 @@ class StandIn:
         line = f"crdkit envtest: {self._program}: {message}\n"
         sys.stderr.write(line)
         if self._log is not None:
-            os.write(self._log, line.encode(errors="replace"))
+            with contextlib.suppress(OSError):  # A full disk must not fail the request that has caused the message.
+                os.write(self._log, line.encode(errors="replace"))
             return
         for path in ("/dev/tty", f"/proc/{self._parent}/fd/2"):
             with (
