@@ -508,6 +508,34 @@ def test_deleted_object_is_not_counted_with_one_that_never_existed(server: Serve
     ]
 
 
+def test_provoked_rejections_leave_room_for_that_of_another_client(server: Server, http: httpx2.Client) -> None:
+    for number in range(40):
+        http.post(CONFIG_MAPS, json=config_map("a", labels={f"{number}!": ""}), headers={"User-Agent": "suite"})
+    http.post(KITES, json=kite(lines="two"))
+    assert facts(server, "Rejected")[-1].startswith(f"422 create kites.example.com default/a by {CLIENT}")
+
+
+def test_events_in_which_a_client_reports_a_problem(server: Server, http: httpx2.Client) -> None:
+    subject = {"kind": "Kite", "namespace": "default", "name": "a"}
+    common = {"metadata": {"generateName": "a-"}, "reason": "Failed"}
+    for event_type in ("Normal", "Error", "Error"):
+        event = {"type": event_type, "involvedObject": subject, "message": "Will retry.\nTraceback\nKeyError: 'a'\n"}
+        assert http.post("/api/v1/namespaces/default/events", json=common | event).is_success
+    now = "2026-01-01T00:00:00.000000Z"
+    common |= {"eventTime": now, "action": "Fly", "reportingController": "example.com/a", "reportingInstance": "a"}
+    event = {
+        "type": "Warning",
+        "regarding": subject,
+        "note": "no wind",
+        "series": {"count": 5, "lastObservedTime": now},
+    }
+    assert http.post("/apis/events.k8s.io/v1/namespaces/default/events", json=common | event).is_success
+    assert facts(server, "Warning Events") == [
+        f"Kite default/a, from {CLIENT}, 5 times: Failed: no wind",
+        f"Kite default/a, from {CLIENT}, 2 times: Failed: Will retry. ... KeyError: 'a'",
+    ]
+
+
 def test_provoked_rejection_is_a_fact_too(server: Server) -> None:
     with pytest.raises(Rejected):
         server.apply(kite(lines="two"))

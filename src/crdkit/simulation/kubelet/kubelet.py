@@ -46,11 +46,11 @@ _REJECTION_SECONDS: Final = 1.0
 """How long a workload's pod waits for its rejection. Its controller replaces it, and would otherwise never rest."""
 _PROBES: Final = {"startupProbe", "readinessProbe", "livenessProbe"}
 _IMAGE_ASSUMPTION: Final = (
-    "every image counts as pulled; the rule or crdkit/simulate annotation pending,reason=ImagePullBackOff changes that"
+    'images count as pulled; the rule or crdkit/simulate annotation "pending,reason=ImagePullBackOff" changes that'
 )
-_PROBE_ASSUMPTION: Final = "probes pass without running; the rule or crdkit/simulate annotation unready changes that"
+_PROBE_ASSUMPTION: Final = 'probes pass without running; the rule or crdkit/simulate annotation "unready" changes that'
 _SHUTDOWN_ASSUMPTION: Final = (
-    "a deleted pod stops at once; the rule or crdkit/simulate annotation running,shutdown=30s changes that"
+    'a deleted pod stops at once; the rule or crdkit/simulate annotation "running,shutdown=30s" changes that'
 )
 
 

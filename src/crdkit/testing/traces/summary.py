@@ -8,8 +8,8 @@ from typing import Final, NamedTuple
 from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.entries import Category
 from crdkit.checkers.report import escaping
-from crdkit.testing.traces import controllers, rejections, stuck, writes
-from crdkit.testing.traces.facts import Fact, described, endpoint_of, listed
+from crdkit.testing.traces import controllers, events, rejections, stuck, writes
+from crdkit.testing.traces.facts import Fact, described, endpoint_of, grouped, listed, writer_of
 from crdkit.testing.traces.reading import Section
 
 TITLE: Final = "what the API server saw"
@@ -54,6 +54,7 @@ def summarize(sections: Sequence[Section]) -> Summary:
         Topic("Stuck", "stuck", stuck.find(sections)),
         Topic("Written without end", "written without end", writes.loops(sections)),
         Topic(_NOT_SIMULATED, "not simulated", controllers.not_simulated(sections)),
+        Topic("Warning Events from clients", "Events", events.warnings(sections)),
         Topic("Programs that failed", "failed", controllers.crashes(sections)),
     ]
     omissions = []
@@ -101,8 +102,13 @@ def _shares(topics: Sequence[Topic], available: int) -> list[int]:
 
 
 def _most_important(facts: Sequence[Fact], count: int) -> list[Fact]:
-    """Return some of the facts in their order, leaving out the minor ones first."""
-    chosen = sorted(range(len(facts)), key=lambda index: facts[index].is_minor)[:count]
+    """Return some of the facts in their order, leaving out the minor ones first.
+
+    The clients take turns, so that the errors which a suite provokes do not push out that of its operator.
+    """
+    by_client = grouped(((writer_of(fact.example), fact.is_minor), index) for index, fact in enumerate(facts))
+    turns = {index: turn for indexes in by_client for turn, index in enumerate(indexes)}
+    chosen = sorted(range(len(facts)), key=lambda index: (facts[index].is_minor, turns[index]))[:count]
     return [facts[index] for index in sorted(chosen)]
 
 
