@@ -81,8 +81,10 @@ async def test_file_that_cannot_be_written_is_given_up(tmp_path: Path, caplog: p
 
 
 async def test_file_is_removed_if_its_secrets_cannot_be_hidden(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    file = TraceFile(Trace(), tmp_path / "trace", {})
+    trace = Trace()
+    file = TraceFile(trace, tmp_path / "trace", {})
     await wait_for((tmp_path / "trace").exists)
     monkeypatch.setattr(trace_file, "RESERVED_BYTES", 1 << 62)
+    trace.add(Note(Category.BLOCKED, "a"))
     await file.close()
     assert not (tmp_path / "trace").exists()

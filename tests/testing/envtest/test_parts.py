@@ -88,12 +88,14 @@ def write_draft(path: Path, message: str, password: bytes = b"") -> Trace:
     """Write the draft of a server that has one note and one Secret."""
 
     async def write() -> None:
-        await trace_file.TraceFile(trace, path, {}, is_draft=True).close()
+        file = trace_file.TraceFile(trace, path, {}, is_draft=True)
+        await asyncio.sleep(0)  # The file begins with the entries that the trace has by then.
+        trace.add(Note(Category.BLOCKED, message))
+        await file.close()
 
     trace = Trace()
     secret = {"metadata": {"name": "a"}, "data": {"password": base64.b64encode(password).decode()}}
     trace.secrets.add_secret(json.dumps(secret).encode())
-    trace.add(Note(Category.BLOCKED, message))
     asyncio.run(write())
     return trace
 

@@ -485,9 +485,27 @@ def test_retry_resolves_a_create_from_before_its_crd(server: Server, http: httpx
     path = KITES.replace("example.com", "example.org")
     body = kite() | {"apiVersion": "example.org/v1"}
     assert http.post(path, json=body).status_code == 404
+    assert http.patch(f"{path}/a", json={}, headers=MERGE).status_code == 404
     server.apply(CRD.replace("example.com", "example.org"))
     assert http.post(path, json=body).status_code == 201
+    assert http.patch(f"{path}/a", json={}, headers=MERGE).status_code == 200
     assert server.summary() == NOTHING
+
+
+def test_any_body_resolves_a_create_in_a_missing_namespace(server: Server, http: httpx2.Client) -> None:
+    path = "/api/v1/namespaces/late/configmaps"
+    assert http.post(path, json={"metadata": {"generateName": "a-"}, "data": {"time": "1"}}).status_code == 404
+    http.post("/api/v1/namespaces", json={"metadata": {"name": "late"}})
+    http.post(path, json={"metadata": {"generateName": "a-"}, "data": {"time": "2"}})
+    assert server.summary() == NOTHING
+
+
+def test_events_that_differ_only_in_their_object_are_counted(server: Server, http: httpx2.Client) -> None:
+    for name in ("red", "blue"):
+        subject = {"kind": "Kite", "namespace": "default", "name": name}
+        event = {"metadata": {"name": name}, "type": "Warning", "involvedObject": subject, "message": f"{name} fell"}
+        http.post("/api/v1/namespaces/default/events", json=event)
+    assert facts(server, "Warning Events") == [f"Kite default/red and 1 more, from {CLIENT}, 2 times: red fell"]
 
 
 def test_retry_resolves_the_conflict_of_a_delete(server: Server, http: httpx2.Client) -> None:

@@ -146,7 +146,7 @@ class TraceFile:
             self._wake.set()
         # A thread that runs Python code would contend with the event loop for the GIL. Searching and writing do not.
         lines = [self._encoder.encode(Kept(entry), redactor) async for entry in time_sliced(ready)]
-        await asyncio.to_thread(self._append, self._protected(lines, redactor))
+        await asyncio.to_thread(self._append_entries, self._protected(lines, redactor))
 
     def _is_complete(self, entry: AnyEntry) -> bool:
         """Return whether an entry can be written. A change gets its writer a moment after the commit, if at all."""
@@ -175,10 +175,14 @@ class TraceFile:
             yield encode_line({"type": "secrets", "values": list(values)})
         yield from lines
 
-    def _append(self, lines: Iterable[bytes]) -> None:
+    def _append_entries(self, lines: Iterable[bytes]) -> None:
         data = b"".join(lines)
-        if shutil.disk_usage(self._path.parent).free < len(data) + RESERVED_BYTES:
+        usage = shutil.disk_usage(self._path.parent)
+        if data and usage.total and usage.free < len(data) + RESERVED_BYTES:  # ramfs reports no size.
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+        self._append(data)
+
+    def _append(self, data: bytes) -> None:
         with open(self._path, "ab", opener=lambda path, flags: os.open(path, flags & ~os.O_CREAT)) as file:
             self._growth += file.write(data)
 
@@ -191,7 +195,7 @@ class TraceFile:
 
     def _finish(self, redactor: Redactor) -> None:
         """End the section, and hide the values that became secrets after they had been written elsewhere."""
-        self._append([end_line()])
+        self._append(end_line())
         if self._is_draft or redactor is self._first_redactor:
             return
         with self._path.open("rb") as file:

@@ -119,9 +119,7 @@ class Archive:
         """Add an entry that is newer than the similar ones."""
         key = _series_key(entry)
         has_room = key in self._notable.series or self._notable.size < ARCHIVE_BYTES
-        if ended := self._end_rejections(entry):
-            self._notable.add((key, ended), entry)
-        elif has_room and _is_notable(entry):
+        if self._ends_rejection(entry) or (has_room and _is_notable(entry)):
             self._notable.add(key, entry)
             if isinstance(entry, RequestEntry) and entry.code >= 400:
                 self._rejected.add(_target(entry, _name(entry)))
@@ -131,14 +129,14 @@ class Archive:
             while shelf.size > limit:  # The notable series can still grow when their last entries are replaced.
                 self.omitted += shelf.remove_oldest()
 
-    def _end_rejections(self, entry: AnyEntry) -> frozenset[Hashable]:
-        """Return the targets of the notable rejections whose first success an entry is. They must not outlive it."""
+    def _ends_rejection(self, entry: AnyEntry) -> bool:
+        """Return whether an entry is the first success after a notable rejection, which must not outlive it."""
         if not self._rejected or not isinstance(entry, RequestEntry) or entry.code >= 400:
-            return frozenset()
-        # A create that was rejected before its body was decoded has no name.
-        ended = self._rejected & {_target(entry, name) for name in (_name(entry), entry.info.name, hash(entry.body))}
+            return False
+        # A create that the authorizer has denied has no name.
+        ended = self._rejected & {_target(entry, _name(entry)), _target(entry, entry.info.name)}
         self._rejected -= ended
-        return frozenset(ended)
+        return bool(ended)
 
     def __iter__(self) -> Iterator[Kept]:
         for shelf in (self._notable, self._ordinary):
@@ -156,15 +154,11 @@ def _is_notable(entry: AnyEntry) -> bool:
     return entry.code >= 400 or any(entry.effects.losses)
 
 
-def _name(request: RequestEntry) -> Hashable:
-    """Return what identifies the object of a request. For a rejected create without a name, only its body does."""
-    is_unnamed = request.effects.generate_name or not request.name
-    if is_unnamed and request.info.verb == "create" and request.body and request.code >= 400 and not request.denial:
-        return hash(request.body)
+def _name(request: RequestEntry) -> str:
     return request.effects.generate_name or request.name
 
 
-def _target(request: RequestEntry, name: Hashable) -> Hashable:
+def _target(request: RequestEntry, name: str) -> Hashable:
     info = request.info
     return request.user, info.verb, info.group, info.resource or info.path, info.subresource, info.namespace, name
 

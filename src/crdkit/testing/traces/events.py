@@ -12,7 +12,10 @@ from crdkit.testing.traces.reading import Change, Section
 
 
 class _Warning(NamedTuple):
+    """An Event. Those of one client with the same ``cause`` share a fact, which has the ``text`` of the first."""
+
     subject: str
+    cause: str
     text: str
     occurrences: int
     change: Change
@@ -21,7 +24,7 @@ class _Warning(NamedTuple):
 def warnings(sections: Sequence[Section]) -> list[Fact]:
     """Return one fact for each group of equal Events whose type is not Normal, the most frequent first."""
     found = (warning for section in sections for warning in _warnings(section))
-    groups = grouped(((writer_of(warning.change), warning.text), warning) for warning in found)
+    groups = grouped(((writer_of(warning.change), warning.cause), warning) for warning in found)
     result = []
     for group in sorted(groups, key=_total, reverse=True):
         first = group[0]
@@ -43,13 +46,19 @@ def _warnings(section: Section) -> Iterator[_Warning]:
             continue
         event = writes[-1].object
         if string_at(event, "type") not in ("", "Normal"):  # kopf also uses the types Error and Fatal.
-            yield _Warning(_subject(event), _text(event), _occurrences(event), writes[-1])
+            yield _Warning(_subject(event), _cause(event), _text(event), _occurrences(event), writes[-1])
 
 
 def _subject(event: JsonObject) -> str:
     reference = mapping_at(event, "involvedObject")
     name = f"{string_at(reference, 'namespace')}/{string_at(reference, 'name')}".removeprefix("/")
-    return f"{string_at(reference, 'kind')} {name}"
+    return f"{string_at(reference, 'kind')} {name}".strip() or "no object"
+
+
+def _cause(event: JsonObject) -> str:
+    """Return the text of an Event without the name and the namespace of its object."""
+    reference = mapping_at(event, "involvedObject")
+    return _text(event).replace(string_at(reference, "name"), "").replace(string_at(reference, "namespace"), "")
 
 
 def _text(event: JsonObject) -> str:

@@ -17,6 +17,8 @@ _MIN_READS_AFTER_DELETION: Final = 3
 _EXISTENCE: Final = "existence"
 _ANY_WRITE: Final = "write"
 _WRITES: Final = ("create", "update", "patch")
+_CONTENT_ERRORS: Final = (400, 403, 422)
+"""The statuses with which validation and admission reject what is in an object."""
 _MAX_SIMILAR: Final = 3
 _SUFFIX_CHARACTERS: Final = string.ascii_lowercase + string.digits
 
@@ -92,6 +94,8 @@ class _Pending:
 
 def _needs_same_object(request: Request, creation: Change) -> bool:
     """Return whether a rejected request was about an earlier object than the one that a change has created."""
+    if request.code == 404:  # There was no object, nor its CRD or its namespace.
+        return False
     if request.verb == "patch" and not request.subresource:
         return creation.verb != "patch"  # A client may delete an object with an immutable field, and apply it again.
     return request.verb == "update" or bool(request.subresource)
@@ -136,6 +140,8 @@ def _object_id(line: Request | Change) -> Hashable:
 
 def _awaited_id(request: Request) -> Hashable:
     """Return the object on which a rejection waits for a success. Only its body identifies one without a name."""
+    if request.generate_name and request.code not in _CONTENT_ERRORS:  # Any body would have been rejected.
+        return _object_id(request)
     is_unnamed = request.verb == "create" and (request.generate_name or not request.name)
     if is_unnamed and (request.digest or request.unserved):  # The body for a missing CRD is not read, so any will do.
         return _body_id(request, request.digest)
