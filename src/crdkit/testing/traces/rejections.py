@@ -140,7 +140,7 @@ def _object_id(line: Request | Change) -> Hashable:
 
 def _awaited_id(request: Request) -> Hashable:
     """Return the object on which a rejection waits for a success. Only its body identifies one without a name."""
-    if request.generate_name and request.code not in _CONTENT_ERRORS:  # Any body would have been rejected.
+    if request.generate_name and request.code not in _CONTENT_ERRORS:  # For example, a missing namespace.
         return _object_id(request)
     is_unnamed = request.verb == "create" and (request.generate_name or not request.name)
     if is_unnamed and (request.digest or request.unserved):  # The body for a missing CRD is not read, so any will do.
