@@ -569,3 +569,33 @@ def test_wait_for_a_misspelled_name(server: Server) -> None:
         "404 get configmaps default/blue-ordr by crdkit-testing (admin): "
         "nobody created it during the test, unlike default/blue-order"
     )
+
+
+def test_archive_keeps_the_retries_of_creates_with_one_prefix(
+    server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def create(number: int) -> int:
+        body = {"metadata": {"generateName": "a-"}, "data": {"number": str(number)}}
+        return http.post(CONFIG_MAPS, json=body).status_code
+
+    monkeypatch.setattr(retention, "WINDOW_BYTES", 1)
+    quotas = "/api/v1/namespaces/default/resourcequotas"
+    assert create(0) == 201
+    server.apply("{apiVersion: v1, kind: ResourceQuota, metadata: {name: none}, spec: {hard: {configmaps: 0}}}")
+    usage = {"hard": {"configmaps": "0"}, "used": {"configmaps": "0"}}
+    http.patch(f"{quotas}/none/status", json={"status": usage}, headers=MERGE)
+    assert [create(number) for number in (1, 2)] == [403, 403]
+    http.delete(f"{quotas}/none")
+    assert [create(number) for number in (1, 2, 3)] == [201, 201, 201]
+    assert server.summary() == NOTHING
+
+
+def test_short_names_are_not_removed_from_the_words_of_equal_facts(server: Server, http: httpx2.Client) -> None:
+    for name in ("a", "b", "c"):
+        subject = {"kind": "Kite", "namespace": "default", "name": name}
+        event = {"metadata": {"name": name}, "type": "Warning", "involvedObject": subject}
+        http.post("/api/v1/namespaces/default/events", json=event | {"message": f"cannot reach database {name}-db"})
+        http.post(KITES, json=kite(name, lines="two"))
+    for heading in ("Warning", "Rejected"):
+        (line,) = facts(server, heading)
+        assert "default/a and 2 more" in line

@@ -114,20 +114,43 @@ class Archive:
         self._ordinary = _Shelf()
         self._rejected: set[Hashable] = set()
         """The targets of the notable rejections that no success has followed."""
+        self._unnamed: dict[Hashable, set[Hashable]] = {}
+        """The keys of the notable series of rejected creates with a generateName, by their target."""
 
     def add(self, entry: AnyEntry) -> None:
         """Add an entry that is newer than the similar ones."""
         key = _series_key(entry)
         has_room = key in self._notable.series or self._notable.size < ARCHIVE_BYTES
-        if self._ends_rejection(entry) or (has_room and _is_notable(entry)):
-            self._notable.add(key, entry)
+        retry_key = self._retry_key(entry)
+        if self._ends_rejection(entry) or retry_key or (has_room and _is_notable(entry)):
+            self._notable.add((key, retry_key) if retry_key else key, entry)
             if isinstance(entry, RequestEntry) and entry.code >= 400:
-                self._rejected.add(_target(entry, _name(entry)))
+                self._await_success(entry, key)
         else:
             self._ordinary.add(key, entry)
         for shelf, limit in ((self._ordinary, ARCHIVE_BYTES), (self._notable, 2 * ARCHIVE_BYTES)):
             while shelf.size > limit:  # The notable series can still grow when their last entries are replaced.
                 self.omitted += shelf.remove_oldest()
+
+    def _await_success(self, rejection: RequestEntry, key: Hashable) -> None:
+        target = _target(rejection, _name(rejection))
+        self._rejected.add(target)
+        if rejection.effects.generate_name:
+            self._unnamed.setdefault(target, set()).add(key)
+
+    def _retry_key(self, entry: AnyEntry) -> Hashable | None:
+        """Return a key for the kept rejection whose body a successful create repeats, or None.
+
+        Only its body identifies an object with a generateName, so no other success makes up for that rejection.
+        """
+        if not self._unnamed or not isinstance(entry, RequestEntry) or entry.code >= 400:
+            return None
+        for key in self._unnamed.get(_target(entry, _name(entry)), ()):
+            if series := self._notable.series.get(key):
+                for position, rejection in enumerate((series.first, series.last)):
+                    if isinstance(rejection, RequestEntry) and rejection.body == entry.body:
+                        return key, position
+        return None
 
     def _ends_rejection(self, entry: AnyEntry) -> bool:
         """Return whether an entry is the first success after a notable rejection, which must not outlive it."""

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at, value_at
-from crdkit.testing.traces.facts import Fact, grouped, histories, with_others, writer_of
+from crdkit.testing.traces.facts import Fact, grouped, histories, with_others, without_names, writer_of
 from crdkit.testing.traces.reading import Change, Section
 
 
@@ -58,7 +58,7 @@ def _subject(event: JsonObject) -> str:
 def _cause(event: JsonObject) -> str:
     """Return the text of an Event without the name and the namespace of its object."""
     reference = mapping_at(event, "involvedObject")
-    return _text(event).replace(string_at(reference, "name"), "").replace(string_at(reference, "namespace"), "")
+    return without_names(_text(event), string_at(reference, "name"), string_at(reference, "namespace"))
 
 
 def _text(event: JsonObject) -> str:

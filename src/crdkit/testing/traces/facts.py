@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Hashable, Iterable, Sequence
 from typing import Final, NamedTuple, TypeVar
 
@@ -10,6 +11,7 @@ from crdkit.testing.traces.reading import Change, Line, Request, Section
 T = TypeVar("T")
 
 _MAX_NAMES: Final = 3
+_WORD: Final = re.compile(r"[a-zA-Z0-9]+")
 
 
 class Fact(NamedTuple):
@@ -30,6 +32,21 @@ def grouped(items: Iterable[tuple[Hashable, T]]) -> list[list[T]]:
     for key, value in items:
         groups.setdefault(key, []).append(value)
     return list(groups.values())
+
+
+def without_names(text: str, *names: str) -> str:
+    """Return what a text has in common with those about other objects. A name inside a longer word is kept.
+
+    The result is only for comparing.
+    """
+    result = _mark_words(text)
+    for name in sorted(names, key=len, reverse=True):  # A namespace may contain the name of its object.
+        result = result.replace(_mark_words(name), "")
+    return result
+
+
+def _mark_words(text: str) -> str:
+    return _WORD.sub(r"<\g<0>>", text)
 
 
 def histories(section: Section) -> list[list[Change]]:

@@ -9,7 +9,16 @@ from itertools import chain, islice
 from typing import Final, NamedTuple
 
 from crdkit.apiserver.trace.entries import Origin
-from crdkit.testing.traces.facts import Fact, endpoint_of, grouped, object_name, targets, times, writer_of
+from crdkit.testing.traces.facts import (
+    Fact,
+    endpoint_of,
+    grouped,
+    object_name,
+    targets,
+    times,
+    without_names,
+    writer_of,
+)
 from crdkit.testing.traces.reading import Change, Request, Section
 
 _MIN_READS_AFTER_DELETION: Final = 3
@@ -164,7 +173,7 @@ def find(sections: Sequence[Section]) -> Rejections:
             for request in requests:
                 if not request.is_for_missing_object:
                     text = _explanation(request)
-                    explained.append(_Explained(request, text, _without_names(request, text)))
+                    explained.append(_Explained(request, text, _cause(request, text)))
                 elif missing.was_deleted(request) and not is_wanted:
                     after_deletion += request.count
                 else:
@@ -179,14 +188,14 @@ def _group_key(request: Request, cause: Hashable) -> Hashable:
     return writer_of(request), request.verb, endpoint_of(request), request.code, cause
 
 
-def _without_names(request: Request, explanation: str) -> str:
+def _cause(request: Request, explanation: str) -> str:
     """Return what equal explanations have in common. Tests repeat one mistake with other names and namespaces."""
     if request.generate_name:  # The message may have a name that the server has generated.
         first, *others = explanation.split(request.generate_name)
         explanation = first + "".join(part.lstrip(_SUFFIX_CHARACTERS) for part in others)
     elif not request.denied_verb:
-        explanation = explanation.replace(request.name, "")
-    return explanation.replace(request.namespace, "")
+        return without_names(explanation, request.name, request.namespace)
+    return without_names(explanation, request.namespace)
 
 
 def _rank(requests: Sequence[Request]) -> tuple[bool, bool, int]:
