@@ -3,24 +3,23 @@
 import json
 import os
 import shutil
-import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator, Mapping
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.protobuf import envelope
 from scripts.compat.client import Client, Response
-from scripts.fuzz.target import TOKENS
+from scripts.control_plane import modules
+from scripts.control_plane.processes import ADMIN_TOKEN, TOKENS, control_plane
 from tests.support import etcd
 from tests.support.server_process import server_process
-from tests.support.waiting import wait_until
 
-PROGRAM = shutil.which(os.environ.get("KUBE_APISERVER") or "kube-apiserver")
-"""The real server: the file that the variable KUBE_APISERVER names, or else the one on the PATH."""
+RELEASE = modules.resolve(os.environ["KUBE_RELEASE"]) if os.environ.get("KUBE_RELEASE") else None
+"""The release that the tests compare with. Without one, they use the programs on the PATH, and build nothing."""
+IS_AVAILABLE = bool(RELEASE or (shutil.which("kube-apiserver") and etcd.PROGRAM))
 
 
 class ProtobufClient(Client):
@@ -39,7 +38,7 @@ class Server(NamedTuple):
     kube: KubeVersion
 
     def connect(self) -> Client:
-        return ProtobufClient(self.url, "admintoken")
+        return ProtobufClient(self.url, ADMIN_TOKEN)
 
 
 @contextmanager
@@ -51,37 +50,9 @@ def crdkit_server(kube: KubeVersion, *more: str) -> Iterator[Server]:
 
 
 @contextmanager
-def kube_apiserver(*more: str) -> Iterator[Server]:
-    """Run a real kube-apiserver with its etcd, and with ``more`` flags."""
-    if not (PROGRAM and etcd.PROGRAM):
-        sys.exit("kube-apiserver and etcd must be on the PATH, and KUBE_APISERVER must be unset or an executable file")
-    with etcd.running() as store, kube_apiserver_on(store, *more) as server:
-        yield server
-
-
-@contextmanager
-def kube_apiserver_on(store: etcd.Etcd, *more: str) -> Iterator[Server]:
-    """Run a real kube-apiserver on a running etcd."""
-    program = Path(PROGRAM).absolute()
-    kube = KubeVersion.parse(subprocess.check_output([program, "--version"], text=True).split()[-1], print)
-    with (store.directory / "apiserver.log").open("w") as log:
-        (port,), key = etcd.free_ports(1), store.directory / "sa.key"
-        server = Server(f"https://127.0.0.1:{port}", kube)
-        subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)
-        flags = f"""--etcd-servers={store.endpoint} --cert-dir={store.directory} --secure-port={port}
-            --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --endpoint-reconciler-type=none
-            --token-auth-file=tokens.csv --authorization-mode=RBAC --service-cluster-ip-range=10.0.0.0/16
-            --service-account-key-file={key} --service-account-signing-key-file={key} --allow-privileged
-            --service-account-issuer=https://kubernetes.default.svc --disable-admission-plugins=ServiceAccount"""
-
-        def is_ready() -> bool:
-            assert process.poll() is None, Path(log.name).read_text()[-2000:]
-            with suppress(OSError), closing(server.connect()) as client:
-                return client.request("GET", "/readyz").status == 200
-
-        with subprocess.Popen([program, *flags.split(), *more], stderr=log, cwd=TOKENS.parent) as process:
-            try:
-                wait_until(is_ready, seconds=120)
-                yield server
-            finally:
-                process.kill()
+def kube_apiserver(*more: str, release: str | None = RELEASE, store: etcd.Etcd | None = None) -> Iterator[Server]:
+    """Run a real kube-apiserver with ``more`` flags, on ``store`` or else on a new etcd."""
+    with control_plane(release, *more, store=store) as plane:
+        with closing(Client(plane.url, ADMIN_TOKEN)) as client:
+            version = client.request("GET", "/version").body["gitVersion"]
+        yield Server(plane.url, KubeVersion.parse(version, print))

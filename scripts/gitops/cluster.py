@@ -11,7 +11,7 @@ from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Any
 
-from scripts.differential.servers import Server, kube_apiserver_on
+from scripts.differential.servers import Server, kube_apiserver
 from scripts.gitops.repositories import to_yaml
 from scripts.gitops.results import Rejected
 from tests.support import etcd
@@ -102,5 +102,5 @@ class Cluster:
 @contextmanager
 def running(directory: Path) -> Iterator[Cluster]:
     """Run a cluster whose kubeconfig and logs are in a directory."""
-    with etcd.running() as store, kube_apiserver_on(store) as server, ExitStack() as stack:
+    with etcd.running() as store, kube_apiserver(store=store) as server, ExitStack() as stack:
         yield Cluster(server, store, directory, stack)

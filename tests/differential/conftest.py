@@ -5,13 +5,12 @@ from collections.abc import Iterator
 import pytest
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from scripts.differential.servers import PROGRAM, Server, crdkit_server, kube_apiserver
-from tests.support import etcd
+from scripts.differential.servers import IS_AVAILABLE, RELEASE, Server, crdkit_server, kube_apiserver
 from tests.support.requirements import Requirement
 
-_NEEDS_REAL_SERVER = Requirement.CONTROL_PLANE.skip_unless(PROGRAM and etcd.PROGRAM)
-_KUBE = KubeVersion.parse("1.34.3")
-"""The version of the kube-apiserver that ``make tools`` installs."""
+_NEEDS_REAL_SERVER = Requirement.CONTROL_PLANE.skip_unless(IS_AVAILABLE)
+_KUBE = KubeVersion.parse(RELEASE or "1.34.3", print)
+"""The version of the real server, by default that of the one that ``make tools`` installs."""
 
 
 @pytest.fixture(

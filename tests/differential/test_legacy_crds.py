@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.types import ABSENT
-from scripts.differential.servers import PROGRAM, kube_apiserver_on
+from scripts.differential.servers import IS_AVAILABLE, kube_apiserver
 from tests.support import etcd
 from tests.support.checkers.repository import write
 from tests.support.checkers.widgets import array, integer, keyed, struct, v1beta1_manifest, version
@@ -18,7 +18,7 @@ from tests.support.differential import CRDS, Cluster, kubeconfig
 from tests.support.requirements import Requirement
 from tests.support.waiting import wait_until
 
-pytestmark = [pytest.mark.slow, Requirement.CONTROL_PLANE.skip_unless(PROGRAM and etcd.PROGRAM)]
+pytestmark = [pytest.mark.slow, Requirement.CONTROL_PLANE.skip_unless(IS_AVAILABLE)]
 A = struct({"a": integer()})
 DEFAULTED = struct({"a": integer(default=1)})
 
@@ -31,7 +31,7 @@ def store():
 
 @pytest.fixture(scope="module")
 def server(store):
-    with kube_apiserver_on(store) as running:
+    with kube_apiserver(store=store) as running:
         yield running
 
 

@@ -36,7 +36,7 @@ def free_ports(count: int) -> list[int]:
 class Etcd:
     """One member, which can be killed and started again on the same data."""
 
-    def __init__(self, *options: str, scheme: str = "http") -> None:
+    def __init__(self, *options: str, scheme: str = "http", program: Path | str | None = PROGRAM) -> None:
         # Use a RAM disk if there is one; no test depends on etcd's disk.
         shm = Path("/dev/shm")
         self.directory = Path(tempfile.mkdtemp(prefix="crdkit-etcd-", dir=shm if os.access(shm, os.W_OK) else None))
@@ -44,7 +44,13 @@ class Etcd:
         self.options: tuple[str, ...] = options
         self.name, self.cluster, self.advertised_peer = "default", f"default={self.peer}", self.peer
         self._scheme = scheme
+        self._program = program
         self._process: subprocess.Popen[bytes] | None = None
+
+    @property
+    def pid(self) -> int:
+        assert self._process is not None
+        return self._process.pid
 
     @property
     def peer(self) -> str:
@@ -58,12 +64,12 @@ class Etcd:
         return EtcdSettings(endpoints=(Endpoint.parse(self.endpoint),), **more)  # type: ignore[arg-type]
 
     def start(self) -> None:
-        if PROGRAM is None:
+        if self._program is None:
             Requirement.ETCD.skip()
         log = (self.directory / "log").open("ab")
         self._process = subprocess.Popen(
             [
-                PROGRAM,
+                self._program,
                 f"--data-dir={self.directory / 'data'}",
                 f"--listen-client-urls={self.endpoint}",
                 f"--advertise-client-urls={self.endpoint}",
@@ -111,9 +117,9 @@ class Etcd:
 
 
 @contextmanager
-def running() -> Iterator[Etcd]:
+def running(program: Path | str | None = PROGRAM) -> Iterator[Etcd]:
     """Run an etcd for the duration of the context."""
-    etcd = Etcd()
+    etcd = Etcd(program=program)
     etcd.start()
     try:
         yield etcd

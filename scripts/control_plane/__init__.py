@@ -1,0 +1,1 @@
+"""Builds and runs the real control plane of a Kubernetes release."""

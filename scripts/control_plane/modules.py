@@ -1,0 +1,121 @@
+"""Downloads the Go modules of a Kubernetes release, and builds programs that depend on them."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Final
+
+CACHE: Final = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache").absolute() / "crdkit-control-planes"
+"""Has a directory for each release, with the modules in ``source`` and the programs in ``bin``."""
+_MODULE: Final = "k8s.io/kubernetes"
+_STAGING: Final = "./staging/src/"
+_VERSION_PACKAGES: Final = ("k8s.io/component-base/version", "k8s.io/client-go/pkg/version")
+_PROGRESS_SECONDS: Final = 15
+
+
+def resolve(version: str) -> str:
+    """Return a patch release such as ``1.37.2``. For ``1.37`` or ``latest``, that is the newest published one."""
+    version = version.removeprefix("v")
+    if re.fullmatch(r"1\.\d+\.\d+", version):
+        return version
+    if not re.fullmatch(r"1\.\d+|latest", version):
+        sys.exit(f"{version!r} is not a Kubernetes version such as 1.37.2, 1.37 or latest")
+    query = version if version == "latest" else f"v{version}"
+    return _go("list", "-m", "-f", "{{.Version}}", f"{_MODULE}@{query}").strip().removeprefix("v")
+
+
+def workspace(release: str) -> Path:
+    """Return a Go workspace with the modules of a release, laid out as in the repository kubernetes/kubernetes.
+
+    The files of a workspace have no version in their paths. So error messages name the same files as those of an
+    official build, and two patch releases share most of their compiled packages.
+    """
+    directory = CACHE / release / "source"
+    if directory.exists():
+        return directory
+    report(f"Downloading the modules of Kubernetes {release}")
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=CACHE) as temporary:  # An interrupted download must not look complete.
+        root = Path(temporary, "source")
+        _copy_module(f"{_MODULE}@v{release}", root)
+        shutil.rmtree(root / "vendor", ignore_errors=True)
+        required = {module["Path"] for module in json.loads(_go("mod", "edit", "-json", directory=root))["Require"]}
+        for member in json.loads(_go("work", "edit", "-json", directory=root))["Use"]:
+            path = member["DiskPath"]
+            name = path.removeprefix(_STAGING)
+            if name in required:
+                _copy_module(f"{name}@v0.{release.removeprefix('1.')}", root / path)
+            elif path != ".":
+                _go("work", "edit", f"-dropuse={path}", directory=root)
+        directory.parent.mkdir(exist_ok=True)
+        root.rename(directory)
+    return directory
+
+
+def _copy_module(query: str, target: Path) -> None:
+    _go("mod", "download", query)
+    source = _go("list", "-m", "-f", "{{.Dir}}", query).strip()
+    shutil.copytree(source, target, copy_function=shutil.copyfile)
+    for directory, _, _ in os.walk(target):  # Go's module cache is read-only.
+        Path(directory).chmod(0o755)
+
+
+def build(release: str, sources: list[str], output: Path) -> None:
+    """Build a program with the modules of a release. ``sources`` are one import path, or the paths of Go files.
+
+    Exits with Go's message if that fails. Go's own cache lets an interrupted build continue.
+    """
+    directory = workspace(release)
+    report(f"Building {output.name} for Kubernetes {release}")
+    total = len(_go("list", "-deps", *sources, directory=directory).split())
+    output.parent.mkdir(parents=True, exist_ok=True)
+    partial = output.with_name(f"{output.name}.{os.getpid()}")
+    flags = ["-v", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", f"-ldflags={_linker_flags(release)}"]
+    command = ["go", "build", *flags, "-o", partial, *sources]
+    lines = []
+    reported = time.monotonic()
+    with subprocess.Popen(command, cwd=directory, env=_environment(), stderr=subprocess.PIPE, text=True) as process:
+        for line in process.stderr:
+            lines.append(line)
+            if time.monotonic() > reported + _PROGRESS_SECONDS:
+                report(f"  {len(lines):,} of at most {total:,} packages")
+                reported = time.monotonic()
+    if process.returncode:
+        sys.exit("".join(line for line in lines if " " in line))  # The other lines are the names of packages.
+    partial.replace(output)
+
+
+def _linker_flags(release: str) -> str:
+    major, minor, _ = release.split(".")
+    values = {"gitVersion": f"v{release}", "gitMajor": major, "gitMinor": minor}
+    variables = [f"-X {package}.{name}={value}" for package in _VERSION_PACKAGES for name, value in values.items()]
+    return " ".join(["-s", "-w", *variables])
+
+
+def _environment() -> dict[str, str]:
+    # The compiler is faster if it collects its garbage less often.
+    return {"GOGC": "400", **os.environ, "CGO_ENABLED": "0", "GOWORK": ""}
+
+
+def _go(*arguments: str, directory: Path | None = None) -> str:
+    if not shutil.which("go"):
+        sys.exit("go is not on the PATH; make tools installs it into .tools/bin")
+    process = subprocess.run(
+        ["go", *arguments], cwd=directory, env=_environment(), capture_output=True, text=True, check=False
+    )
+    if process.returncode:
+        sys.exit(process.stderr.strip())
+    return process.stdout
+
+
+def report(progress: str) -> None:
+    """Print a line about the progress, apart from a command's results."""
+    print(progress, file=sys.stderr, flush=True)
