@@ -21,7 +21,7 @@ export PATH := $(TOOLS)/bin:$(PATH)
 # Tests that start server processes or third-party clients.
 INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/explore tests/soak tests/test_benchmarks.py
 
-.PHONY: help run test test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables compat-sync bench bench-parts lock clean
+.PHONY: help run test test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables record control-plane bench bench-parts lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
@@ -82,9 +82,9 @@ fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="
 	$(BIN)/python -m scripts.fuzz $(FUZZ)
 
 .PHONY: differential
-differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-apiserver; choose it with KUBE_APISERVER=path, and options with DIFFERENTIAL="--seed 1"
-	$(BIN)/pytest -q --require-programs tests/differential
-	$(BIN)/python -m scripts.differential $(DIFFERENTIAL)
+differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-apiserver; choose its release with KUBE=1.37.2, and options with DIFFERENTIAL="--seed 1"
+	KUBE_RELEASE=$(KUBE) $(BIN)/pytest -q --require-programs tests/differential
+	KUBE_RELEASE=$(KUBE) $(BIN)/python -m scripts.differential $(DIFFERENTIAL)
 
 .PHONY: differential-gitops
 differential-gitops: $(STAMP) ## Give small repositories to crdkit, Argo CD, Flux and Helm; pass options as GITOPS="--record flux"
@@ -101,8 +101,11 @@ compat: $(STAMP) ## Replay every recorded case for every version, and print a sc
 compat-tables: $(STAMP) ## Update the scores and failing cases in docs/reference/compatibility.md
 	$(BIN)/python -m scripts.compat.tables
 
-compat-sync: $(STAMP) ## Import recordings from $(SHARED)/compat
-	$(BIN)/python scripts/compat-sync $(SHARED)/compat
+record: $(STAMP) tools ## Record the real control plane of KUBE, and print what has changed; pass options as RECORD="--area apply"
+	$(BIN)/python -m scripts.compat.record $(KUBE) $(RECORD)
+
+control-plane: $(STAMP) tools ## Run the real control plane of KUBE, such as KUBE=1.36.3, after building it if necessary
+	$(BIN)/python -m scripts.control_plane $(KUBE)
 
 bench: $(STAMP) ## Run the operator workload; compare with SERVER=url TOKEN=token, and draw the chart with PIDS="1 2"
 	$(BIN)/python -m benchmarks.compare $(if $(SERVER),--server $(SERVER) --token '$(TOKEN)') \

@@ -12,15 +12,20 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--area", help="comma-separated areas to replay")
     parser.add_argument("--kube", choices=recorded.KUBE_VERSIONS, help="replay only this Kubernetes version")
+    parser.add_argument("--only", default="", help="replay only cases whose area/topic/name contains this string")
+    parser.add_argument("-v", action="store_true")
     options = parser.parse_args()
     status = 0
     for run in recorded.runs():
         if (options.area and run.area not in options.area.split(",")) or options.kube not in (None, run.kube):
             continue
-        skipped = set() if run.kubectl else run.kubectl_cases()
-        results = recorded.replay_with_retries(run, run.cases().keys() - skipped)
+        cases = {key for key in run.cases() if options.only in key}
+        if not cases:
+            continue
+        skipped = set() if run.kubectl else cases & run.kubectl_cases()
+        results = recorded.replay_with_retries(run, cases - skipped)
         print(
-            f"{run.kube} {run.area:12} {sum(results.values()):5} of {len(run.cases()):5}"
+            f"{run.kube} {run.area:12} {sum(results.values()):5} of {len(cases):5}"
             + (f"  {len(skipped)} need kubectl {run.kubectl_version}" if skipped else ""),
             flush=True,
         )

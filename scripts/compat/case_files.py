@@ -12,12 +12,11 @@ from typing import Any
 
 import yaml
 
+from scripts.compat import releases
 from scripts.compat.comparison import Mismatch, Result, first_mismatch, mask_descriptions
 from tests.support import ROOT
 
 CASES = ROOT / "tests/compat/cases"
-BASE_VERSION = "1.36"
-"""The results of other Kubernetes versions are stored only where they differ from this one's."""
 
 Recordings = dict[str, dict[str, list[Result]]]
 """The recorded results of one topic, by case name and Kubernetes version."""
@@ -53,13 +52,17 @@ class Case:
         keys = {key for step in self.spec["steps"] for key in step}
         return "sleep" in keys and keys.isdisjoint(("watch", "kubectl"))
 
-    def is_recorded(self, kube: str) -> bool:
-        """Return whether the case has results for a Kubernetes version, either its own or the base version's."""
-        return kube in self.recorded or BASE_VERSION in self.recorded
+    def applies_to(self, kube: str) -> bool:
+        """Return whether a Kubernetes version has the API that the case is about."""
+        return kube >= self.spec.get("since", "")
+
+    def nearest_recording(self, kube: str) -> list[Result]:
+        """Return the results of a Kubernetes version, or else of the nearest one. A new case has none."""
+        return self.recorded[releases.nearest(kube, self.recorded)] if self.recorded else []
 
     def mismatch(self, kube: str, actual: list[Result]) -> Mismatch | None:
         """Return the first step whose result differs from the recording for a Kubernetes version, if there is one."""
-        expected = self.recorded[kube if kube in self.recorded else BASE_VERSION]
+        expected = self.recorded[kube]
         return first_mismatch(expected, actual) and first_mismatch(
             *mask_descriptions([expected, actual], json.dumps(self.spec))
         )
@@ -76,8 +79,11 @@ def load_cases(directory: Path, areas: str = "", only: str = "", keys: Collectio
 
 
 def _load_topic(topic: Path) -> list[Case]:
-    recordings, specs = _read_recordings(topic), yaml.load(topic.read_bytes(), yaml.CSafeLoader)["cases"]
-    return [Case(topic, spec, recordings.get(spec["name"], {})) for spec in specs]
+    recordings = _read_recordings(topic)
+    document = yaml.load(topic.read_bytes(), yaml.CSafeLoader)
+    specs = document.pop("cases")
+    since = {"since": document["since"]} if "since" in document else {}
+    return [Case(topic, since | spec, recordings.get(spec["name"], {})) for spec in specs]
 
 
 @cache
@@ -95,31 +101,36 @@ def recordings_by_key(directory: Path, area: str) -> Recordings:
 
 def _read_recordings(topic: Path) -> Recordings:
     path = topic.with_suffix(".expect.json")
-    return json.loads(path.read_bytes()) if path.exists() else {}
+    stored = json.loads(path.read_bytes()) if path.exists() else {}
+    return {
+        name: {kube: steps for versions, steps in groups.items() for kube in versions.split()}
+        for name, groups in stored.items()
+    }
 
 
-def save_recordings(results: Mapping[Case, list[Result]], kube: str) -> None:
-    """Store results as the recordings of a Kubernetes version, keeping those of other cases and versions."""
+def save_recordings(results: Mapping[Case, list[Result] | None], kube: str) -> None:
+    """Store results as the recordings of a Kubernetes version. None removes that version's recording of a case."""
     topics = {topic: _read_recordings(topic) for topic in {case.topic for case in results}}
     for case, steps in results.items():
-        topics[case.topic].setdefault(case.spec["name"], {})[kube] = steps
+        by_version = topics[case.topic].setdefault(case.spec["name"], {})
+        if steps is None:
+            by_version.pop(kube, None)
+        else:  # Results that differ only in their random order of errors are stored once, and cause no diff.
+            by_version[kube] = next((old for old in by_version.values() if not first_mismatch(old, steps)), steps)
     for topic, recordings in topics.items():
-        for by_version in recordings.values():
-            for version in by_version.keys() - {BASE_VERSION}:
-                if BASE_VERSION in by_version and not first_mismatch(by_version[BASE_VERSION], by_version[version]):
-                    del by_version[version]
-        topic.with_suffix(".expect.json").write_bytes(encode_recordings(recordings))
+        topic.with_suffix(".expect.json").write_bytes(_encode_recordings(recordings))
 
 
-def encode_recordings(recordings: Recordings) -> bytes:
-    """Return a topic's recordings as JSON with one step on each line, which keeps diffs readable."""
+def _encode_recordings(recordings: Recordings) -> bytes:
+    """Return a topic's recordings as JSON with one step on each line. Versions with equal results share a key."""
     cases = []
     for name, by_version in sorted(recordings.items()):
-        versions = [
-            f"  {_dump(version)}: [\n" + ",\n".join(f"   {_dump(step)}" for step in steps) + "\n  ]"
-            for version, steps in sorted(by_version.items())
-        ]
-        cases.append(f" {_dump(name)}: {{\n" + ",\n".join(versions) + "\n }")
+        versions_by_text: dict[str, list[str]] = {}
+        for kube, steps in sorted(by_version.items()):
+            text = ",\n".join(f"   {_dump(step)}" for step in steps)
+            versions_by_text.setdefault(text, []).append(kube)
+        groups = [f'  "{" ".join(versions)}": [\n{text}\n  ]' for text, versions in versions_by_text.items()]
+        cases.append(f" {_dump(name)}: {{\n" + ",\n".join(groups) + "\n }")
     return ("{\n" + ",\n".join(cases) + "\n}\n").encode()
 
 

@@ -14,6 +14,7 @@ from typing import Any
 Result = dict[str, Any]
 """The normalized outcome of one step: a response, the events of a watch, or kubectl's output."""
 
+SERVER_LABELS = ("real server", "this server")
 _TIME_FIELDS = {
     "creationTimestamp",
     "deletionTimestamp",
@@ -164,13 +165,13 @@ class Mismatch:
     expected: Result | None
     actual: Result | None
 
-    def diff(self) -> list[str]:
-        """Return the lines of a unified diff."""
+    def diff(self, labels: tuple[str, str] = SERVER_LABELS) -> list[str]:
+        """Return the lines of a unified diff, with a label for each side."""
         expected, actual = (
             json.dumps(result, indent=1, sort_keys=True, ensure_ascii=False).splitlines()
             for result in (self.expected, self.actual)
         )
-        return list(difflib.unified_diff(expected, actual, "real server", "this server", lineterm="", n=2))
+        return list(difflib.unified_diff(expected, actual, *labels, lineterm="", n=2))
 
 
 def first_mismatch(expected: list[Result], actual: list[Result]) -> Mismatch | None:

@@ -9,69 +9,23 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
-from scripts.compat.case_files import BASE_VERSION, CASES, Recordings, kubectl_keys, load_cases, recordings_by_key
+from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED
+from scripts.compat import releases
+from scripts.compat.areas import AREAS
+from scripts.compat.case_files import CASES, Recordings, kubectl_keys, load_cases, recordings_by_key
 from scripts.compat.known_failures import known_failures
+from scripts.compat.replay import print_mismatch
 from scripts.compat.runner import Target, run_cases
-from tests.support import ROOT
+from scripts.control_plane.processes import ADMIN_TOKEN, TOKENS
 from tests.support.programs import KUBECTL_VERSIONS
 from tests.support.server_process import server_process
 
-TOKENS: Final = ROOT / "tests/compat/tokens.csv"
-
-
-class RecordedServer(NamedTuple):
-    """The kube-apiserver that a minor release was recorded from."""
-
-    release: str
-    """The patch release, as which crdkit is started for the replay."""
-    kubectl: str | None
-    """The version of kubectl that was used, or None if the cases with kubectl were left out."""
-    left_out: tuple[str, ...] = ()
-    """The areas, topics and cases that were not recorded. Any other case without responses has the base version's."""
-
-
-SERVERS: Final = {
-    # The pre-release of 22 July 2026, as a server for CRDs alone.
-    "1.37": RecordedServer(
-        "1.37.0",
-        None,
-        (
-            *("admission", "basics", "controllers", "gates", "kinds", "kubectl", "plugins", "protocol"),
-            "definitions/conversion/ca-bundle-invalid-not-served",
-        ),
-    ),
-    "1.36": RecordedServer("1.36.2", "1.32", ("gates", "plugins")),
-    # The exact patch release was not noted. The responses are those of 1.35.4 or a later one.
-    "1.35": RecordedServer("1.35.4", "1.32", ("controllers", "gates", "plugins")),
-    "1.34": RecordedServer("1.34.3", "1.32", ("controllers/migration",)),
-    "1.33": RecordedServer("1.33.13", "1.33", ("controllers", "plugins")),
-}
-"""The recorded versions, newest first."""
-_OTHER_RELEASES: Final = {("1.33", "gates"): "1.33.4", ("1.33", "kinds"): "1.33.4"}
-"""The areas that were recorded from another patch release, by version and area."""
-KUBE_VERSIONS: Final = tuple(SERVERS)
+DEFAULT_VERSION: Final = str(DEFAULT)
+KUBE_VERSIONS: Final = tuple(map(str, reversed(SUPPORTED)))
+"""The supported versions, newest first."""
 KUBECTL_RETRIES: Final = 2
-WITH_CONTROLLERS: Final = ("controllers", "plugins")
-"""The areas recorded with kube-controller-manager running."""
-SERVER_FLAGS: Final = {
-    **{(kube, "protocol"): ("--api-audiences=https://localhost",) for kube in KUBE_VERSIONS},
-    ("1.34", "gates"): (
-        "--runtime-config=api/all=true",
-        "--feature-gates=MutatingAdmissionPolicy=true,HostnameOverride=true,EnvFiles=true,ContainerRestartRules=true",
-        "--feature-gates=ImageVolume=true,HPAConfigurableTolerance=true,RelaxedServiceNameValidation=true",
-        "--feature-gates=StrictIPCIDRValidation=true,MaxUnavailableStatefulSet=true,PodLevelResources=false",
-        "--feature-gates=DRAExtendedResource=true,DRADeviceTaints=true,DRAConsumableCapacity=true",
-        "--feature-gates=DRAPartitionableDevices=true,DRADeviceBindingConditions=true",
-    ),
-    ("1.34", "plugins"): ("--enable-admission-plugins=OwnerReferencesPermissionEnforcement",),
-    ("1.33", "gates"): (
-        "--runtime-config=api/all=true",
-        "--feature-gates=DynamicResourceAllocation=true,MutatingAdmissionPolicy=true,VolumeAttributesClass=true",
-    ),
-}
-"""The additional kube-apiserver flags with which an area was recorded, by version and area."""
 
 
 @dataclass(frozen=True)
@@ -82,36 +36,24 @@ class Run:
     area: str
 
     @property
-    def release(self) -> str:
-        """The patch release that the area was recorded from."""
-        return _OTHER_RELEASES.get((self.kube, self.area), SERVERS[self.kube].release)
+    def release(self) -> str | None:
+        """The patch release that the area was recorded from, or None if it was not."""
+        return releases.recorded_from(self.kube, self.area)
 
     @property
-    def is_recorded(self) -> bool:
-        """Whether the area was recorded for this version."""
-        return self.area not in SERVERS[self.kube].left_out
-
-    @property
-    def kubectl_version(self) -> str | None:
-        """The version of kubectl that made the recordings. Other versions word their output differently."""
-        return SERVERS[self.kube].kubectl
+    def kubectl_version(self) -> str:
+        """The version of kubectl that makes the recordings. Other versions word their output differently."""
+        return "1.33" if self.kube == "1.33" else "1.32"
 
     @property
     def kubectl(self) -> Path | None:
         """That version of kubectl, if it is installed."""
-        return KUBECTL_VERSIONS.get(self.kubectl_version or "")
+        return KUBECTL_VERSIONS.get(self.kubectl_version)
 
     def cases(self) -> Recordings:
         """Return the recordings of the cases that apply to this version, by keys such as ``values/numbers/float``."""
-        left_out = [*SERVERS[self.kube].left_out]
-        if self.kubectl_version is None:
-            left_out += kubectl_keys(self.area)
-        prefixes = tuple(f"{name}/" for name in left_out)
-        return {
-            key: by_version
-            for key, by_version in recordings_by_key(CASES, self.area).items()
-            if (self.kube in by_version or BASE_VERSION in by_version) and not f"{key}/".startswith(prefixes)
-        }
+        recordings = recordings_by_key(CASES, self.area)
+        return {key: by_version for key, by_version in recordings.items() if self.kube in by_version}
 
     def kubectl_cases(self) -> set[str]:
         """Return the keys of the cases that use kubectl."""
@@ -123,46 +65,50 @@ class Run:
 
 def runs() -> list[Run]:
     """Return a run for each recorded version and area."""
-    areas = sorted(path.name for path in CASES.iterdir() if path.is_dir())
-    return [Run(kube, area) for kube in KUBE_VERSIONS for area in areas if Run(kube, area).is_recorded]
+    return [Run(kube, area) for kube in KUBE_VERSIONS for area in AREAS if Run(kube, area).release]
 
 
 def tested_cases(run: Run) -> set[str]:
     """Return the keys of the cases that the test suite replays.
 
-    For the base version, these are all. Another version adds those that the base version does not pass, its own known
+    For the default version, these are all. Another version adds those that the default does not pass, its own known
     failures, and those whose responses differ from the next older or newer version's. That tests both sides of each
     difference.
     """
     cases = run.cases()
-    if run.kube == BASE_VERSION:
+    if run.kube == DEFAULT_VERSION:
         return set(cases)
-    versions = [kube for kube in KUBE_VERSIONS if Run(kube, run.area).is_recorded]
+    versions = [kube for kube in KUBE_VERSIONS if Run(kube, run.area).release]
     index = versions.index(run.kube)
     neighbours = versions[max(index - 1, 0) : index + 2]
-    shared = cases.keys() & Run(BASE_VERSION, run.area).cases().keys()
+    shared = cases.keys() & Run(DEFAULT_VERSION, run.area).cases().keys()
     repeated = {
         key
-        for key in shared.difference(known_failures(BASE_VERSION), known_failures(run.kube))
-        if len({json.dumps(cases[key].get(kube, cases[key][BASE_VERSION])) for kube in neighbours}) == 1
+        for key in shared.difference(known_failures(DEFAULT_VERSION), known_failures(run.kube))
+        if len({json.dumps(cases[key].get(kube, cases[key][DEFAULT_VERSION])) for kube in neighbours}) == 1
     }
     return cases.keys() - repeated
 
 
 def replay(run: Run, cases: Collection[str]) -> dict[str, bool]:
-    """Replay cases on a new server, and return whether each matches its recording, by its key."""
+    """Replay cases on a new server, print the unexpected differences, and return whether each matches, by its key."""
     if not cases:
         return {}
     options = ["--memory", "--kube-version", run.release, "--token-file", str(TOKENS)]
-    # The recorded kube-controller-manager ran without its root CA publisher.
-    options.append("--no-publish-root-ca" if run.area in WITH_CONTROLLERS else "--no-controllers")
-    options += SERVER_FLAGS.get((run.kube, run.area), ())
+    area = AREAS[run.area]
+    options.append("--no-publish-root-ca" if area.controllers else "--no-controllers")
+    options += area.flags_for(run.kube)
     with server_process(Path(_data_directory().name), *options) as server:
         # The sleeps in that area wait for kube-apiserver to publish a CRD in discovery and OpenAPI. crdkit needs none.
         sleeps = run.area != "kubectl"
-        target = Target(server.url, "admintoken", server.kubeconfig, kubectl=str(run.kubectl or ""), sleeps=sleeps)
+        target = Target(server.url, ADMIN_TOKEN, server.kubeconfig, kubectl=str(run.kubectl or ""), sleeps=sleeps)
         results = run_cases(target, list(load_cases(CASES, run.area, keys=cases)))
-    matches = {case.key: not case.mismatch(run.kube, actual) for case, actual in results.items()}
+    matches = {}
+    for case, actual in results.items():
+        mismatch = case.mismatch(run.kube, actual)
+        if mismatch and case.key not in known_failures(run.kube):
+            print_mismatch(case, mismatch)
+        matches[case.key] = not mismatch
     return {case: matches.get(case, False) for case in cases}
 
 

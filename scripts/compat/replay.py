@@ -25,7 +25,8 @@ TOPIC.expect.json, by Kubernetes version. There are four types of step:
 
 ${ID} is a unique eight-character string for each run of a case, so that cases can run concurrently. A case that affects
 the whole cluster needs `alone: true`. managedFields are compared only in the area `apply` and in cases with
-`managedFields: true`. Descriptions are compared only if the case sent them.
+`managedFields: true`. Descriptions are compared only if the case sent them. A case or a file with `since: "1.35"` is
+not recorded for older versions.
 See webhooks.py for ${WEBHOOK}, ${CA_BUNDLE} and ${OTHER_CA}.
 """
 
@@ -37,8 +38,9 @@ import sys
 from collections import Counter
 from pathlib import Path
 
-from scripts.compat.case_files import BASE_VERSION, CASES, Case, load_cases, save_recordings
-from scripts.compat.comparison import Mismatch
+from crdkit.apimachinery.meta.version import DEFAULT
+from scripts.compat.case_files import CASES, Case, load_cases
+from scripts.compat.comparison import SERVER_LABELS, Mismatch
 from scripts.compat.runner import Target, run_cases
 
 MAX_LISTED_CASES = 40
@@ -54,20 +56,20 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("--cases", type=Path, default=CASES, help="the directory that contains the areas")
     parser.add_argument("--area", default="", help="comma-separated areas to run")
     parser.add_argument("--only", default="", help="run only cases whose area/topic/name contains this string")
-    parser.add_argument("--kube", default=BASE_VERSION, help="the Kubernetes version to compare with or record")
+    parser.add_argument("--kube", default=str(DEFAULT), help="the Kubernetes version to compare with")
     parser.add_argument("--jobs", type=int, default=4, help="the number of concurrent cases")
     parser.add_argument("--settle", type=float, default=0.0, help="seconds to wait after a CRD changes")
-    parser.add_argument("--record", action="store_true", help="save the responses of a real kube-apiserver")
     parser.add_argument("--json", type=Path, help="write whether each case matches to this file")
     parser.add_argument("-v", dest="verbose", action="store_true", help="show how the responses differ")
     return parser.parse_args(arguments)
 
 
-def print_mismatch(case: Case, mismatch: Mismatch) -> None:
+def print_mismatch(case: Case, mismatch: Mismatch, labels: tuple[str, str] = SERVER_LABELS) -> None:
+    """Print the step of a case at which two results differ, and their difference."""
     steps = case.spec["steps"]
     step = steps[mismatch.index] if mismatch.index < len(steps) else {}
     print(f"--- {case.key}: step {mismatch.index + 1} {step.get('do') or step.get('watch') or step.get('kubectl')}")
-    for line in mismatch.diff()[:MAX_DIFF_LINES]:
+    for line in mismatch.diff(labels)[:MAX_DIFF_LINES]:
         print("   ", line[:MAX_DIFF_WIDTH])
 
 
@@ -89,7 +91,7 @@ def print_report(outcomes: dict[Case, Mismatch | None], *, verbose: bool) -> Non
 
 
 def main(arguments: list[str]) -> int:
-    """Replay or record the selected cases. Return 1 if any differs from its recording."""
+    """Replay the selected cases. Return 1 if any differs from its recording."""
     options = parse_arguments(arguments)
     target = Target(options.server, options.token, options.kubeconfig, options.settle)
     cases = list(load_cases(options.cases, options.area, options.only))
@@ -98,13 +100,9 @@ def main(arguments: list[str]) -> int:
     if not options.kubeconfig and any("kubectl" in step for case in cases for step in case.spec["steps"]):
         sys.exit("these cases need --kubeconfig; without it, kubectl would change the cluster of your current context")
     results = run_cases(target, cases, options.jobs)
-    if options.record:
-        save_recordings(results, options.kube)
-        print(f"recorded {len(results)} cases for {options.kube}")
-        return 0
     outcomes = {}
     for case, actual in results.items():
-        if case.is_recorded(options.kube):
+        if options.kube in case.recorded:
             outcomes[case] = case.mismatch(options.kube, actual)
         else:
             print("not recorded:", case.key)

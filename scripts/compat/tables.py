@@ -7,34 +7,18 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from scripts.compat import recorded
+from scripts.compat.areas import AREAS
 from scripts.compat.known_failures import KNOWN_FAILURES, known_failures
 from tests.support import ROOT
 
 PAGE: Final = ROOT / "docs/reference/compatibility.md"
-AREAS: Final = {
-    "basics": "A first CRD and custom resource",
-    "definitions": "CRD validation, names, conditions, updates and deletion",
-    "schemas": "Which schemas a CRD may have",
-    "values": "Decoding, pruning, defaulting and validation of custom resources",
-    "rules": "CEL compilation, cost, evaluation, transition rules and ratcheting",
-    "objects": "Verbs, generation, status, scale, tables, selectors, pagination, watch and deletion",
-    "apply": "managedFields, server-side apply and patches",
-    "versions": "Multiple versions, conversion webhooks, deprecation and stored versions",
-    "admission": "Admission webhooks and policies",
-    "protocol": "Discovery, OpenAPI, content negotiation, errors, authentication and RBAC",
-    "kubectl": "kubectl's output",
-    "controllers": "Namespaces, garbage collection, storage migration and built-in kinds",
-    "kinds": "Workload, network, storage and policy kinds",
-    "gates": "Feature gates and optional APIs",
-    "plugins": "Admission plugins, APIServices and the status of policies",
-}
 
 
 def updated(page: str) -> str:
     """Return the text of the page with current tables."""
     scores = [
-        (f"`{area}`", covers, *(_score(recorded.Run(kube, area)) for kube in recorded.KUBE_VERSIONS))
-        for area, covers in AREAS.items()
+        (f"`{area}`", AREAS[area].covers, *(_score(recorded.Run(kube, area)) for kube in recorded.KUBE_VERSIONS))
+        for area in AREAS
     ]
     failures = [
         (", ".join(f"`{case}`" for case in failure.cases), ", ".join(failure.versions), failure.reason)

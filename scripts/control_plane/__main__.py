@@ -20,9 +20,8 @@ def main() -> None:
             program(options.release, name)
     with control_plane(options.release, *flags) as plane:
         if not options.no_controllers:
-            gates = [flag for flag in flags if flag.startswith("--feature-gates=")]
-            plane.start_controller_manager(*gates)
-            plane.start_scheduler(*gates)
+            plane.start_controller_manager()
+            plane.start_scheduler()
         print(f"Kubernetes {options.release} is serving at {plane.url}, with the token {ADMIN_TOKEN}.")
         print(f"Its logs are in {plane.directory}, and its source is in {modules.workspace(options.release)}.")
         print(f"export KUBECONFIG={plane.kubeconfig}", flush=True)

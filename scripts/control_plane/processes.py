@@ -27,6 +27,7 @@ class ControlPlane:
     def __init__(self, release: str | None, store: etcd.Etcd) -> None:
         self._release = release
         self._store = store
+        self._gates: list[str] = []
         self._processes: dict[str, subprocess.Popen[bytes]] = {}
         (self._port,) = etcd.free_ports(1)
         self._key = store.directory / "sa.key"
@@ -40,7 +41,8 @@ class ControlPlane:
         return [self._store.pid, *(process.pid for process in self._processes.values())]
 
     def start_apiserver(self, *flags: str) -> None:
-        """Start kube-apiserver with further flags, and wait until it is ready."""
+        """Start kube-apiserver with further flags, and wait until it is ready. All programs get its feature gates."""
+        self._gates = [flag for flag in flags if flag.startswith("--feature-gates=")]
         subprocess.run(["openssl", "genrsa", "-out", self._key, "2048"], check=True, capture_output=True)
         self._write_kubeconfig()
         defaults = {
@@ -67,9 +69,9 @@ class ControlPlane:
         keys = (f"--root-ca-file={self.directory / 'apiserver.crt'}", f"--service-account-private-key-file={self._key}")
         self._start_client("kube-controller-manager", *keys, "--pvclaimbinder-sync-period=2s", *flags)
 
-    def start_scheduler(self, *flags: str) -> None:
-        """Start kube-scheduler with further flags."""
-        self._start_client("kube-scheduler", *flags)
+    def start_scheduler(self) -> None:
+        """Start kube-scheduler."""
+        self._start_client("kube-scheduler")
 
     def check(self) -> None:
         """Raise `RuntimeError` with the end of its log if a program has exited."""
@@ -87,7 +89,7 @@ class ControlPlane:
         """Start a program, and wait for the Lease that it takes before it begins to work."""
         rates = ("--kube-api-qps=500", "--kube-api-burst=1000")  # They change how soon a state settles, not to what.
         lease = ("--leader-elect-lease-duration=10m", "--leader-elect-renew-deadline=9m")  # For a busy machine.
-        self._start(name, f"--kubeconfig={self.kubeconfig}", "--secure-port=0", *rates, *lease, *flags)
+        self._start(name, f"--kubeconfig={self.kubeconfig}", "--secure-port=0", *rates, *lease, *self._gates, *flags)
         path = f"/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{name}"
         wait_until(lambda: self._exists(path), seconds=_START_SECONDS)
 

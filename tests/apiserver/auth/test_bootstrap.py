@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.rules import PolicyRule, allows
 from crdkit.apiserver.registry.cluster_options import DEFAULT_OPTIONS
@@ -12,7 +13,7 @@ from crdkit.apiserver.resources.bootstrap.objects import bootstrap_objects
 
 
 def defaults(kind: str) -> list[JsonObject]:
-    return [obj for obj in bootstrap_objects([], DEFAULT_OPTIONS) if obj["kind"] == kind]
+    return [obj for obj in bootstrap_objects(DEFAULT, [], DEFAULT_OPTIONS) if obj["kind"] == kind]
 
 
 def group_rules(group: str) -> list[PolicyRule]:

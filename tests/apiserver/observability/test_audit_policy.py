@@ -12,7 +12,7 @@ from crdkit.apiserver.endpoints.messages import MAX_BODY_BYTES, HttpResponse
 from crdkit.apiserver.observability.audit_log import AuditLog
 from crdkit.apiserver.observability.audit_policy import AuditPolicy
 from crdkit.apiserver.observability.version_usage import read_audit_log, summarize_usage
-from scripts.compat.recorded import TOKENS
+from scripts.control_plane.processes import TOKENS
 from tests.support.apiserver.client import get_request
 from tests.support.server_process import server_process
 

@@ -127,7 +127,7 @@ class Registry:
         self.crds.start()
         self.remote_apis.start(self.cache)
         self.admission.configurations.start()
-        await seed(self.cache, self.builtin(), bootstrap_objects(self._kinds, self.options))
+        await seed(self.cache, self.builtin(), bootstrap_objects(self.kube, self._kinds, self.options))
         self._crd_controllers = crd_controllers
         await crd_controllers.start()
         await crd_controllers.sync()

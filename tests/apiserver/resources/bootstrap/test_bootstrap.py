@@ -19,12 +19,12 @@ CLUSTER_ROLES = ("rbac.authorization.k8s.io", "v1", "clusterroles")
 
 
 async def seed_again(registry: Registry) -> None:
-    await seed(registry.cache, registry.builtin(), bootstrap_objects(registry.kinds(), registry.options))
+    await seed(registry.cache, registry.builtin(), bootstrap_objects(registry.kube, registry.kinds(), registry.options))
 
 
 @pytest.mark.parametrize("kube", [V1_33, V1_36])
 async def test_every_object_is_already_defaulted_and_valid(api: Api) -> None:
-    for obj in bootstrap_objects(api.registry.kinds(), api.registry.options):
+    for obj in bootstrap_objects(api.registry.kube, api.registry.kinds(), api.registry.options):
         info, metadata = api.registry.resolve_kind(obj["apiVersion"], obj["kind"]), obj["metadata"]
         target = {"of": (info.group, info.version, info.plural), "namespace": metadata.get("namespace", "")}
         stored = await api.request("get", metadata["name"], **target)

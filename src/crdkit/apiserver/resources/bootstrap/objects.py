@@ -1,7 +1,7 @@
 """Defines the objects that every cluster starts with, such as the system namespaces and default RBAC roles.
 
-Most are read from ``recorded.jsonl``, which ``scripts/record_bootstrap_objects.py`` last recorded from Kubernetes
-1.34. UIDs and timestamps are added when the objects are stored.
+Most are read from `RECORDED`, which ``make record`` writes from each release's kube-apiserver. UIDs and timestamps
+are added when the objects are stored.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import BuiltinKind
 from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.registry.field_management import APISERVER_MANAGER
@@ -20,6 +21,8 @@ from crdkit.apiserver.resources.apiregistration.automanaged import ON_START, aut
 from crdkit.apiserver.resources.apiregistration.availability import LOCAL_CONDITION
 
 SYSTEM_NAMESPACES: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
+RECORDED: Final = Path(__file__).with_name("recorded.txt")
+"""Each line has the versions that start with an object, such as ``1.36,1.37``, a space, and the object's JSON."""
 
 _GROUP_PRIORITIES: Final = {
     "": 18000, "apps": 17800, "events": 17750, "authentication": 17700, "authorization": 17600, "autoscaling": 17500,
@@ -37,14 +40,13 @@ _VERSION_PRIORITIES: Final = {
 _DEFAULT_VERSION_PRIORITY: Final = 15
 
 
-def bootstrap_objects(kinds: Sequence[BuiltinKind], options: ClusterOptions) -> Iterator[JsonObject]:
+def bootstrap_objects(kube: KubeVersion, kinds: Sequence[BuiltinKind], options: ClusterOptions) -> Iterator[JsonObject]:
     """Yield the objects that a new cluster starts with, such as the system namespaces and default RBAC roles.
 
     ``kinds`` are the served built-in kinds, whose API versions get APIServices. The caller may modify the objects.
     """
     yield from map(new_namespace, SYSTEM_NAMESPACES)
-    with Path(__file__).with_name("recorded.jsonl").open("rb") as lines:
-        yield from map(json.decode, lines)
+    yield from _recorded_objects(kube)
     yield from _api_services(kinds)
     yield _service_cidr(options)
     yield _kubernetes_service(options)
@@ -54,6 +56,15 @@ def bootstrap_objects(kinds: Sequence[BuiltinKind], options: ClusterOptions) -> 
         "metadata": {"name": "kube-apiserver-legacy-service-account-token-tracking", "namespace": "kube-system"},
         "data": {"since": time.now().partition("T")[0]},
     }
+
+
+def _recorded_objects(kube: KubeVersion) -> Iterator[JsonObject]:
+    version = str(kube).encode()
+    with RECORDED.open("rb") as lines:
+        for line in lines:
+            versions, _, data = line.partition(b" ")
+            if version in versions.split(b","):
+                yield json.decode(data)
 
 
 def new_namespace(name: str) -> JsonObject:

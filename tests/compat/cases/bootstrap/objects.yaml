@@ -1,0 +1,11 @@
+cases:
+- {name: clusterroles, steps: [{do: GET /apis/rbac.authorization.k8s.io/v1/clusterroles}]}
+- {name: clusterrolebindings, steps: [{do: GET /apis/rbac.authorization.k8s.io/v1/clusterrolebindings}]}
+- {name: roles, steps: [{do: GET /apis/rbac.authorization.k8s.io/v1/roles}]}
+- {name: rolebindings, steps: [{do: GET /apis/rbac.authorization.k8s.io/v1/rolebindings}]}
+- {name: priorityclasses, steps: [{do: GET /apis/scheduling.k8s.io/v1/priorityclasses}]}
+- {name: flowschemas, steps: [{do: GET /apis/flowcontrol.apiserver.k8s.io/v1/flowschemas}]}
+- {name: prioritylevelconfigurations, steps: [{do: GET /apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations}]}
+- {name: apiservices, steps: [{do: GET /apis/apiregistration.k8s.io/v1/apiservices}]}
+- {name: servicecidrs, steps: [{do: GET /apis/networking.k8s.io/v1/servicecidrs}]}
+- {name: namespaces, steps: [{do: GET /api/v1/namespaces}]}
