@@ -59,8 +59,6 @@ GATE_CORRECTIONS = {
 """The gates without which kube-apiserver drops a field, where its ``+featureGate`` marker is missing or wrong."""
 REMOVED_GATES = {"CSIStorageCapacity"}
 """Gates that are still named in markers after their features became permanent."""
-OFF_IN_RELEASE = {"1.37": {"DRAFractionalCapacityRange", "PodLevelResourceManagers"}}
-"""Gates that are off by default in a release, according to its reference pages, but on in the extracted source."""
 GATES_BEFORE_PATCH = {
     "1.34.2": {"SchedulerAsyncAPICalls": "Beta on", "StatefulSetSemanticRevisionComparison": ""},
     "1.35.1": {"SchedulerAsyncAPICalls": "Beta on"},
@@ -175,9 +173,7 @@ def main() -> None:
         if not (path := arguments.input / f"{kube}.json.gz").exists():
             raise SystemExit(f"{path} is missing; run scripts/extract_kubernetes.py for Kubernetes {kube}")
         facts = json.loads(gzip.decompress(path.read_bytes()))
-        gates_off = OFF_IN_RELEASE.get(str(kube), ())
-        rows = [row.replace(" on", "") if row.split()[0] in gates_off else row for row in facts["gates"]]
-        gates |= gates_by_patch(str(kube), rows)
+        gates |= gates_by_patch(str(kube), facts["gates"])
         types[str(kube)] = used_types(facts["types"], {row.split()[0] for row in facts["gates"]}, kube)
 
     write(arguments.output / "feature_gates.txt", [merge_versions(gates)])
