@@ -32,7 +32,8 @@ _STRING_PLACEHOLDERS = (
     (re.compile(r'"resourceVersion":"\d+"'), '"resourceVersion":"<rv>"'),
     (re.compile(r"(wall|ext):0x[0-9a-f]+"), r"\1:<n>"),
     (re.compile(r"(\(\*[\w.]+\))\(0x[0-9a-f]+\)"), r"\1(<ptr>)"),
-    (re.compile(r"0xc[0-9a-f]{9}"), "<ptr>"),
+    (re.compile(r"\b0x[0-9a-f]{9,12}\b"), "<ptr>"),
+    (re.compile(r"\brevision=\d+"), "revision=<rv>"),
 )
 _KUBECTL_PLACEHOLDERS = (
     # Depending on timing, kubectl logs that its own timeout has interrupted a watch.
