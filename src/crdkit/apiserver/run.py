@@ -188,7 +188,7 @@ class Server:
 
         authenticator = self._create_authenticator()
         rules = RuleResolver(self._cache)
-        authorizer: Authorizer = RbacAuthorizer(rules) if settings.rbac else AlwaysAllow()
+        authorizer: Authorizer = RbacAuthorizer(rules, settings.kube) if settings.rbac else AlwaysAllow()
         caller: Caller = (http_caller := HttpCaller(settings.services, self._has_service, self._resolve))
         on_close(http_caller.close)
         if self._components:

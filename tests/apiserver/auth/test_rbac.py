@@ -6,6 +6,7 @@ import tracemalloc
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.authorization import ALLOWED, NO_OPINION, Decision
 from crdkit.apiserver.auth.rbac import RbacAuthorizer
@@ -88,7 +89,7 @@ async def test_cluster_role_binding_applies_everywhere(rbac: RbacStore) -> None:
 async def test_missing_roles_are_reported(rbac: RbacStore) -> None:
     await rbac.bind("b", "gone", {"kind": "User", "name": "alice"})
     await rbac.bind("c", "away", {"kind": "User", "name": "alice"}, namespace="ns")
-    authorizer = RbacAuthorizer(rbac.resolver)
+    authorizer = RbacAuthorizer(rbac.resolver, V1_36)
     assert (
         authorizer.authorize(ALICE, CLUSTER_LIST).reason
         == 'RBAC: clusterrole.rbac.authorization.k8s.io "gone" not found'

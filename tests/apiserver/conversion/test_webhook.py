@@ -121,12 +121,12 @@ def metadata(**fields: Json) -> Any:
             review(apiVersion="apiextensions.k8s.io/v7"),
             (
                 'no kind "ConversionReview" is registered for version "apiextensions.k8s.io/v7" in scheme'
-                ' "k8s.io/apiserver/pkg/util/webhook/client.go:71"'
+                ' "pkg/util/webhook/client.go:71"'
             ),
         ),
         (
             review(kind="Pod"),
-            'no kind "Pod" is registered for version "apiextensions.k8s.io/v1" in scheme "k8s.io/apiserver/pkg/util/webhook/client.go:71"',
+            'no kind "Pod" is registered for version "apiextensions.k8s.io/v1" in scheme "pkg/util/webhook/client.go:71"',
         ),
         (review(kind="Status"), "converting (v1.Status) to (v1.ConversionReview): unknown conversion"),
         (
@@ -141,7 +141,7 @@ def metadata(**fields: Json) -> Any:
             review(apiVersion="apiextensions.k8s.io/__internal"),
             (
                 'no kind "ConversionReview" is registered for the internal version of group "apiextensions.k8s.io" in scheme'
-                ' "k8s.io/apiserver/pkg/util/webhook/client.go:71"'
+                ' "pkg/util/webhook/client.go:71"'
             ),
         ),
         (

@@ -46,7 +46,12 @@ class Feature(enum.Enum):
     RULE_ERRORS_SHOW_VALUE = "1.35", "A failed validation rule shows the value instead of its type."
     INDEXED_OWNER_ERRORS = "1.37", "Owner reference errors have an index and report empty fields as required."
     REQUIRED_CONDITION_FIELDS = "1.37", "Conditions report empty fields as required, and duplicates by item."
-    DECLARATIVE_REQUIRED_ERRORS = "1.37", "The errors for missing verbs, maxReplicas or actions have no detail."
+    DECLARATIVE_ERRORS = "1.37", "Errors of built-in kinds are not repeated, and some are reworded and listed last."
+    UPDATES_VALIDATED_ONCE = "1.35", "Updates of volume claims and several other kinds list each cause once."
+    JSON_DIFFS = "1.34", "The error for a changed immutable spec has a unified diff of JSON."
+    ALIGNED_INTERNAL_TYPES = "1.37", "Errors show the fields of pods and volumes where the public types have them."
+    IMMUTABLE_REFERENCE_WORDING = "1.37", "The errors for a changed roleRef or providerID have the standard wording."
+    ACCESS_REVIEW_UNION_ERRORS = "1.37", "An access review without exactly one request has an error at its spec."
 
     # CRDs and schemas
     CRD_OBSERVED_GENERATION = "1.36", "The observedGeneration in a CRD's status and conditions is kept."
@@ -84,6 +89,12 @@ class Feature(enum.Enum):
     API_SERVICE_ENDPOINT_SLICES = "1.34", "An APIService's availability depends on EndpointSlices, not Endpoints."
     API_SERVICE_CHECK_VERIFIES_TLS = "1.36", "An APIService is available only if its caBundle verifies its server."
     EXACT_LIST_WAITS = "1.34", "A list at an exact future resourceVersion waits for it before failing."
+    LIST_FROM_SNAPSHOTS = "1.34", "The watch cache serves lists with a continue token or an exact resourceVersion."
+    UNTYPED_CACHE_ERRORS = "1.37", "The error of a watch cache that cannot be filled does not name the kind."
+    LIST_ERROR_NAMES_OBJECT = "1.37", "The message of a list with corrupt objects includes the first one's error."
+    UNSAFE_DELETION = "1.37", "An object that cannot be converted is reported as corrupt, and can be deleted unread."
+    UNSAFE_DELETION_DRY_RUN = "1.37", "An unsafe deletion can be a dry run."
+    UNSAFE_DELETION_CONFLICTS = "1.37", "The unsafe deletion of a readable or missing object is 409 or 404, not 422."
     BAD_DELETE_OPTIONS_ARE_400 = "1.35", "An undecodable DeleteOptions body is 400 instead of 500."
     NOT_FOUND_BEFORE_UID_CHECK = "1.34", "Updating a missing object is 404 even if the request has a UID."
     UPDATE_WITHOUT_NAMESPACE = "1.37", "An object can be updated after its namespace has been removed."
@@ -112,8 +123,9 @@ class Feature(enum.Enum):
     IMAGE_VOLUMES = "1.35", "A volume can be an OCI image."
     BINDING_COPIES_LABELS = "1.35", "A Binding's labels are copied to the pod."
     BINDING_CLEARS_NOMINATION = "1.35", "A pod that is bound to a node has no nominatedNodeName."
-    POD_ERROR_WORDING = "1.35", "Some errors about tolerations, resize policies and CSI driver names are reworded."
+    POD_ERROR_WORDING = "1.35", "Some errors about tolerations and CSI driver names are reworded."
     EVICTION_CAUSES = "1.35", "A blocked eviction explains why a budget with enough healthy pods denies it."
+    RESTART_ERROR_WORDING = "1.36", "The error for a resize policy says that it is the pod's restartPolicy."
     RESTART_ALL_CONTAINERS = "1.36", "A restart rule can restart the whole pod."
     POD_LEVEL_RESIZE = "1.36", "Pod-level resources can be resized."
     INIT_CONTAINER_RESIZE = "1.36", "Init containers other than sidecars can be resized."
@@ -126,12 +138,15 @@ class Feature(enum.Enum):
     SYS_ADMIN_WITHOUT_ESCALATION = "1.37", "An update can forbid privilege escalation if the pod has CAP_SYS_ADMIN."
     UNSIGNED_STATUS_UID = "1.37", "The user ID in a container's status can be any unsigned 32-bit integer."
     STATUS_KEEPS_CLAIMS = "1.37", "A status update that omits the statuses of a pod's resource claims keeps them."
+    CLAIM_STATUS_ERROR_PATH = "1.36", "An invalid resourceClaimName in a pod's status is reported at that field."
+    EXTENDED_RESOURCE_HEALTH = "1.37", "A container's status can report on the claim for its extended resources."
     BINDING_VALIDATES_NODE_NAME = "1.37", "The target of a Binding must be a valid node name."
     BINDING_VALIDATES_METADATA = "1.37.3", "A Binding's labels and annotations are validated as those of a pod."
     FORBIDDEN_EVICTION_CAUSE = "1.37", "An eviction that is forbidden by a budget's pending evictions has a cause."
 
     # Nodes and their policies
     RUNTIME_HANDLER_REQUIRED = "1.36", "An empty RuntimeClass handler is a required value instead of an invalid one."
+    RUNTIME_TOLERATION_PATHS = "1.35", "The errors for a RuntimeClass's tolerations name that field only once."
     QUOTA_LIMIT_WARNINGS = "1.35", "Creating a quota whose requests exceed its limits returns a warning."
     SCHEDULER_HIDES_TAINTS = "1.34.2", "The message about an unschedulable pod does not name the untolerated taints."
 
@@ -144,6 +159,7 @@ class Feature(enum.Enum):
     JOB_RESUME_RESETS_START_TIME = "1.33.6 1.34.2", "The status update that resumes a Job may change its startTime."
     JOB_COMPLETES_UNSTARTED = "1.33.3", "A suspended Job with 0 completions can finish without a startTime."
     JOB_START_TIME_WORDING = "1.36", "Changing a Job's startTime is an invalid value instead of a required one."
+    JOB_UPDATE_VALIDATED_ONCE = "1.37", "An update of a Job does not repeat the checks of a new one."
     HPA_VALIDATES_API_VERSION = "1.34", "The apiVersion of an object that an autoscaler refers to is validated."
     HPA_MAX_REPLICAS_REQUIRED = "1.36", "An autoscaler's maxReplicas of 0 is reported as a required value."
     HPA_SCALE_TO_ZERO = "1.37", "An autoscaler's minReplicas may be 0."
@@ -156,6 +172,11 @@ class Feature(enum.Enum):
     PREFER_CLOSE_DEPRECATED = "1.35", "The traffic distribution PreferClose causes a warning."
     EXTERNAL_IPS_DEPRECATED = "1.36", "A Service's externalIPs cause a warning."
     RELAXED_SERVICE_NAMES = "1.36", "The name of a Service may begin with a digit."
+    SERVICE_DELETION_KEEPS_ENDPOINTS = "1.37", "Only a controller deletes the Endpoints of a deleted Service."
+    END_PORT_ERROR_VALUE = "1.37", "The error for a NetworkPolicy's endPort shows that value instead of the port."
+    POLICY_UPDATE_VALIDATED_ONCE = "1.36", "Updates of NetworkPolicies and CSINodes list each cause once."
+    ATTACHMENT_UPDATE_CHECKS_NAMES = "1.36", "An update of a VolumeAttachment validates the driver and volume names."
+    VOLUME_LIMIT_SCALING = "1.37", "A CSIDriver's preventPodSchedulingIfMissing defaults to false."
     MUTABLE_CSI_NODE_ALLOCATABLE = "1.35", "CSI drivers can update how many volumes a node supports."
     STORAGE_CLASS_IMMUTABLE_WORDING = "1.36", 'Changes to a StorageClass fail with "field is immutable".'
 
@@ -180,6 +201,7 @@ class Feature(enum.Enum):
     TYPE_CHECK_UNKNOWN_PARAMS = "1.36", "Type checking declares params even if the schema of its kind is unknown."
     UPGRADE_NEEDS_CREATE = "1.35", "Exec and port-forward need the create permission even over a WebSocket."
     CONSTRAINED_IMPERSONATION = "1.36", "The constrained impersonation verbs are tried before the legacy verb."
+    NAMED_AUTHORIZERS = "1.37", 'The reason for not allowing a request begins with the name of the authorizer, "rbac".'
     TOKEN_REQUEST_UID = "1.34", "A TokenRequest has the UID of its ServiceAccount, which acts as a precondition."
     STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."
     STATIC_ADMISSION_NAMES_REJECTED = "1.37", "Names reserved for manifest-based admission are rejected on create."
@@ -208,6 +230,7 @@ GATES: Final = {
     Feature.IMAGE_VOLUMES: "ImageVolume",
     Feature.INIT_CONTAINER_RESIZE: "InPlacePodVerticalScalingInitContainers",
     Feature.LATE_POD_LEVEL_DEFAULTS: "PodLevelResourcesFixDefaulting",
+    Feature.LIST_FROM_SNAPSHOTS: "ListFromCacheSnapshot",
     Feature.MIGRATION_API_BY_DEFAULT: "StorageVersionMigrator",
     Feature.MUTABLE_CSI_NODE_ALLOCATABLE: "MutableCSINodeAllocatableCount",
     Feature.POD_LEVEL_RESIZE: "InPlacePodLevelResourcesVerticalScaling",
@@ -218,6 +241,8 @@ GATES: Final = {
     Feature.SELINUX_MOUNT_OPTION: "SELinuxMount",
     Feature.SPREAD_SELECTOR_MERGE: "MatchLabelKeysInPodTopologySpreadSelectorMerge",
     Feature.STRICT_IP_VALIDATION: "StrictIPCIDRValidation",
+    Feature.UNSAFE_DELETION: "AllowUnsafeMalformedObjectDeletion",
+    Feature.VOLUME_LIMIT_SCALING: "VolumeLimitScaling",
     Feature.WATCH_LIST: "WatchList",
     Feature.WEBHOOKS_SKIP_REVIEWS: "ExcludeAdmissionWebhookVirtualResources",
 }
@@ -242,22 +267,16 @@ class SchemeNames(NamedTuple):
     custom_resource: str
     client: str
     webhook: str
-    builtin: str = "k8s.io/kubernetes/pkg/api/legacyscheme/scheme.go:30"
-    options: str = "k8s.io/apimachinery/pkg/apis/meta/internalversion/scheme/register.go:27"
+    builtin: str = "pkg/api/legacyscheme/scheme.go:30"
+    options: str = "pkg/apis/meta/internalversion/scheme/register.go:27"
 
 
-_HANDLER: Final = "k8s.io/apiextensions-apiserver/pkg/apiserver/customresource_handler.go"
+_HANDLER: Final = "pkg/apiserver/customresource_handler.go"
 _CLIENT: Final = "k8s.io/client-go/kubernetes/scheme/register.go"
-_WEBHOOK: Final = "k8s.io/apiserver/pkg/util/webhook/client.go"
+_WEBHOOK: Final = "pkg/util/webhook/client.go"
 SCHEME_NAMES: Final = {
     (1, 33): SchemeNames(f"{_HANDLER}:725", f"{_CLIENT}:84", f"{_WEBHOOK}:71"),
-    (1, 34): SchemeNames(
-        "pkg/apiserver/customresource_handler.go:730",
-        f"{_CLIENT}:84",
-        "pkg/util/webhook/client.go:71",
-        "pkg/api/legacyscheme/scheme.go:30",
-        "pkg/apis/meta/internalversion/scheme/register.go:27",
-    ),
+    (1, 34): SchemeNames(f"{_HANDLER}:730", f"{_CLIENT}:84", f"{_WEBHOOK}:71"),
     (1, 35): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:84", f"{_WEBHOOK}:71"),
     (1, 36): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:82", f"{_WEBHOOK}:71"),
     (1, 37): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:84", f"{_WEBHOOK}:74"),

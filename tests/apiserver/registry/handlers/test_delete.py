@@ -76,7 +76,7 @@ async def test_rejects_options_of_another_kind(api: Api, type_meta: JsonObject, 
         400,
         (
             f'no kind "ConfigMap" is registered for version "{version}" in scheme '
-            '"k8s.io/apimachinery/pkg/apis/meta/internalversion/scheme/register.go:27"'
+            '"pkg/apis/meta/internalversion/scheme/register.go:27"'
         ),
     )
 

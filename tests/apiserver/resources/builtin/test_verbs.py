@@ -69,7 +69,7 @@ async def test_reordering_map_keys_is_a_no_op(api: Api) -> None:
             "CustomResourceDefinition",
             (
                 'no kind "CustomResourceDefinition" is registered for version "apiextensions.k8s.io/v1" in scheme '
-                '"k8s.io/kubernetes/pkg/api/legacyscheme/scheme.go:30"'
+                '"pkg/api/legacyscheme/scheme.go:30"'
             ),
         ),
     ],

@@ -142,7 +142,7 @@ class _CRDCodec(BuiltinCodec):
 
     @override
     def wrong_kind_message(self, kind: str, api_version: str) -> str:
-        return bodies.not_registered(kind, api_version, "k8s.io/apiextensions-apiserver/pkg/apiserver/apiserver.go:55")
+        return bodies.not_registered(kind, api_version, "pkg/apiserver/apiserver.go:55")
 
     @override
     def to_external(self, obj: JsonObject) -> JsonObject:
