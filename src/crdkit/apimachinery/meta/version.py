@@ -96,4 +96,5 @@ V1_36: Final = KubeVersion(1, 36, 3)
 V1_37: Final = KubeVersion(1, 37, 3)
 SUPPORTED: Final = (V1_33, V1_34, V1_35, V1_36, V1_37)
 """The newest known patch release of each minor release, oldest first. All earlier patch releases are known too."""
-DEFAULT: Final = V1_36
+DEFAULT: Final = V1_37
+"""The newest release that has been compared with its real server in every area."""

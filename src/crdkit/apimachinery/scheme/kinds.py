@@ -201,4 +201,4 @@ VALIDATING_POLICY_BINDING: Final = find_kind("admissionregistration.k8s.io/v1", 
 VALIDATING_WEBHOOKS: Final = find_kind("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration")
 CUSTOM_RESOURCE_DEFINITION: Final = find_kind("apiextensions.k8s.io/v1", "CustomResourceDefinition")
 LEASE: Final = find_kind("coordination.k8s.io/v1", "Lease")
-MIGRATION: Final = find_kind("storagemigration.k8s.io/v1beta1", "StorageVersionMigration")
+MIGRATION: Final = find_kind("storagemigration.k8s.io/v1", "StorageVersionMigration")
