@@ -14,6 +14,7 @@ PASSED := build/passed-tests.txt
 FLOOR  := 90
 MEASURE = python -m $(if $(COVERAGE),slipcover --source src/crdkit --out '$(COVERAGE)' -m)
 EXTRAS := etcd,upgrade
+KUBE   ?= 1.37.2
 SHARED ?= ../shared
 TOOLS  ?= $(CURDIR)/.tools
 export PATH := $(TOOLS)/bin:$(PATH)
@@ -98,7 +99,7 @@ soak: $(STAMP) tools ## Run the long memory, watch, failover and power-loss test
 compat: $(STAMP) ## Replay every recorded case for every version, and print a score for each area
 	$(BIN)/python -m scripts.compat
 
-compat-tables: $(STAMP) ## Update the scores and failing cases in docs/reference/compatibility.md
+compat-tables: $(STAMP) ## Update the scores, the failing cases and the built-in kinds in docs/reference
 	$(BIN)/python -m scripts.compat.tables
 
 record: $(STAMP) tools ## Record the real control plane of KUBE, and print what has changed; pass options as RECORD="--area apply"
@@ -107,9 +108,8 @@ record: $(STAMP) tools ## Record the real control plane of KUBE, and print what 
 control-plane: $(STAMP) tools ## Run the real control plane of KUBE, such as KUBE=1.36.3, after building it if necessary
 	$(BIN)/python -m scripts.control_plane $(KUBE)
 
-bench: $(STAMP) ## Run the operator workload; compare with SERVER=url TOKEN=token, and draw the chart with PIDS="1 2"
-	$(BIN)/python -m benchmarks.compare $(if $(SERVER),--server $(SERVER) --token '$(TOKEN)') \
-		$(if $(PIDS),--pid $(PIDS) --chart docs/images/benchmark.svg)
+bench: $(STAMP) tools ## Run the operator workload beside the real server of KUBE; pass options as BENCH="--chart FILE"
+	$(BIN)/python -m benchmarks.compare --release $(KUBE) $(BENCH)
 
 bench-parts: $(STAMP) ## Time start-up, the test server, the simulation, --exec and the offline tools
 	$(BIN)/python -m benchmarks

@@ -95,6 +95,7 @@ subtrees:
   - file: docs/reference/diff
   - file: docs/reference/console
   - file: docs/reference/compatibility
+  - file: docs/reference/kinds
   - file: docs/reference/validate
   - file: docs/reference/inputs
   - file: docs/reference/sandbox

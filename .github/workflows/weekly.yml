@@ -39,7 +39,7 @@ jobs:
   # A failure here usually means that Kubernetes has changed: see docs/development/releases.md.
   newest-kubernetes:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v6
         with:
@@ -50,12 +50,6 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - name: Download the newest stable kube-apiserver
-        working-directory: ${{ runner.temp }}
-        run: |
-          release=$(curl --fail --silent --show-error --location https://dl.k8s.io/release/stable.txt)
-          url=https://dl.k8s.io/release/$release/bin/linux/amd64/kube-apiserver
-          curl --fail --silent --show-error --location --remote-name-all "$url" "$url.sha256"
-          echo "$(cat kube-apiserver.sha256)  kube-apiserver" | sha256sum --check
-          chmod +x kube-apiserver
-      - run: make differential KUBE_APISERVER="$RUNNER_TEMP/kube-apiserver"
+      - run: make differential KUBE=latest
+      - if: ${{ !cancelled() }}
+        run: make record KUBE=latest && git diff --stat --exit-code -- . ':!tests/compat/releases.json'

@@ -1,21 +1,30 @@
-"""Write the scores and the failing cases into docs/reference/compatibility.md."""
+"""Write the scores, the failing cases and the built-in kinds into their pages in docs/reference."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
+from pathlib import Path
 from typing import Final
 
-from scripts.compat import recorded
+from scripts.compat import kinds_table, recorded
 from scripts.compat.areas import AREAS
 from scripts.compat.known_failures import KNOWN_FAILURES, known_failures
 from tests.support import ROOT
 
-PAGE: Final = ROOT / "docs/reference/compatibility.md"
+_COMPATIBILITY: Final = ROOT / "docs/reference/compatibility.md"
+_KINDS: Final = ROOT / "docs/reference/kinds.md"
 
 
-def updated(page: str) -> str:
-    """Return the text of the page with current tables."""
+def updated_pages() -> dict[Path, str]:
+    """Return the text of each page with current tables."""
+    return {
+        _COMPATIBILITY: _with_scores(_COMPATIBILITY.read_text(encoding="utf-8")),
+        _KINDS: _replace_table(_KINDS.read_text(encoding="utf-8"), kinds_table.HEADER, kinds_table.rows()),
+    }
+
+
+def _with_scores(page: str) -> str:
     scores = [
         (f"`{area}`", AREAS[area].covers, *(_score(recorded.Run(kube, area)) for kube in recorded.KUBE_VERSIONS))
         for area in AREAS
@@ -24,8 +33,12 @@ def updated(page: str) -> str:
         (", ".join(f"`{case}`" for case in failure.cases), ", ".join(failure.versions), failure.reason)
         for failure in KNOWN_FAILURES
     ]
-    page = _replace_table(page, ("Area", "Covers", *recorded.KUBE_VERSIONS), scores)
+    page = _replace_table(page, ("Area", "Covers", *map(_releases, recorded.KUBE_VERSIONS)), scores)
     return _replace_table(page, ("Cases", "Versions", "Reason"), failures)
+
+
+def _releases(kube: str) -> str:
+    return ", ".join(sorted({run.release for run in recorded.runs() if run.kube == kube})) or kube
 
 
 def _score(run: recorded.Run) -> str:
@@ -41,4 +54,5 @@ def _replace_table(page: str, header: Sequence[str], rows: Iterable[Sequence[str
 
 
 if __name__ == "__main__":
-    PAGE.write_text(updated(PAGE.read_text(encoding="utf-8")), encoding="utf-8")
+    for path, text in updated_pages().items():
+        path.write_text(text, encoding="utf-8")

@@ -3,6 +3,7 @@
 import argparse
 import contextlib
 import http.client
+import subprocess
 import sys
 import time
 from collections.abc import Iterator
@@ -12,6 +13,8 @@ from pathlib import Path
 
 import yaml
 
+from scripts.control_plane import modules
+from scripts.control_plane.processes import control_plane
 from scripts.workloads.client import ApiError, Client, Object
 from scripts.workloads.projection import Snapshot
 from scripts.workloads.steps import PATIENCE, Failure, Stage, action, touches_cluster
@@ -143,10 +146,29 @@ def run(client: Client, scenario: Scenario, record: bool) -> bool:
     return not problems
 
 
+@contextlib.contextmanager
+def real_cluster(release: str) -> Iterator[Path]:
+    """Run the control plane of a release with the stand-in for a kubelet, and yield its kubeconfig."""
+    with control_plane(release) as plane:
+        plane.start_controller_manager()
+        plane.start_scheduler()
+        command = [sys.executable, "-m", "scripts.workloads.kubelet", f"--kubeconfig={plane.kubeconfig}"]
+        with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE) as kubelet:
+            try:
+                if not kubelet.stdout.readline():
+                    sys.exit("the stand-in for a kubelet did not start")
+                yield plane.kubeconfig
+                plane.check()
+            finally:
+                kubelet.kill()
+
+
 def main() -> int:
     """Run the chosen scenarios: first those that need the cluster to themselves, then the others in parallel."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--kubeconfig", type=Path, required=True)
+    server = parser.add_mutually_exclusive_group(required=True)
+    server.add_argument("--release", type=modules.resolve, help="start the real control plane of this release")
+    server.add_argument("--kubeconfig", type=Path, help="use a cluster that is running")
     parser.add_argument("--dir", type=Path, default=ROOT / "tests/workloads/scenarios", help="where the scenarios are")
     parser.add_argument("--only", default="", help="comma-separated beginnings of TOPIC/NAME")
     parser.add_argument("--jobs", type=int, default=6, help="how many scenarios run at a time (default: 6)")
@@ -157,9 +179,10 @@ def main() -> int:
     chosen = [scenario for scenario in scenarios if scenario.name.startswith(tuple(arguments.only.split(",")))]
     if not chosen:
         parser.error("no scenario matches")
-    client = Client(arguments.kubeconfig)
-    results = [run(client, scenario, arguments.record) for scenario in chosen if scenario.exclusive]
-    with ThreadPoolExecutor(arguments.jobs) as pool:
+    cluster = real_cluster(arguments.release) if arguments.release else contextlib.nullcontext(arguments.kubeconfig)
+    with cluster as kubeconfig, ThreadPoolExecutor(arguments.jobs) as pool:
+        client = Client(kubeconfig)
+        results = [run(client, scenario, arguments.record) for scenario in chosen if scenario.exclusive]
         results += pool.map(lambda s: run(client, s, arguments.record), [s for s in chosen if not s.exclusive])
     if arguments.record:
         save([scenario for scenario in scenarios if scenario.file in {s.file for s in chosen}])

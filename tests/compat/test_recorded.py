@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from scripts.compat import recorded, tables
-from scripts.compat.case_files import BASE_VERSION
+from scripts.compat import kinds_table, record, recorded, releases, tables
+from scripts.compat.areas import AREAS
+from scripts.compat.case_files import CASES, load_cases
 from scripts.compat.known_failures import KNOWN_FAILURES, KnownFailure
-from scripts.compat.recorded import Run
+from scripts.compat.recorded import DEFAULT_VERSION, Run
 from tests.support.requirements import Requirement
 
 pytestmark = pytest.mark.timeout(900)
@@ -15,7 +16,7 @@ pytestmark = pytest.mark.timeout(900)
 
 @pytest.mark.parametrize(
     "run",
-    [pytest.param(run, marks=() if run.kube == BASE_VERSION else pytest.mark.slow) for run in recorded.runs()],
+    [pytest.param(run, marks=() if run.kube == DEFAULT_VERSION else pytest.mark.slow) for run in recorded.runs()],
     ids=str,
 )
 def test_cases_without_kubectl(run: Run) -> None:
@@ -33,9 +34,24 @@ def test_cases_with_kubectl(run: Run) -> None:
 
 
 def test_the_documented_tables_are_current() -> None:
-    assert tables.AREAS.keys() == {run.area for run in recorded.runs()}
-    page = tables.PAGE.read_text(encoding="utf-8")
-    assert page == tables.updated(page), "run make compat-tables"
+    for path, text in tables.updated_pages().items():
+        assert path.read_text(encoding="utf-8") == text, "run make compat-tables"
+
+
+def test_the_table_of_kinds_shows_what_is_not_validated() -> None:
+    validation = {row[0]: row[kinds_table.HEADER.index("Validation")] for row in kinds_table.rows()}
+    assert [validation[kind] for kind in ("Pod", "CustomResourceDefinition", "FlowSchema")] == ["Yes", "Yes", "-"]
+
+
+def test_the_default_is_the_newest_version_that_was_recorded_in_every_area() -> None:
+    assert AREAS.keys() == {path.name for path in CASES.iterdir() if path.is_dir()}
+    complete = [kube for kube, parts in releases.read().items() if parts.keys() >= {*AREAS, *record.OTHER_PARTS}]
+    assert max(complete) == DEFAULT_VERSION
+
+
+def test_the_default_version_has_a_recording_of_every_case() -> None:
+    cases = [case for case in load_cases(CASES) if case.applies_to(DEFAULT_VERSION)]
+    assert [case.key for case in cases if DEFAULT_VERSION not in case.recorded] == [], "run make record"
 
 
 def test_known_failures_name_recorded_cases() -> None:
@@ -57,14 +73,17 @@ def test_a_known_failure_must_fail_unless_it_depends_on_timing(
 
 def test_other_versions_replay_both_sides_of_each_difference(monkeypatch: pytest.MonkeyPatch) -> None:
     versions = ("1.36", "1.35", "1.34", "1.33")
+    same = {kube: [1] for kube in versions}
     recordings = {
-        "a/b/same": {"1.36": [1]},
-        "a/b/changed-in-34": {"1.36": [1], "1.33": [2]},
+        "a/b/same": same,
+        "a/b/changed-in-34": same | {"1.33": [2]},
         "a/b/changed-in-36": {"1.36": [1], "1.35": [2], "1.34": [2], "1.33": [2]},
         "a/b/only-34": {"1.34": [1]},
-        "a/b/fails-on-35": {"1.36": [1]},
+        "a/b/fails-on-35": same,
     }
     failure = {"a/b/fails-on-35": KnownFailure((), (), "")}
+    monkeypatch.setattr(releases, "recorded_from", lambda kube, _: f"{kube}.0")
+    monkeypatch.setattr(recorded, "DEFAULT_VERSION", "1.36")
     monkeypatch.setattr(recorded, "KUBE_VERSIONS", versions)
     monkeypatch.setattr(recorded, "known_failures", lambda kube: failure if kube == "1.35" else {})
     monkeypatch.setattr(recorded, "recordings_by_key", lambda *_: recordings)

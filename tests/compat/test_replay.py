@@ -9,7 +9,10 @@ import pytest
 
 from crdkit.testing import Server
 from scripts.compat import replay
+from scripts.compat.case_files import load_cases, save_recordings
 from scripts.compat.comparison import first_mismatch, mask_descriptions
+from scripts.compat.recorded import DEFAULT_VERSION
+from scripts.compat.runner import Target, run_cases
 
 TOPIC = """
 cases:
@@ -26,28 +29,29 @@ cases:
 
 
 @pytest.fixture(scope="module")
-def run():
+def server():
     with Server() as server:
-        yield lambda *options: replay.main(["--server", server.url, f"--token={server.token}", *map(str, options)])
+        yield server
 
 
 @pytest.fixture(scope="module")
-def cases(run, tmp_path_factory):
+def run(server):
+    return lambda *options: replay.main(["--server", server.url, f"--token={server.token}", *map(str, options)])
+
+
+@pytest.fixture(scope="module")
+def cases(server, tmp_path_factory):
     directory = tmp_path_factory.mktemp("cases")
     (directory / "area").mkdir()
     (directory / "area/topic.yaml").write_text(TOPIC)
-    assert run("--cases", directory, "--record") == 0
+    results = run_cases(Target(server.url, server.token, ""), list(load_cases(directory)))
+    save_recordings(results, DEFAULT_VERSION)
     return directory
 
 
 def test_server_matches_its_own_recording(run, cases, capsys):
     assert run("--cases", cases) == 0
     assert "1 of 1 " in capsys.readouterr().out
-
-
-def test_version_with_the_same_results_is_not_stored(run, cases):
-    assert run("--cases", cases, "--record", "--kube", "1.34") == 0
-    assert list(json.loads((cases / "area/topic.expect.json").read_text())["case"]) == ["1.36"]
 
 
 @pytest.mark.parametrize(
@@ -101,12 +105,8 @@ def test_only_the_order_of_errors_is_ignored(result):
     assert first_mismatch([result("a", "b")], [result("a", "b", "b")])
 
 
-def test_case_without_the_base_version_is_compared_only_where_recorded(run, cases, tmp_path, capsys):
-    shutil.copytree(cases, tmp_path, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.json"))
-    assert run("--cases", tmp_path, "--record", "--kube", "1.34") == 0
-    assert run("--cases", tmp_path, "--kube", "1.34") == 0
-    assert "1 of 1 " in capsys.readouterr().out
-    run("--cases", tmp_path)
+def test_case_is_compared_only_where_recorded(run, cases, capsys):
+    run("--cases", cases, "--kube", "1.34")
     assert "not recorded: area/topic/case" in capsys.readouterr().out
 
 

@@ -19,6 +19,8 @@ from tests.support.requirements import Requirement
 from tests.support.waiting import wait_until
 
 PROGRAM: Final = shutil.which("etcd") if version_of("etcd", "--version") >= (3, 4) else None
+RAM_DISK: Final = Path("/dev/shm") if os.access("/dev/shm", os.W_OK) else None
+"""Where the data is kept by default, since no test depends on etcd's disk."""
 
 needs_etcd = Requirement.ETCD.skip_unless(PROGRAM)
 
@@ -36,10 +38,10 @@ def free_ports(count: int) -> list[int]:
 class Etcd:
     """One member, which can be killed and started again on the same data."""
 
-    def __init__(self, *options: str, scheme: str = "http", program: Path | str | None = PROGRAM) -> None:
-        # Use a RAM disk if there is one; no test depends on etcd's disk.
-        shm = Path("/dev/shm")
-        self.directory = Path(tempfile.mkdtemp(prefix="crdkit-etcd-", dir=shm if os.access(shm, os.W_OK) else None))
+    def __init__(
+        self, *options: str, scheme: str = "http", program: Path | str | None = PROGRAM, parent: Path | None = RAM_DISK
+    ) -> None:
+        self.directory = Path(tempfile.mkdtemp(prefix="crdkit-etcd-", dir=parent))
         self._client, self._peer = free_ports(2)
         self.options: tuple[str, ...] = options
         self.name, self.cluster, self.advertised_peer = "default", f"default={self.peer}", self.peer
@@ -117,9 +119,9 @@ class Etcd:
 
 
 @contextmanager
-def running(program: Path | str | None = PROGRAM) -> Iterator[Etcd]:
-    """Run an etcd for the duration of the context."""
-    etcd = Etcd(program=program)
+def running(program: Path | str | None = PROGRAM, parent: Path | None = RAM_DISK) -> Iterator[Etcd]:
+    """Run an etcd for the duration of the context, with its data below ``parent``."""
+    etcd = Etcd(program=program, parent=parent)
     etcd.start()
     try:
         yield etcd
