@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from scripts.compat.client import Client, Response
-from scripts.differential.servers import Server
+from scripts.differential.servers import RELEASE, Server
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.crds import CRDS, MERGE, build_crd
 from tests.support.waiting import wait_until
@@ -82,10 +82,25 @@ def test_gets_and_deletes_call_the_webhook(kilns: Kilns, method: str, suffix: st
     assert_fails_only_while_down(kilns, method, suffix)
 
 
-def test_lists_that_may_be_read_from_etcd_call_the_webhook(kilns: Kilns) -> None:
+def test_consistent_lists_succeed_while_the_webhook_is_down(kilns: Kilns, request: pytest.FixtureRequest) -> None:
     """The etcd of ``make tools`` is too old for kube-apiserver to serve these from its watch cache."""
+    has_old_etcd = request.node.callspec.params["server"] == "kube-apiserver" and RELEASE is None
+    kilns.is_down = True
     for query in ("", "limit=1", "labelSelector=none", "fieldSelector=metadata.name=a"):
-        assert_fails_only_while_down(kilns, "GET", f"?{query}")
+        assert kilns.request("GET", "v2", f"?{query}").status == (500 if has_old_etcd else 200)
+
+
+def test_lists_and_watches_get_429_until_the_watch_cache_can_be_filled(kilns: Kilns) -> None:
+    kilns.is_down = True
+    assert kilns.send("PATCH", kilns.crd_path, {"spec": {"names": {"categories": ["ovens"]}}}).status == 200
+    for query in ("?resourceVersion=0", "?watch=true&timeoutSeconds=1"):
+        wait_until(lambda: "conversion webhook for" in str(kilns.request("GET", "v2", "?resourceVersion=0").body))
+        response = kilns.request("GET", "v2", query)
+        assert response.status == 429
+        assert response.body["message"].startswith("storage is (re)initializing")
+        assert int(response.headers["Retry-After"]) >= 1
+    kilns.is_down = False
+    kilns.wait_for_cache("v2")
 
 
 def test_reads_from_the_watch_cache_succeed_while_the_webhook_is_down(kilns: Kilns) -> None:

@@ -95,3 +95,23 @@ def test_failed_assertion_in_a_function_is_raised_when_the_server_stops() -> Non
 
     with pytest.raises(AssertionError, match="somebody else"):
         use_server()
+
+
+@pytest.mark.parametrize(
+    ("version", "is_enabled", "codes"),
+    [("1.37", True, [409, 200, 200]), ("1.37", False, [403, 500, 500]), ("1.36", True, [422, 422, 200])],
+)
+def test_feature_gate_allows_unsafe_deletion_without_admission(version: str, is_enabled: bool, codes) -> None:
+    def deny(request: AdmissionRequest) -> None:
+        raise Denied("keep it")
+
+    unsafe = "a?ignoreStoreReadErrorWithClusterBreakingPotential=true"
+    unreadable = f"{KITES.replace('/v1/', '/v1beta1/')}/{unsafe}"
+    with Server(kube_version=version, feature_gates={"AllowUnsafeMalformedObjectDeletion": is_enabled}) as server:
+        server.apply(CRD)
+        server.apply(kite())
+        server.webhooks.validate("Kite", deny, operations=["DELETE"])
+        server.webhooks.convert("Kite", lambda obj, api_version: obj["tail"])
+        paths = (f"{KITES}/{unsafe}", f"{unreadable}&dryRun=All", unreadable)
+        assert [server.request("DELETE", path).code for path in paths] == codes
+        assert len(server.list("Kite")) == (0 if is_enabled else 1)

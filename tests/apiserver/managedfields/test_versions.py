@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.version import V1_36
 from tests.support.apiserver.field_managers import INTEGER, SIZES, STRING, Conflict, Scenario, obj, rejection
 
 TWO = {"v1": SIZES, "v2": SIZES}
@@ -50,7 +51,7 @@ def test_changes_are_compared_in_each_managers_version() -> None:
 
 
 def test_schema_mismatch_after_conversion_drops_managed_fields() -> None:
-    scenario = Scenario(versions={"v1": obj(size=INTEGER, newer=STRING), "v2": obj(size=INTEGER)})
+    scenario = Scenario(versions={"v1": obj(size=INTEGER, newer=STRING), "v2": obj(size=INTEGER)}, kube=V1_36)
     scenario.apply("ann", {"size": 1}, version="v2")
     expected = "failed to convert new object: .spec.newer: field not declared in schema"
     assert rejection(lambda: scenario.apply("bob", {"newer": "x"})) == (500, expected)
@@ -67,7 +68,7 @@ def test_entry_of_a_removed_version_blocks_apply() -> None:
         "request to convert CR to an invalid group/version: g/v2",
     )
     scenario.update("upd", {"size": 2})
-    assert scenario.entries == []
+    assert [entry["apiVersion"] for entry in scenario.entries] == ["g/v2"]
 
 
 def test_conversion_error_fails_the_apply() -> None:

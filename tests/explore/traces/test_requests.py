@@ -20,3 +20,9 @@ from tests.support.explore.builders import config, request
 def test_rejections_count_until_a_request_succeeds(responses: list[tuple[float, int]], counts: list[int]) -> None:
     requests = [request("update", config("1"), code, seconds) for seconds, code in responses]
     assert list(rejections(requests).values()) == counts
+
+
+def test_429_is_a_rejection_only_if_a_conversion_fails() -> None:
+    throttled = request("list", config("1"), 429, 0)
+    assert not throttled.is_rejected
+    assert throttled._replace(message="storage is (re)initializing: failed to list").is_rejected

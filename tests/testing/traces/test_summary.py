@@ -599,3 +599,15 @@ def test_short_names_are_not_removed_from_the_words_of_equal_facts(server: Serve
     for heading in ("Warning", "Rejected"):
         (line,) = facts(server, heading)
         assert "default/a and 2 more" in line
+
+
+def test_failed_conversion_is_the_cause_of_a_429(server: Server, http: httpx2.Client) -> None:
+    old_kites = KITES.replace("/v1/", "/v1beta1/")
+    server.apply(kite())
+    server.webhooks.convert("Kite", lambda obj, version: obj["tail"])
+    assert http.get(old_kites).status_code == 429
+    cause = r"429 list .*: cannot read default/a from storage: conversion webhook for .*KeyError: 'tail'"
+    assert re.search(cause, server.summary())
+    server.reset()
+    server.apply(CRD)
+    assert http.get(old_kites).json()["items"] == []

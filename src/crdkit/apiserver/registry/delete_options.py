@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import run_in_thread_if
-from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import GroupResource, bad_request, invalid, unknown
 from crdkit.apimachinery.meta.types import JsonObject
@@ -26,6 +26,7 @@ from crdkit.apiserver.registry.request import Query, Request
 FOREGROUND: Final = "Foreground"
 BACKGROUND: Final = "Background"
 ORPHAN: Final = "Orphan"
+IGNORE_READ_ERRORS: Final = "ignoreStoreReadErrorWithClusterBreakingPotential"
 
 _POLICY_FINALIZERS: Final = {ORPHAN: objectmeta.ORPHAN, FOREGROUND: objectmeta.FOREGROUND_DELETION}
 _KIND: Final = "DeleteOptions"
@@ -42,6 +43,11 @@ class DeleteOptions:
     dry_run: bool = False
     fields: JsonObject = field(default_factory=dict)
     """All options that the client specified, by JSON name."""
+
+    @property
+    def is_unsafe(self) -> bool:
+        """Whether the client asks to remove an object that cannot be read."""
+        return bool(self.fields.get(IGNORE_READ_ERRORS))
 
     def failed_precondition(self, metadata: JsonObject) -> tuple[str, str, str] | None:
         """Compare an object's ``metadata`` with the UID and resourceVersion preconditions of the deletion.
@@ -65,7 +71,13 @@ async def delete_options(request: Request, kube: KubeVersion) -> DeleteOptions:
         fields = _from_query(request.query)
     else:
         return DeleteOptions()
-    return validated_delete_options(fields, kube)
+    if not kube.has(Feature.UNSAFE_DELETION):
+        fields.pop(IGNORE_READ_ERRORS, None)
+    options = validated_delete_options(fields, kube)
+    if options.is_unsafe and request.verb == "deletecollection":
+        error = unsafe_option_error("is not allowed with DELETECOLLECTION, try again after removing the option")
+        raise invalid(GroupResource("meta.k8s.io", _KIND), "", [error], kube)
+    return options
 
 
 def validated_delete_options(fields: JsonObject, kube: KubeVersion) -> DeleteOptions:
@@ -83,9 +95,17 @@ def validated_delete_options(fields: JsonObject, kube: KubeVersion) -> DeleteOpt
             if name not in ("kind", "apiVersion") and value not in (None, [], {})
         },
     )
-    if field_errors := [*_validate_policy(options), *validate_dry_run(fields.get("dryRun") or [])]:
+    field_errors = [*_validate_policy(options), *validate_dry_run(fields.get("dryRun") or [])]
+    if options.is_unsafe:
+        field_errors += _validate_unsafe(fields, kube)
+    if field_errors:
         raise invalid(GroupResource("meta.k8s.io", _KIND), "", field_errors, kube)
     return options
+
+
+def unsafe_option_error(detail: str, parent: FieldPath = ROOT) -> FieldError:
+    """Return the field error for an unsafe deletion that is not allowed. ``parent`` is the path of the options."""
+    return errors.invalid(parent / IGNORE_READ_ERRORS, value=True, detail=detail)
 
 
 def with_propagation_finalizer(finalizers: list[str], options: DeleteOptions, default: str) -> list[str]:
@@ -112,13 +132,23 @@ def _validate_policy(options: DeleteOptions) -> Iterator[FieldError]:
         yield errors.not_supported(ROOT / "propagationPolicy", policy, [FOREGROUND, BACKGROUND, ORPHAN, "nil"])
 
 
+def _validate_unsafe(fields: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+    if fields.get("dryRun") and not kube.has(Feature.UNSAFE_DELETION_DRY_RUN):
+        yield unsafe_option_error("cannot be set together with .dryRun")
+    for name in ("propagationPolicy", "orphanDependents", "gracePeriodSeconds", "preconditions"):
+        if fields.get(name) is not None:
+            yield unsafe_option_error(f"cannot be set together with .{name}")
+
+
 def _from_query(query: Query) -> JsonObject:
+    preconditions = {name: query.first(name) for name in ("uid", "resourceVersion") if query.first(name)}
     return {
         "gracePeriodSeconds": integer(query, "gracePeriodSeconds"),
         "orphanDependents": flag(query, "orphanDependents") if "orphanDependents" in query else None,
         "propagationPolicy": query.first("propagationPolicy"),
         "dryRun": list(query.all("dryRun")),
-        "preconditions": {name: query.first(name) for name in ("uid", "resourceVersion") if query.first(name)},
+        "preconditions": preconditions or None,
+        IGNORE_READ_ERRORS: flag(query, IGNORE_READ_ERRORS) if IGNORE_READ_ERRORS in query else None,
     }
 
 

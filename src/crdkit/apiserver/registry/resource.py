@@ -16,7 +16,8 @@ from crdkit.apimachinery.meta.offload import run_coroutine_in_thread
 from crdkit.apimachinery.meta.status import bad_request
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.registry import limits
+from crdkit.apiserver.registry import limits, unreadable
+from crdkit.apiserver.registry.cache_health import CacheHealth
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.encoding.codec import Codec
 from crdkit.apiserver.registry.encoding.label_cache import LabelCache
@@ -32,6 +33,7 @@ from crdkit.apiserver.registry.encoding.serialization import (
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.strategy import FieldGetter, Strategy
 from crdkit.apiserver.registry.tables.table import Table
+from crdkit.apiserver.registry.unreadable import UnreadableObject
 from crdkit.apiserver.storage.subscription import Subscription
 from crdkit.apiserver.storage.types import Entry, Precondition
 
@@ -56,6 +58,8 @@ class Resource(ABC):
     patch_types: Sequence[str] = CUSTOM_PATCH_TYPES
     uses_webhook = False
     """Whether `decode`, `encode` and `convert` may wait for a conversion webhook."""
+    cache_health: CacheHealth | None = None
+    """The state of the watch cache, or None if conversions cannot fail."""
 
     def __init__(self, info: ResourceInfo) -> None:
         self.info = info
@@ -141,8 +145,8 @@ class Resource(ABC):
         """
         return []
 
-    def needs_webhook(self, entry: Entry) -> bool:
-        """Return whether a conversion webhook is needed to serve the stored object ``entry`` in this API version."""
+    def may_be_unreadable(self, entry: Entry) -> bool:
+        """Return whether reading a stored object needs a conversion webhook, or a version that has been removed."""
         return False
 
     async def prefetch(self, entries: Sequence[Entry]) -> Mapping[str, Serialization]:
@@ -153,19 +157,25 @@ class Resource(ABC):
         """
         return {}
 
-    async def refresh(self, entries: Sequence[Entry]) -> None:  # noqa: B027 (most resources have no webhook)
-        """Call the conversion webhook for stored objects, even if they are cached. Raises `StatusError`.
+    async def find_unreadable(self, entries: Sequence[Entry], *, refresh: bool) -> Sequence[UnreadableObject]:
+        """Convert stored objects, and return the errors of the first ones that fail, as many as a list reports.
 
         kube-apiserver's watch cache holds converted objects, but it converts those that it reads from etcd every
-        time. Requests that it serves from etcd call this before they read, if the resource `uses_webhook`.
+        time. Requests that it serves from etcd pass ``refresh=True``, which also converts the cached objects.
         """
+        return ()
+
+    async def require_readable(self, entry: Entry, *, refresh: bool) -> None:
+        """Raise the `StatusError` of a get or delete if `find_unreadable` cannot convert a stored object."""
+        if errors := await self.find_unreadable([entry], refresh=refresh):
+            raise unreadable.get_error(self.info, errors[0])
 
     # Reading
 
     async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:
         """Return a stored object, which the caller may modify. ``revision`` overrides its resourceVersion."""
         served = self.serializations.get(entry)
-        if served is None and self.needs_webhook(entry):
+        if served is None and self.may_be_unreadable(entry):
             served = await self.serialize(entry)
         if served is None:
             obj = await self._run(self.decode(entry.value), entry.value)
@@ -260,6 +270,12 @@ class Resource(ABC):
     def close(self) -> None:
         """End all watches, including those that are still starting."""
         self.retired = self._closed = True
+        self.end_watches()
+        if self.cache_health:
+            self.cache_health.close()
+
+    def end_watches(self) -> None:
+        """End the open watches, while still allowing new ones."""
         for subscription in list(self.watches):
             subscription.close()
 

@@ -32,6 +32,8 @@ class Strategy:
     """Whether a PUT creates a missing object."""
     allow_unconditional_update = False
     """Whether an update may omit resourceVersion."""
+    allow_unsafe_deletion = True
+    """Whether DELETE supports the option ignoreStoreReadErrorWithClusterBreakingPotential."""
     return_deleted_object = False
     """Whether DELETE responds with the object instead of a Status."""
     default_propagation = BACKGROUND
@@ -94,6 +96,10 @@ class Strategy:
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         """Return the validation errors of ``new``. ``old`` is None on create. May run in a worker thread."""
         return []
+
+    def arrange_errors(self, found: list[FieldError]) -> list[FieldError]:
+        """Return the errors of an invalid object, including those of its metadata, as the response lists them."""
+        return found
 
     def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         """Return the validation errors that can only be found by looking at other objects in the cluster.

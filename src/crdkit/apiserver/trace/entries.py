@@ -11,6 +11,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.auth.attributes import RequestAttributes
+from crdkit.apiserver.registry import unreadable
 from crdkit.apiserver.storage.types import Event, Revision
 
 _SHORT_MESSAGE_LENGTH: Final = 500
@@ -146,8 +147,8 @@ class RequestEntry(Entry):
 
     @property
     def short_message(self) -> str:
-        """The beginning of the error message."""
-        return self.message[:_SHORT_MESSAGE_LENGTH]
+        """The beginning of the error message, without the wrapping around a conversion error."""
+        return unreadable.summarize(self.message)[:_SHORT_MESSAGE_LENGTH]
 
     @property
     def message(self) -> str:

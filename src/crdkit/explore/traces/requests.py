@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 
+from crdkit.apiserver.registry.unreadable import INITIALIZING
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
@@ -91,6 +92,8 @@ class Request(NamedTuple):
         """
         if self.code < 400 or self.fault or not self.target.resource:
             return False
+        if self.message.startswith(INITIALIZING):  # This 429 means that a conversion fails.
+            return True
         return self.code not in _HARMLESS_CODES or (self.code == 404 and self.target.verb == "create")
 
     @property

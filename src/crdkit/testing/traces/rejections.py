@@ -8,6 +8,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from itertools import chain, islice
 from typing import Final, NamedTuple
 
+from crdkit.apiserver.registry import unreadable
 from crdkit.apiserver.trace.entries import Origin
 from crdkit.testing.traces.facts import (
     Fact,
@@ -213,13 +214,14 @@ def _fact(requests: Sequence[Request], explanation: str) -> Fact:
 def _explanation(request: Request) -> str:
     if request.denied_verb:
         reason = f" ({request.denial_reason})" if request.denial_reason else ""
-        subject = "it" if request.denied_verb == request.verb else "it would create the object, and"
+        would_create = request.denied_verb == "create" and request.verb != "create"
+        subject = "it would create the object, and" if would_create else "it"
         return f"{subject} lacks the rule {_missing_rule(request)}{reason}"
     if request.unserved:
         is_optional = request.subresource in ("status", "scale") and request.not_found  # Only if the CRD exists.
         hint = f"; a CRD serves it only with subresources.{request.subresource}" if is_optional else ""
         return f"nothing was served at {request.path}{hint}"
-    return request.message
+    return unreadable.summarize(request.message)
 
 
 def _missing_rule(request: Request) -> str:

@@ -95,23 +95,13 @@ async def test_reads_from_the_watch_cache_share_one_conversion(api, webhook):
     assert webhook.converted == ["a", "b"]
 
 
-async def test_each_read_from_storage_converts_its_objects_once(api, webhook):
+async def test_lists_come_from_the_watch_cache(api, webhook):
     await create_objects(api, "a", "b", "c")
     page = (await api.request("list", query="limit=1")).body["metadata"]
     revision = f"resourceVersion={page['resourceVersion']}"
-    expected = {
-        "": "abc",
-        f"limit=1&continue={page['continue']}": "b",
-        f"{revision}&resourceVersionMatch=Exact": "abc",
-        f"{revision}&resourceVersionMatch=NotOlderThan&limit=2": "",
-        f"{revision}&limit=2": "ab",
-        "fieldSelector=metadata.name=c": "c",
-        "fieldSelector=spec.host=b&limit=1": "ab",
-    }
-    for query, names in expected.items():
-        webhook.reviews.clear()
+    for query in ("", f"limit=1&continue={page['continue']}", f"{revision}&limit=2", "fieldSelector=spec.host=b"):
         assert (await api.request("list", query=query)).code == 200
-        assert webhook.converted == list(names), query
+    assert webhook.converted == ["a", "b", "c"]
 
 
 async def test_namespace_stays_terminating_while_the_webhook_fails(api, webhook, monkeypatch):
@@ -200,7 +190,7 @@ async def test_hung_webhook_does_not_delay_other_crds(api, webhook):
     await create_objects(api, "a", "b", "hung")
     webhook.held["hung"] = asyncio.Event()
     waiting = [asyncio.create_task(api.request("get", "hung")), asyncio.create_task(api.request("list"))]
-    watching = asyncio.create_task(api.watch(count=3))
+    watching = asyncio.create_task(api.watch(count=4))
     await eventually(lambda: "hung" in webhook.converted)
     assert len((await api.request("list", version="v1beta1")).body["items"]) == 3
     assert (await api.request("get", "a")).code == 200
@@ -211,7 +201,7 @@ async def test_hung_webhook_does_not_delay_other_crds(api, webhook):
     assert not any(task.done() for task in (*waiting, watching))
     webhook.held["hung"].set()
     assert [response.code for response in await asyncio.gather(*waiting)] == [200, 200]
-    assert [event["object"]["metadata"]["name"] for event in await watching] == ["a", "b", "hung"]
+    assert {event["object"]["metadata"]["name"] for event in await watching} == {"a", "b", "c", "hung"}
 
 
 async def test_cancelled_reader_does_not_cancel_shared_call(api, webhook):
@@ -265,7 +255,7 @@ async def test_list_shares_the_call_of_another_reader(api, webhook):
     assert webhook.converted == ["a", "b"]
 
 
-async def test_cancelled_list_starts_no_more_calls(api, webhook):
+async def test_watch_cache_is_filled_even_if_the_list_is_cancelled(api, webhook):
     await create_objects(api, *(f"k{number:03}" for number in range(100)))
     webhook.held["k000"] = asyncio.Event()
     webhook.held.update({f"k{number:03}": webhook.held["k000"] for number in range(100)})
@@ -274,8 +264,7 @@ async def test_cancelled_list_starts_no_more_calls(api, webhook):
     listing.cancel()
     await asyncio.sleep(0)
     webhook.held["k000"].set()
-    await eventually(lambda: webhook.in_flight == 0)
-    assert len(webhook.converted) == 32
+    await eventually(lambda: len(webhook.converted) == 100)
     assert len((await api.request("list", query=CACHED)).body["items"]) == 100
     assert len(webhook.converted) == 100
 
@@ -372,7 +361,7 @@ async def test_watch_retries_failed_conversions(api, webhook, monkeypatch):
     monkeypatch.setattr("crdkit.apiserver.registry.handlers.watch._RETRY_DELAYS", (0.001,))
     await create_objects(api, "bad", "good")
     webhook.change = corrupt
-    watching = asyncio.create_task(api.watch(count=2))
+    watching = asyncio.create_task(api.watch(CACHED, count=2))
     await eventually(lambda: len(webhook.reviews) >= 10)
     assert not watching.done()
     webhook.change = lambda review: review

@@ -94,7 +94,8 @@ def test_failed_write_keeps_stored_versions(server, api):
     server.apply(crd("v1", conversion=conversion))
     code, out, err = run(server, NAME, "--force")
     assert (code, out) == (1, f"{NAME}: 0 objects written\n")
-    assert f"{NAME}: default/k0: conversion webhook for example.com/v1beta1, Kind=Kiln failed: Post " in err
+    assert f"{NAME}: default/k0: cannot read default/k0 from storage: conversion webhook for example.com/v1beta1" in err
+    assert "cannot be migrated, even with --force; repair the conversion webhook" in err
     assert run(server, "--dry-run")[:2] == (1, f"{NAME}: 1 object, stored as v1beta1, v1, to be stored as v1\n")
 
 

@@ -16,6 +16,7 @@ from crdkit.apiserver.registry.admission import RequestAdmission
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.delete_options import DeleteOptions, delete_options
 from crdkit.apiserver.registry.handlers import listing
+from crdkit.apiserver.registry.handlers.unsafe_delete import delete_unreadable
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.options import WriteOptions
 from crdkit.apiserver.registry.request import Request, Response
@@ -43,6 +44,8 @@ async def delete(store: Store, endpoint: Endpoint, request: Request) -> Response
     """Delete one object. Raises `StatusError`."""
     resource = endpoint.resource
     options = await delete_options(request, store.kube)
+    if options.is_unsafe:
+        return await delete_unreadable(store, resource, request, dry_run=options.dry_run)
     request.warnings += endpoint.strategy.deletion_warnings(options)
     metadata.check_path_segment(request.name)
     key = resource.info.key(request.namespace, request.name)
@@ -102,8 +105,8 @@ async def _attempt(
     store: Store, resource: Resource, entry: Entry, options: DeleteOptions, request: Request | None
 ) -> Deletion:
     strategy = resource.main.strategy
-    if resource.uses_webhook:
-        await resource.refresh([entry])
+    if resource.may_be_unreadable(entry):
+        await resource.require_readable(entry, refresh=True)
     obj = await resource.read(entry)
     strategy.check_delete_preconditions(obj["metadata"], options)
     graceful = _mark_for_grace_period(strategy, obj, options)

@@ -29,6 +29,6 @@ async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
     entry = store.cache.get(resource.info.key(request.namespace, request.name))
     if entry is None:
         raise not_found(resource.info.group_resource, request.name)
-    if resource.uses_webhook and not version:
-        await resource.refresh([entry])
+    if resource.cache_health and resource.may_be_unreadable(entry):
+        await resource.require_readable(entry, refresh=not version or resource.cache_health.is_unavailable)
     return Response(200, await response_formats.render_entry(endpoint, request, entry))

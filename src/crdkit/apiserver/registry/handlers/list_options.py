@@ -44,6 +44,13 @@ class ListOptions:
     continue_token: str = ""
     initial_events: bool | None = None
 
+    @property
+    def is_exact(self) -> bool:
+        """Whether a list must show the state at its resourceVersion, and not a later one."""
+        if self.match:
+            return self.match == EXACT
+        return self.limit > 0 and bool(self.resource_version.lstrip("0"))
+
 
 def has_long_selector(query: Query) -> bool:
     """Return whether the query has a selector that is too long to parse on the event loop."""

@@ -14,9 +14,11 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import run_in_thread_if
 from crdkit.apimachinery.meta.status import StatusError, bad_request, unknown
 from crdkit.apimachinery.meta.validation import names
+from crdkit.apiserver.registry import unreadable
 from crdkit.apiserver.registry.chunked_body import ChunkedBody
 from crdkit.apiserver.registry.handlers import continue_token, resource_version
 from crdkit.apiserver.registry.handlers.list_options import EXACT, ListOptions, has_long_selector, list_options
+from crdkit.apiserver.registry.handlers.list_source import choose_source
 from crdkit.apiserver.registry.handlers.resource_version import InvalidResourceVersion
 from crdkit.apiserver.registry.handlers.selection import Selection
 from crdkit.apiserver.registry.request import Request, Response
@@ -40,61 +42,55 @@ _SCAN_SIZE: Final = 1_000
 async def list_(store: Store, resource: Resource, request: Request) -> Response:
     """Return one page of the objects that match the request's selectors."""
     options = await parse_options(store, resource, request)
-    if not (request.response_format.kind or options.labels or options.fields or _calls_webhook(resource, options)):
-        return Response(200, await _render_unfiltered(store, resource, request, options))
-    entries, meta = await select(store, resource, request, options)
+    snapshot = await _open_snapshot(store, resource, request, options)
+    if not (request.response_format.kind or options.labels or options.fields or snapshot.is_from_etcd):
+        return Response(200, await _render_unfiltered(store, resource, snapshot, options))
+    entries, meta = await _select_page(resource, snapshot, options)
     return Response(200, await response_formats.render_list(resource.main, request, entries, meta))
 
 
 async def _render_unfiltered(
-    store: Store, resource: Resource, request: Request, options: ListOptions
+    store: Store, resource: Resource, snapshot: _Snapshot, options: ListOptions
 ) -> bytes | ChunkedBody:
     """Return the response body for one page of a list that has no label or field selector.
 
     If the page is read at the latest revision, JSON cached by earlier lists is reused.
     """
-    prefix = key_prefix(resource, request, options)
-    snapshot = await _Snapshot.resolve(store, prefix, options)
     limit = _limit(options)
     if snapshot.is_current:
-        slices, remaining = store.cache.slices(prefix, after=snapshot.after, limit=limit)
+        slices, remaining = store.cache.slices(snapshot.prefix, after=snapshot.after, limit=limit)
         meta = (
-            _continue_meta(snapshot, prefix, slices[-1].entries[-1].key, remaining)
+            _continue_meta(snapshot, slices[-1].entries[-1].key, remaining)
             if remaining
             else ListMeta(snapshot.revision)
         )
         return response_formats.wrap_items(resource, meta, await store.lists.items(resource, slices))
     page = await snapshot.page(limit)
-    meta = (
-        _continue_meta(snapshot, prefix, page.entries[-1].key, page.remaining)
-        if page.more
-        else ListMeta(snapshot.revision)
-    )
+    meta = _continue_meta(snapshot, page.entries[-1].key, page.remaining) if page.more else ListMeta(snapshot.revision)
     return response_formats.wrap_items(resource, meta, await list_cache.items(resource, page.entries))
 
 
-def _calls_webhook(resource: Resource, options: ListOptions) -> bool:
-    """Return whether a list must convert its objects by webhook again, because kube-apiserver may read it from etcd.
-
-    A list that accepts any sufficiently new resourceVersion always comes from the watch cache. For the others, that
-    depends on the versions of Kubernetes and etcd, so a client cannot rely on it.
-    """
-    if not resource.uses_webhook:
-        return False
-    if options.continue_token or not options.resource_version:
-        return True
-    return options.match == EXACT if options.match else _limit(options) > 0
+async def _open_snapshot(store: Store, resource: Resource, request: Request, options: ListOptions) -> _Snapshot:
+    """Choose the objects and the revision that a list reads. Raises `StatusError`."""
+    snapshot = await _Snapshot.resolve(store, key_prefix(resource, request, options), options)
+    is_paged = options.limit > 0 or request.verb == "deletecollection"
+    source = await choose_source(store.cache, resource, options, snapshot.requested, is_paged=is_paged)
+    snapshot.is_from_etcd = source.is_etcd
+    if source.stale_revision is not None:
+        snapshot.revision = source.stale_revision
+    return snapshot
 
 
 async def _refresh(resource: Resource, options: ListOptions, entries: Sequence[Entry]) -> None:
     """Convert the objects that kube-apiserver reads for a list, whether or not they match its selectors."""
     if name := options.fields.exact("metadata.name"):
         entries = [entry for entry in entries if resource.info.split_key(entry.key)[1] == name]
-    await resource.refresh(entries)
+    if errors := await resource.find_unreadable(entries, refresh=True):
+        raise unreadable.list_error(resource.info, errors)
 
 
 def _limit(options: ListOptions) -> int:
-    """Return the page size, or 0 for no limit. Like kube-apiserver, ignore the limit for resourceVersion 0."""
+    """Return the page size, or 0 for no limit. The watch cache ignores the limit for resourceVersion 0."""
     return options.limit if options.limit > 0 and options.resource_version != "0" else 0
 
 
@@ -137,33 +133,34 @@ async def select(
 
     Raises `StatusError`, for example if the resourceVersion or continue token has expired.
     """
-    prefix = key_prefix(resource, request, options)
+    return await _select_page(resource, await _open_snapshot(store, resource, request, options), options)
+
+
+async def _select_page(resource: Resource, snapshot: _Snapshot, options: ListOptions) -> tuple[list[Entry], ListMeta]:
     selection = Selection(resource, options)
-    snapshot = await _Snapshot.resolve(store, prefix, options)
-    limit = _limit(options)
-    calls_webhook = _calls_webhook(resource, options)
+    limit = max(options.limit, 0) if snapshot.is_from_etcd else _limit(options)
     entries: list[Entry] = []
     page = await snapshot.page(limit)
     while True:
-        if calls_webhook:
+        if snapshot.is_from_etcd:
             await _refresh(resource, options, page.entries)
         matching = await selection.filter(page.entries) if selection else page.entries
         if limit and len(entries) + len(matching) > limit:
             matching = matching[: limit - len(entries)]
             entries += matching
-            return entries, _continue_meta(snapshot, prefix, matching[-1].key)
+            return entries, _continue_meta(snapshot, matching[-1].key)
         entries += matching
         if not page.more:
             return entries, ListMeta(snapshot.revision)
         last = page.entries[-1].key
         if limit and len(entries) == limit:
-            return entries, _continue_meta(snapshot, prefix, last, None if selection else page.remaining)
+            return entries, _continue_meta(snapshot, last, None if selection else page.remaining)
         await asyncio.sleep(0)
-        page = await snapshot.page(limit if calls_webhook else max(limit, _SCAN_SIZE), last)
+        page = await snapshot.page(limit if snapshot.is_from_etcd else max(limit, _SCAN_SIZE), last)
 
 
-def _continue_meta(snapshot: _Snapshot, prefix: str, last: str, remaining: int | None = None) -> ListMeta:
-    return ListMeta(snapshot.revision, continue_token.encode(last, prefix, snapshot.revision), remaining)
+def _continue_meta(snapshot: _Snapshot, last: str, remaining: int | None = None) -> ListMeta:
+    return ListMeta(snapshot.revision, continue_token.encode(last, snapshot.prefix, snapshot.revision), remaining)
 
 
 class _Snapshot:
@@ -176,9 +173,13 @@ class _Snapshot:
     def __init__(
         self, store: Store, prefix: str, revision: Revision, after: str = "", *, continued: bool = False
     ) -> None:
-        self._store, self._prefix, self.after = store, prefix, after
+        self._store, self.prefix, self.after = store, prefix, after
         self.revision = revision
         self._is_continued = continued
+        self.requested = revision if continued else Revision(0)
+        """The revision that the client has named, or 0."""
+        self.is_from_etcd = False
+        """Whether kube-apiserver would read these objects from etcd, and so convert them again."""
 
     @classmethod
     async def resolve(cls, store: Store, prefix: str, options: ListOptions) -> _Snapshot:
@@ -196,10 +197,11 @@ class _Snapshot:
             revision = resource_version.parse(version, store.kube)
         except InvalidResourceVersion as error:
             raise bad_request(f"invalid resource version: {error}") from error
-        exact = options.match == EXACT or (not options.match and options.limit > 0 and revision > 0)
-        if not exact or store.kube.has(Feature.EXACT_LIST_WAITS):
+        if not options.is_exact or store.kube.has(Feature.EXACT_LIST_WAITS):
             await resource_version.wait_for(cache, revision)
-        return cls(store, prefix, revision if exact else cache.revision)
+        snapshot = cls(store, prefix, revision if options.is_exact else cache.revision)
+        snapshot.requested = revision
+        return snapshot
 
     @classmethod
     def _from_token(cls, store: Store, prefix: str, options: ListOptions) -> _Snapshot:
@@ -219,9 +221,9 @@ class _Snapshot:
         after = after or self.after
         cache = self._store.cache
         if self.is_current:
-            return cache.list(self._prefix, after=after, limit=limit)
+            return cache.list(self.prefix, after=after, limit=limit)
         try:
-            return await cache.list_at(self._prefix, at=self.revision, after=after, limit=limit)
+            return await cache.list_at(self.prefix, at=self.revision, after=after, limit=limit)
         except Compacted as error:
             raise self._expired(after) from error
         except FutureRevision as error:
@@ -231,5 +233,5 @@ class _Snapshot:
         if not self._is_continued:
             return resource_version.expired(_LIST_EXPIRED)
         error = resource_version.expired(_PAGE_EXPIRED)
-        error.status["metadata"] = {"continue": continue_token.encode(after, self._prefix, continue_token.CURRENT)}
+        error.status["metadata"] = {"continue": continue_token.encode(after, self.prefix, continue_token.CURRENT)}
         return error

@@ -9,6 +9,7 @@ from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.registry.cache_health import CacheHealth
 from crdkit.apiserver.registry.metadata import parse_revision
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Revision
@@ -39,6 +40,17 @@ async def wait_for(cache: Cache, revision: Revision) -> None:
         await asyncio.wait_for(cache.wait_for_revision(revision), FUTURE_WAIT)
     except TimeoutError as error:
         raise _too_large(revision, cache.revision) from error
+
+
+async def wait_for_conversions(cache: Cache, health: CacheHealth, revision: Revision) -> None:
+    """Give a watch cache that is stalled before ``revision`` time to recover. Raises `StatusError` (504) otherwise."""
+    if health.stalled_at is None or revision <= health.stalled_at:
+        return
+    stalled_at = health.stalled_at
+    await asyncio.sleep(FUTURE_WAIT)  # client-go repeats a watch after this error without any delay of its own.
+    await health.update(cache)
+    if health.is_unavailable or (health.stalled_at is not None and revision > health.stalled_at):
+        raise _too_large(revision, stalled_at)
 
 
 def _too_large(revision: int, current: int) -> StatusError:

@@ -32,7 +32,7 @@ class Selection:
     async def matches(self, entry: Entry) -> bool:
         """Return whether a stored object matches both selectors."""
         if self._labels:
-            if self._resource.needs_webhook(entry):  # A conversion webhook may change the labels.
+            if self._resource.may_be_unreadable(entry):  # A conversion webhook may change the labels.
                 labels = (await self._resource.read(entry))["metadata"].get("labels") or {}
             else:
                 labels = self._resource.labels.get(entry)

@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import asyncio
 import random
+import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from contextlib import suppress
 from typing import Final, TypeVar
 
 from crdkit.apimachinery.gocompat import json
@@ -15,6 +17,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.selectors.field_selectors import FieldSelector, Term
 from crdkit.apimachinery.meta.status import StatusError, bad_request, unknown
 from crdkit.apimachinery.meta.time_slice import time_sliced
+from crdkit.apiserver.registry import cache_health
 from crdkit.apiserver.registry.handlers import listing, resource_version
 from crdkit.apiserver.registry.handlers.list_options import ListOptions
 from crdkit.apiserver.registry.handlers.resource_version import InvalidResourceVersion
@@ -24,7 +27,7 @@ from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.registry.responses.watch_events import EventEncoder, event_line
 from crdkit.apiserver.registry.store import Store
 from crdkit.apiserver.storage.subscription import Subscription
-from crdkit.apiserver.storage.types import Compacted, Entry, Event, EventKind, Revision, WatchOverflow
+from crdkit.apiserver.storage.types import Compacted, Entry, Event, EventKind, Page, Revision, WatchOverflow
 
 T = TypeVar("T")
 
@@ -60,6 +63,10 @@ async def watch(store: Store, resource: Resource, request: Request) -> WatchResp
         raise unknown(str(error)) from error
     prefix = listing.key_prefix(resource, request, options)
     store.cache.require_readable(prefix)
+    if health := resource.cache_health:
+        await health.update(store.cache)
+        if health.is_unavailable:
+            raise health.unavailable_error()
     bookmarks = _BookmarkTimer(timeout) if options.bookmarks else None
     return WatchResponse(
         _Watch(store, resource, prefix, options, Selection(resource, options), encoder, bookmarks).events(start),
@@ -104,10 +111,7 @@ class _BookmarkTimer:
 
 
 class _Unconvertible(Exception):
-    """Ends a watch that failed to convert an object after its CRD was updated or deleted.
-
-    The watch still uses the old CRD's conversion settings, so the client must reconnect to get the new ones.
-    """
+    """Ends a watch that has given up converting an object."""
 
 
 @record(frozen=False)
@@ -132,11 +136,12 @@ class _Watch:
         send_initial = options.initial_events is True or (start == 0 and options.initial_events is None)
         try:
             await self._wait_for_start(start)
+            await self._check_cache_health(start)
         except StatusError as error:
             yield _error_event(error)
             return
         try:
-            page = cache.list(self.prefix) if send_initial else None
+            page = await self._initial_state() if send_initial else None
             subscription = cache.watch(self.prefix, after=page.revision if page else start or None)
         except Compacted as error:
             yield _error_event(resource_version.expired(f"too old resource version: {start} ({error.oldest})"))
@@ -165,6 +170,23 @@ class _Watch:
             await resource_version.wait_for(self.store.cache, start)
         else:
             await self.store.cache.wait_for_revision(start)
+
+    async def _check_cache_health(self, start: Revision) -> None:
+        """Raise `StatusError` if failed conversions have left the watch cache without the revision ``start``."""
+        health = self.resource.cache_health
+        if health is None:
+            return
+        if self.options.initial_events:
+            required = start if self.options.resource_version else self.store.cache.revision
+            await resource_version.wait_for_conversions(self.store.cache, health, required)
+        elif 0 < start < health.oldest_watchable:
+            raise resource_version.expired(f"too old resource version: {start} ({health.oldest_watchable})")
+
+    async def _initial_state(self) -> Page:
+        health = self.resource.cache_health
+        if health is not None and health.stalled_at is not None:
+            return await self.store.cache.list_at(self.prefix, at=health.stalled_at)
+        return self.store.cache.list(self.prefix)
 
     async def _initial_events(self, entries: list[Entry]) -> AsyncIterator[bytes]:
         async for chunk in time_sliced(_chunks(entries)):
@@ -230,17 +252,29 @@ class _Watch:
     async def _with_retries(self, encode: Callable[[T], Awaitable[bytes]], items: T) -> bytes:
         """Call ``encode(items)`` to produce watch events, retrying with backoff while version conversion fails.
 
-        Skipping the events instead would leave informers with stale data. If the CRD has changed meanwhile, this
-        gives up with `_Unconvertible`, because only a new watch would use the new conversion settings.
+        Skipping the events instead would leave informers with stale data. This gives up with `_Unconvertible` when the
+        watch cache restarts, or if the CRD has changed, because only a new watch would use the new conversion settings.
         """
+        try:
+            return await encode(items)
+        except StatusError:
+            return await self._retry(encode, items)
+
+    async def _retry(self, encode: Callable[[T], Awaitable[bytes]], items: T) -> bytes:
+        cache, health = self.store.cache, self.resource.cache_health
+        failed_at = cache.revision
+        deadline = time.monotonic() + cache_health.MAX_STALL_SECONDS
         delays = iter(_RETRY_DELAYS)
-        while True:
-            try:
+        while health is not None and not self.resource.retired:
+            if time.monotonic() >= deadline:
+                health.restart(cache.revision)
+                break
+            await asyncio.sleep(next(delays, _RETRY_DELAYS[-1]))
+            if health.oldest_watchable >= failed_at:  # Another request has restarted the cache.
+                break
+            with suppress(StatusError):  # Lists report the error; a watch has no way to do so and continue.
                 return await encode(items)
-            except StatusError as error:
-                if self.resource.retired:
-                    raise _Unconvertible from error
-                await asyncio.sleep(next(delays, _RETRY_DELAYS[-1]))
+        raise _Unconvertible
 
 
 def _error_event(error: StatusError) -> bytes:

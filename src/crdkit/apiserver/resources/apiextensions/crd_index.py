@@ -35,6 +35,7 @@ class _ServingState(NamedTuple):
     crd: CRD
     converter: Converter
     resources: dict[str, CustomResource]
+    served_since: int
 
     def matches(self, crd: CRD) -> bool:
         return self.crd.uid == crd.uid and self.crd.names == crd.names and deep_equal(self.crd.spec, crd.spec)
@@ -97,7 +98,7 @@ class CRDIndex:
                 return None
             from crdkit.apiserver.resources.custom.resource import CustomResource  # noqa: PLC0415 (start-up time)
 
-            state.resources[version] = CustomResource(crd_version, self.get, state.converter)
+            state.resources[version] = CustomResource(crd_version, self.get, state.converter, state.served_since)
         if not (crd.fully_named and (crd.established or has_usable_ca_bundle(crd.conversion, crd.kube))):
             raise internal_error("error resolving resource")
         return state.resources[version]
@@ -130,7 +131,8 @@ class CRDIndex:
         crd = CRD(self._crd_resource.decode_shared(entry), entry.revision, self._crd_resource.info.kube)
         previous = self._serving.get(crd.name)
         if previous is None or not previous.matches(crd):
-            self._serving[crd.name] = _ServingState(crd, self.converter(crd), {})
+            served_since = max(entry.revision, self._cache.revision)
+            self._serving[crd.name] = _ServingState(crd, self.converter(crd), {}, served_since)
             if previous is not None:
                 crd.reuse_compiled(previous.crd)
                 self._retire(previous)

@@ -48,6 +48,7 @@ class NamespaceStrategy(BuiltinStrategy):
     Both ``metadata.finalizers`` and ``spec.finalizers`` count.
     """
 
+    allow_unsafe_deletion = False
     metadata_rules = CORE_METADATA_RULES
     validate_name = staticmethod(names.dns1123_label)
     spec_check = staticmethod(_SPEC)

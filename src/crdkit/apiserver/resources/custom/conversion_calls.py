@@ -7,8 +7,8 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Final
 
-from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apiserver.registry.encoding.serialization import Encoded, Serialization, SerializationCache
+from crdkit.apiserver.registry.unreadable import UnreadableObject
 from crdkit.apiserver.storage.types import Entry
 
 MAX_CONCURRENT_CALLS: Final = 32
@@ -25,42 +25,42 @@ class ConversionCalls:
 
     def __init__(self, serialize: Callable[[Entry], Awaitable[Encoded]], cache: SerializationCache) -> None:
         self._serialize, self._cache = serialize, cache
-        self._in_flight: dict[tuple[str, int], asyncio.Task[Serialization | StatusError]] = {}
+        self._in_flight: dict[tuple[str, int], asyncio.Task[Serialization | UnreadableObject]] = {}
 
     async def convert(self, entry: Entry, *, refresh: bool = False) -> Serialization:
-        """Convert one stored object to the served API version and return its JSON. Raises `StatusError` on failure."""
+        """Convert one stored object to the served API version and return its JSON. Raises `UnreadableObject`."""
         if not refresh and (cached := self._cache.get(entry)):
             return cached
         if (call := self._in_flight.get((entry.key, entry.revision))) is None:
             call = self._in_flight[entry.key, entry.revision] = asyncio.create_task(self._call(entry))
         outcome = await asyncio.shield(call)
-        if isinstance(outcome, StatusError):
+        if isinstance(outcome, UnreadableObject):
             raise outcome
         return outcome
 
-    async def convert_all(self, entries: Sequence[Entry], *, refresh: bool = False) -> dict[str, Serialization]:
-        """Convert stored objects to the served API version concurrently, and return their JSON by storage key.
+    async def convert_all(
+        self, entries: Sequence[Entry], *, refresh: bool = False, max_failures: int = 1
+    ) -> tuple[dict[str, Serialization], list[UnreadableObject]]:
+        """Convert stored objects to the served API version concurrently, until ``max_failures`` of them have failed.
 
-        Raises the `StatusError` of the first object that fails.
+        Returns the JSON of the converted objects by storage key, and the errors in the order of ``entries``.
         """
         pending = deque(enumerate(entries))
         results: dict[str, Serialization] = {}
-        failures: dict[int, StatusError] = {}
+        failures: dict[int, UnreadableObject] = {}
 
         async def worker() -> None:
-            while pending and not failures:
+            while pending and len(failures) < max_failures:
                 index, entry = pending.popleft()
                 try:
                     results[entry.key] = await self.convert(entry, refresh=refresh)
-                except StatusError as error:
+                except UnreadableObject as error:
                     failures[index] = error
 
         await asyncio.gather(*(worker() for _ in range(min(MAX_CONCURRENT_CALLS, len(pending)))))
-        if failures:
-            raise failures[min(failures)]
-        return results
+        return results, [failures[index] for index in sorted(failures)[:max_failures]]
 
-    async def _call(self, entry: Entry) -> Serialization | StatusError:
+    async def _call(self, entry: Entry) -> Serialization | UnreadableObject:
         """Convert a stored object by webhook, and cache the result.
 
         An error is returned instead of raised, so that asyncio does not log "exception was never retrieved" when all
@@ -68,7 +68,7 @@ class ConversionCalls:
         """
         try:
             return self._cache.add(entry, await self._serialize(entry))
-        except StatusError as error:
+        except UnreadableObject as error:
             return error
         finally:
             del self._in_flight[entry.key, entry.revision]

@@ -10,15 +10,17 @@ from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.paths import FieldPath
-from crdkit.apimachinery.meta.status import unknown
+from crdkit.apimachinery.meta.status import StatusError, unknown
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.apiserver.conversion.converter import Converter, NoneConverter, convert_and_prune
 from crdkit.apiserver.managedfields.kinds import CRDVersions
+from crdkit.apiserver.registry.cache_health import CacheHealth
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.encoding.serialization import Encoded, Serialization
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.resource import Endpoint, Resource, ResourceChanged
+from crdkit.apiserver.registry.unreadable import UnreadableObject, max_reported
 from crdkit.apiserver.resources.custom.codec import CustomCodec
 from crdkit.apiserver.resources.custom.conversion_calls import ConversionCalls
 from crdkit.apiserver.resources.custom.scale import CustomScaleEndpoint
@@ -30,10 +32,13 @@ from crdkit.apiserver.trace.decisions import note_dropped_in_storage
 class CustomResource(Resource):
     """The REST resource that serves the custom resources of one CRD version.
 
-    A new instance replaces it when the CRD's spec or accepted names change.
+    A new instance replaces it when the CRD's spec or accepted names change. ``served_since`` is the storage revision
+    at which that last happened, or at which the server started.
     """
 
-    def __init__(self, version: CRDVersion, find_crd: FindCRD, converter: Converter | None = None) -> None:
+    def __init__(
+        self, version: CRDVersion, find_crd: FindCRD, converter: Converter | None = None, served_since: int = 0
+    ) -> None:
         crd = version.crd
         super().__init__(
             ResourceInfo(
@@ -54,6 +59,14 @@ class CustomResource(Resource):
         self._converter = converter or NoneConverter()
         self.uses_webhook = not isinstance(self._converter, NoneConverter)
         self._calls = ConversionCalls(self._serialize_converted, self.serializations)
+        self.cache_health = CacheHealth(self, served_since)
+        self._readable_heads = self._heads_without_conversion()
+
+    def _heads_without_conversion(self) -> tuple[bytes, ...]:
+        """Return how the stored JSON begins for those objects that can always be read in this version."""
+        if self.uses_webhook:
+            return (self.serializations.served_head,)
+        return tuple(b'{"apiVersion":' + json.encode(version.api_version) for version in self.crd.versions)
 
     @override
     def create_endpoints(self) -> Iterator[Endpoint]:
@@ -122,23 +135,28 @@ class CustomResource(Resource):
         return await self._converter.convert(obj, api_version)
 
     @override
-    def needs_webhook(self, entry: Entry) -> bool:
-        return self.uses_webhook and not entry.value.startswith(self.serializations.served_head)
+    def may_be_unreadable(self, entry: Entry) -> bool:
+        return not entry.value.startswith(self._readable_heads)
 
     @override
     async def prefetch(self, entries: Sequence[Entry]) -> Mapping[str, Serialization]:
         if not self.uses_webhook:
             return {}
-        pending = [entry for entry in entries if self.needs_webhook(entry) and not self.serializations.get(entry)]
-        return await self._calls.convert_all(pending)
+        pending = [entry for entry in entries if self.may_be_unreadable(entry) and not self.serializations.get(entry)]
+        converted, errors = await self._calls.convert_all(pending)
+        if errors:
+            raise errors[0]
+        return converted
 
     @override
-    async def refresh(self, entries: Sequence[Entry]) -> None:
-        await self._calls.convert_all([entry for entry in entries if self.needs_webhook(entry)], refresh=True)
+    async def find_unreadable(self, entries: Sequence[Entry], *, refresh: bool) -> Sequence[UnreadableObject]:
+        pending = [entry for entry in entries if self.may_be_unreadable(entry)]
+        _, errors = await self._calls.convert_all(pending, refresh=refresh, max_failures=max_reported(self.info.kube))
+        return errors
 
     @override
     async def serialize(self, entry: Entry) -> Serialization:
-        return await (self._calls.convert(entry) if self.needs_webhook(entry) else super().serialize(entry))
+        return await (self._calls.convert(entry) if self.may_be_unreadable(entry) else super().serialize(entry))
 
     def _decode_stored(self, value: bytes) -> JsonObject:
         """Parse a stored custom resource, then prune and default it by the schema of its own apiVersion."""
@@ -171,4 +189,7 @@ class CustomResource(Resource):
         async def convert() -> Encoded:
             return self.serializations.encode(await self.decode(entry.value))
 
-        return await self._run(convert(), entry.value)
+        try:
+            return await self._run(convert(), entry.value)
+        except StatusError as error:
+            raise UnreadableObject(entry, str(error), self.info.kube) from error

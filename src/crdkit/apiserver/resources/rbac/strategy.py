@@ -23,6 +23,7 @@ class RbacStrategy(BuiltinStrategy, ABC):
 
     metadata_rules = CORE_METADATA_RULES
     allow_create_on_update = True
+    allow_unsafe_deletion = False
     validate_name = staticmethod(names.path_segment)
 
     @abstractmethod

@@ -11,7 +11,7 @@ https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resou
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import field
 from functools import cached_property
@@ -27,6 +27,7 @@ from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.losses import find_pruned_fields
+from crdkit.apiserver.registry.delete_options import IGNORE_READ_ERRORS
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
 from crdkit.checkers.manifests.identity import entry_versions
 from crdkit.checkers.remote.client import ApiError, Client
@@ -44,6 +45,11 @@ _ATTEMPTS: Final = 5
 
 It only bounds the work. After the last conflict, the object counts as failed, and ``storedVersions`` stays as it is.
 """
+_REMEDIES: Final = {
+    "conversion webhook for ": "repair the conversion webhook",
+    "request to convert CR from an invalid group/version": "add the removed version to the CRD again",
+}
+"""What makes objects readable again, by a part of the server's error message."""
 
 
 @record(frozen=False)
@@ -143,6 +149,7 @@ def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[O
 
     Listing in one API version fails if any object cannot be converted to it. The served versions are therefore tried in
     turn, starting with the old versions in which objects may be stored. Raises `ApiError` if all of them fail.
+    The lists have a limit and no selector, so the server reads them from etcd instead of responding with 429.
     """
     stored = _stored_versions(crd)
     errors = []
@@ -161,6 +168,18 @@ def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[O
     if errors:
         raise errors[0]
     return []
+
+
+def recovery_advice(messages: Iterable[str]) -> str:
+    """Return what to do if any of the error messages is about an object that cannot be converted, or else ""."""
+    for message in messages:
+        for symptom, remedy in _REMEDIES.items():
+            if symptom in message:
+                return (
+                    f"an object that cannot be read cannot be migrated, even with --force; {remedy},"
+                    f" or from Kubernetes 1.37 on, delete the object with the option {IGNORE_READ_ERRORS}"
+                )
+    return ""
 
 
 class Migration:

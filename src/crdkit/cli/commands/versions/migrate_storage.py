@@ -71,6 +71,7 @@ def _report_losses(client: Client, migration: Migration) -> bool:
             objects = migrator.scan(client, crd, progress.advance)
         except ApiError as error:
             reporting.warn(f"{name}: cannot check what would be lost: {error}")
+            _advise(name, [str(error)])
             return True
         progress.begin(f"Checking the objects of {name}", len(objects))
         problems = migration.check(objects, progress.advance)
@@ -82,7 +83,13 @@ def _report_losses(client: Client, migration: Migration) -> bool:
         severity = "" if problem.severity is Severity.ERROR else problem.severity
         texts = (name, severity, _describe_objects(affected), problem.message, problem.detail)
         reporting.warn(": ".join(filter(None, texts)))
+    _advise(name, [problem.message for problem in problems])
     return bool(losses) or any(problem.severity is Severity.ERROR for problem in problems)
+
+
+def _advise(name: str, messages: list[str]) -> None:
+    if advice := migrator.recovery_advice(messages):
+        reporting.warn(f"{name}: {advice}")
 
 
 def _describe_objects(names: list[str]) -> str:

@@ -11,14 +11,23 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.conditions import find_condition, is_true
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.selectors import structured_selectors
-from crdkit.apimachinery.meta.status import GroupResource, StatusError, bad_request, failure, forbidden, unknown
+from crdkit.apimachinery.meta.status import (
+    GroupResource,
+    StatusError,
+    bad_request,
+    failure,
+    forbidden,
+    invalid,
+    unknown,
+)
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.auth.user import API_SERVER
 from crdkit.apiserver.registry.context import Cluster, WriteContext
-from crdkit.apiserver.registry.delete_options import validated_delete_options
+from crdkit.apiserver.registry.delete_options import IGNORE_READ_ERRORS, unsafe_option_error, validated_delete_options
 from crdkit.apiserver.registry.field_management import APISERVER_MANAGER
 from crdkit.apiserver.registry.handlers.delete import delete_entry
 from crdkit.apiserver.registry.request import Request
@@ -36,7 +45,12 @@ async def evict(store: Store, pods: Resource, ctx: WriteContext, eviction: JsonO
     name = ctx.request.name
     if eviction["metadata"].get("name") != name:
         raise bad_request("name in URL does not match name in Eviction object")
-    options = validated_delete_options(eviction.get("deleteOptions", {}), store.kube)
+    fields = eviction.get("deleteOptions", {})
+    if fields.get(IGNORE_READ_ERRORS):
+        detail = "can not be set for pod eviction, try after removing the option"
+        error = unsafe_option_error(detail, ROOT / "deleteOptions")
+        raise invalid(GroupResource("policy", "Eviction"), name, [error], store.kube)
+    options = validated_delete_options(fields, store.kube)
     options.dry_run |= ctx.options.dry_run
     pod, entry = await read_pod(store, pods, ctx.request.namespace, name)
     if not (is_finished(pod) or pod["status"].get("phase") == "Pending" or "deletionTimestamp" in pod["metadata"]):
