@@ -6,22 +6,17 @@ wraps the conversion error in its own way. Without the gate, clients get the con
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from typing import Final
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import StatusError, failure, internal_error, unknown
+from crdkit.apimachinery.meta.storage_errors import INITIALIZING
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.storage.types import Entry
 
-INITIALIZING: Final = "storage is (re)initializing"
 _MAX_CAUSES: Final = 100
-_CORRUPT_OBJECT: Final = (
-    r"StorageError: corrupt object, Code: 7, Key: (?:/registry)?/[^/ ]+/[^/ ]+/(\S+), ResourceVersion: 0,"
-    r" AdditionalErrorMsg: object not decodable revision=\d+: "
-)
 
 
 class UnreadableObject(StatusError):
@@ -71,15 +66,6 @@ def initializing_error(info: ResourceInfo, errors: Sequence[UnreadableObject], r
     kind = "<unspecified>" if info.kube.has(Feature.UNTYPED_CACHE_ERRORS) else f"{info.api_version}, Kind={info.kind}"
     message = f"{INITIALIZING}: failed to list {kind}: {list_error(info, errors)}"
     return StatusError(failure(429, "TooManyRequests", message, {"retryAfterSeconds": retry_after}))
-
-
-def summarize(message: str) -> str:
-    """Reduce a message about a corrupt object to its name and the conversion error. Return any other unchanged."""
-    match = re.search(_CORRUPT_OBJECT, message)
-    if match is None:
-        return message
-    cause = f"cannot read {match[1]} from storage: {message[match.end() :]}"
-    return f"{INITIALIZING}: {cause}" if message.startswith(INITIALIZING) else cause
 
 
 def _storage_message(key: str, error: UnreadableObject) -> str:

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from dataclasses import field
 from typing import Final, NamedTuple, TypeAlias
 
+from crdkit.apimachinery.meta import storage_errors
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.auth.attributes import RequestAttributes
-from crdkit.apiserver.registry import unreadable
 from crdkit.apiserver.storage.types import Event, Revision
 
 _SHORT_MESSAGE_LENGTH: Final = 500
@@ -148,7 +148,7 @@ class RequestEntry(Entry):
     @property
     def short_message(self) -> str:
         """The beginning of the error message, without the wrapping around a conversion error."""
-        return unreadable.summarize(self.message)[:_SHORT_MESSAGE_LENGTH]
+        return storage_errors.summarize(self.message)[:_SHORT_MESSAGE_LENGTH]
 
     @property
     def message(self) -> str:

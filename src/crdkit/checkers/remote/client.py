@@ -13,8 +13,8 @@ import httpx2
 from socksio import SOCKSError
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta import storage_errors
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apiserver.registry import unreadable
 from crdkit.checkers.remote import connection, credentials
 from crdkit.checkers.remote.credentials import Credentials
 from crdkit.checkers.remote.kubeconfig import Context
@@ -71,7 +71,7 @@ class Client:
             return decoded
         code, status = response.status_code, decoded if isinstance(decoded, dict) else {}
         message = status.get("message") or f"unexpected response to {method} {path} (HTTP {code})"
-        raise ApiError(code, unreadable.summarize(str(message)), status)
+        raise ApiError(code, storage_errors.summarize(str(message)), status)
 
     def list(self, path: str) -> Iterator[JsonObject]:
         """Yield every object of a collection, fetching it page by page. Raises the errors of `call`.

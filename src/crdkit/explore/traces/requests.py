@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 
-from crdkit.apiserver.registry.unreadable import INITIALIZING
+from crdkit.apimachinery.meta.storage_errors import INITIALIZING
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys

@@ -8,7 +8,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from itertools import chain, islice
 from typing import Final, NamedTuple
 
-from crdkit.apiserver.registry import unreadable
+from crdkit.apimachinery.meta import storage_errors
 from crdkit.apiserver.trace.entries import Origin
 from crdkit.testing.traces.facts import (
     Fact,
@@ -221,7 +221,7 @@ def _explanation(request: Request) -> str:
         is_optional = request.subresource in ("status", "scale") and request.not_found  # Only if the CRD exists.
         hint = f"; a CRD serves it only with subresources.{request.subresource}" if is_optional else ""
         return f"nothing was served at {request.path}{hint}"
-    return unreadable.summarize(request.message)
+    return storage_errors.summarize(request.message)
 
 
 def _missing_rule(request: Request) -> str:
