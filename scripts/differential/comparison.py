@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from crdkit.apimachinery.scheme.protobuf import envelope
 from scripts.compat.comparison import Mismatch, Normalizer
+from scripts.differential import messages
 from scripts.differential.histories import CRD_NAME, NAME, PROTOBUF, Request
 from scripts.differential.servers import Server
 from tests.support.crds import CRDS, MERGE
@@ -24,6 +25,7 @@ class Outcome(NamedTuple):
 
     sent: list[Request]
     codes: list[int]
+    message_differences: list[messages.MessageDifference]
     difference: str = ""
     details: str = ""
 
@@ -49,7 +51,8 @@ class Player:
         status, _, returned = self._client.request(request.method, path, content, headers)
         returned = envelope.decode(returned, self._kube) if is_protobuf else returned
         if status >= 300:
-            return {"status": status, "message": returned["message"][:500]}
+            parts = messages.parts_of(self._mask(returned)) if isinstance(returned, dict) else [returned]
+            return {"status": status, "message": parts}
         if path.startswith(CRDS):
             return {"status": status, "returned": self._wait_for_crd(returned)}
         stored = self._client.request("GET", target.removesuffix("/scale")).body
@@ -66,6 +69,8 @@ class Player:
         obj = json.loads(ALLOCATED.sub('"<allocated>"', json.dumps(self._normalizer.normalize(obj))))
         # The order of managedFields depends on the second in which each entry was written.
         obj.get("metadata", {}).get("managedFields", []).sort(key=lambda entry: json.dumps(entry, sort_keys=True))
+        if obj.get("kind") == "Namespace" and "deletionTimestamp" in obj["metadata"]:
+            obj["metadata"].get("finalizers", []).sort()  # kube-apiserver's deletion puts them in a random order.
         return obj
 
     def close(self) -> None:
@@ -76,8 +81,9 @@ class Player:
 
 
 def play(history: list[Request], real: Server, ours: Server) -> Outcome:
-    """Send each request to both servers, until they differ or reject the creation of a CRD."""
+    """Send each request to both servers, until more than a message differs or they reject the creation of a CRD."""
     codes, name = [], f"n{secrets.token_hex(5)}"
+    message_differences: list[messages.MessageDifference] = []
     with closing(Player(real, name)) as first, closing(Player(ours, name)) as second:
         for request in history:
             expected, actual = first.play(request), second.play(request)
@@ -86,10 +92,12 @@ def play(history: list[Request], real: Server, ours: Server) -> Outcome:
                 parts = ["status", "message"] if actual["status"] != codes[-1] else ["stored"]
                 parts = parts if expected.get(parts[0]) != actual.get(parts[0]) else ["returned"]
                 diff = Mismatch(0, *({part: each.get(part) for part in parts} for each in (expected, actual))).diff()
-                return Outcome(history[: len(codes)], codes, parts[0], "\n".join(diff[:30]))
+                return Outcome(history[: len(codes)], codes, message_differences, parts[0], "\n".join(diff[:30]))
+            if codes[-1] >= 300 and (difference := messages.compare(expected["message"], actual["message"])):
+                message_differences.append(difference)
             if request.path == CRDS and codes[-1] >= 300:
                 break
-    return Outcome(history[: len(codes)], codes)
+    return Outcome(history[: len(codes)], codes, message_differences)
 
 
 def shrink(outcome: Outcome, real: Server, ours: Server, seconds: float) -> Outcome:
