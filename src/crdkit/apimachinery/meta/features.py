@@ -184,6 +184,8 @@ class Feature(enum.Enum):
     DEVICE_ERROR_PATHS = "1.35", "Duplicates are reported at the list item, and invalid map keys at the map."
     SEPARATE_COUNTER_SLICES = "1.35", "Shared counters have ResourceSlices of their own, with other limits."
     DEVICE_TAINT_EFFECT_NONE = "1.35", "A device can have 16 taints instead of 4, and their effect can be None."
+    CLAIM_STATUS_PERMISSIONS = "1.36", "Allocating a claim and reporting on its devices need permissions of their own."
+    ALLOCATED_TOLERATIONS_VALIDATED = "1.37", "The tolerations in a claim's allocation are validated."
     SLICE_POOL_SELECTOR = "1.37", "ResourceSlices can be selected by spec.pool.name."
 
     # Server-side apply
@@ -220,6 +222,7 @@ class Feature(enum.Enum):
 
 GATES: Final = {
     Feature.BINDING_CLEARS_NOMINATION: "ClearingNominatedNodeNameAfterBinding",
+    Feature.CLAIM_STATUS_PERMISSIONS: "DRAResourceClaimGranularStatusAuthorization",
     Feature.CONSTRAINED_IMPERSONATION: "ConstrainedImpersonation",
     Feature.CONTAINER_RESTART_RULES: "ContainerRestartRules",
     Feature.CRD_OBSERVED_GENERATION: "CRDObservedGenerationTracking",

@@ -50,6 +50,9 @@ class Decoder(ABC):
         return self.zero_value
 
 
+_MAX_SENT_VALUES: Final = 20
+
+
 class FieldStep(NamedTuple):
     """One field of a JSON path, with the Go names needed for a "cannot unmarshal ... into Go struct field" error.
 
@@ -96,6 +99,7 @@ class DecodeState:
         # Message -> field path. Duplicate YAML keys have no path and come first.
         self.strict_errors = {message: ROOT for message in self.duplicates if message.startswith("yaml: ")}
         self.converter_errors: list[str] = []
+        self.sent_values: dict[FieldPath, Json] = {}
         self._matched_steps: dict[tuple[int, frozenset[str], PathStep], tuple[int, frozenset[str]]] = {}
 
     def run(self, decoder: Decoder, value: Json) -> Json:
@@ -108,6 +112,11 @@ class DecodeState:
         if self.error is not None:
             raise self.error
         return decoded
+
+    def note_sent(self, value: Json, *steps: PathStep) -> None:
+        """Remember a value that decoding drops or respells, at the current path and any further ``steps``."""
+        if not self.as_stored and len(self.sent_values) < _MAX_SENT_VALUES:
+            self.sent_values[_field_path((*self.path, *steps))] = value
 
     def run_nested(self, decoder: Decoder, value: Json) -> Json:
         """Decode a field's value as if it were a separate document, as Go does for a type with an UnmarshalJSON method.

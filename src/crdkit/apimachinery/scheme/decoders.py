@@ -208,6 +208,8 @@ class StructDecoder(Decoder):
                 path.pop()
                 if decoded or (decoded is not None and (not omit_empty or (state.keep_empty and decoded in _EMPTY))):
                     result[name] = decoded
+                elif decoded in _EMPTY:
+                    state.note_sent(decoded, step)
             if position < previous:
                 ordered = False
             previous = position

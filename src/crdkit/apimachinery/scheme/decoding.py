@@ -27,6 +27,7 @@ from crdkit.apimachinery.scheme.decoders import (
     StructDecoder,
     number_literal,
 )
+from crdkit.apimachinery.scheme.sent_values import SentValues
 from crdkit.apimachinery.scheme.types import OBJECT_META, STRUCT, get_type, go_type_name, json_fields, split_container
 
 _SCHEMA: Final = "apiextensions.v1.JSONSchemaProps"
@@ -44,6 +45,7 @@ class Decoded:
     """The field path of each strict error."""
     converter_errors: list[str]
     """The "unknown field" messages as worded for a strategic merge patch: sorted, without map keys in their paths."""
+    sent_values: SentValues
 
 
 def decode(
@@ -69,7 +71,7 @@ def decode(
     state = DecodeState(kube, duplicates, keep_empty=keep_empty, converted=converted)
     decoded = _run(type_name, value, state)
     errors = state.strict_errors
-    return Decoded(decoded, list(errors), list(errors.values()), sorted(state.converter_errors))
+    return Decoded(decoded, list(errors), list(errors.values()), sorted(state.converter_errors), state.sent_values)
 
 
 def normalize(type_name: str, obj: JsonObject, *, kube: KubeVersion) -> JsonObject:
@@ -131,10 +133,13 @@ def _decode_time(layout: str, value: Json, state: DecodeState) -> Json:
     return None if timestamp in _ZERO_TIMES else timestamp
 
 
-def _decode_quantity(value: Json, _state: DecodeState) -> Json:
+def _decode_quantity(value: Json, state: DecodeState) -> Json:
     # Go parses the raw JSON token, so a bool, array or object fails like a malformed string.
     literal = value.strip(" ") if type(value) is str else number_literal(value) if type(value) in (int, float) else ""
-    return _canonical_quantity(literal)
+    result = _canonical_quantity(literal)
+    if result != literal:
+        state.note_sent(literal)
+    return result
 
 
 @cache_short_strings

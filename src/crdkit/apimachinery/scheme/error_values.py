@@ -1,8 +1,6 @@
 """Formats values of built-in types for field errors: in Go syntax before Kubernetes 1.34, and as JSON from 1.34 on.
 
-The fields of a large struct may come out in a different order than in kube-apiserver. That is because kube-apiserver
-prints internal types, such as ``apps.Deployment``, and crdkit knows only public ones, such as
-``apps.v1.Deployment``.
+kube-apiserver prints its internal types, such as ``apps.Deployment``, which `internal_types` describes.
 """
 
 from __future__ import annotations
@@ -16,7 +14,8 @@ from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apimachinery.scheme.types import CUSTOM, PRIMITIVES, STRUCT, Field, get_type, json_fields, split_container
+from crdkit.apimachinery.scheme.internal_types import internal_fields, internal_value
+from crdkit.apimachinery.scheme.types import CUSTOM, OBJECT_META, PRIMITIVES, STRUCT, Field, get_type, split_container
 
 _ZERO_VALUES: Final = {
     "string": "",
@@ -85,18 +84,25 @@ def _json_value(expression: str, value: Json, kube: KubeVersion) -> Json:
 
 def _json_fields(struct: str, value: Json, kube: KubeVersion) -> Iterator[tuple[str, Json]]:
     has_tags = struct.startswith("meta.")
-    for name, field in json_fields(struct, kube).items():
-        item = value.get(name)
-        if not has_tags or name in value:
+    value = internal_value(struct, value, kube)
+    for field in internal_fields(struct, kube):
+        item = value.get(field.name)
+        if field.type == OBJECT_META:
+            yield from _json_fields(field.type, item or {}, kube)
+        elif field.inline:
+            if field.name != "TypeMeta":  # An internal object has no kind or apiVersion.
+                yield from _json_fields(field.type, value, kube)
+        elif not has_tags or field.name in value:
             encoded = None if item is None and field.pointer else _json_value(field.type, item, kube)
-            yield name if has_tags else field.go_name, encoded
+            yield field.name if has_tags else field.go_name, encoded
 
 
 def _go_syntax(expression: str, value: Json, kube: KubeVersion) -> str:
     name, underlying = _internal_name(expression), _underlying(expression, kube)
     container, element = split_container(underlying)
     if underlying == STRUCT:
-        items = (_go_field(field, value or {}, kube) for field in get_type(expression, kube).fields)
+        struct = internal_value(expression, value or {}, kube)
+        items = (_go_field(field, struct, kube) for field in internal_fields(expression, kube))
     elif not container and underlying != "[]byte":
         return _go_scalar(underlying, _ZERO_VALUES.get(underlying) if value is None else value)
     elif value is None:

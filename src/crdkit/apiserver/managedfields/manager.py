@@ -85,8 +85,8 @@ class FieldManager:
         if updated is not None:
             cap_update_managers(updated)
             _set_managed_fields(new, updated)
-        elif self._keeps_entries_on_failure:
-            _set_managed_fields(new, self._initial_entries(live, None))
+        elif self._keeps_entries_on_failure and (stored := live["metadata"].get("managedFields")):
+            new["metadata"]["managedFields"] = stored
 
     async def _updated_entries(
         self, live: JsonObject, new: JsonObject, managed: ManagedFields, manager: str, now: str

@@ -6,6 +6,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.sent_values import SentValues
 from crdkit.apiserver.managedfields.manager_names import manager_name
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.metadata import set_managed_fields
@@ -23,14 +24,17 @@ async def track_write(ctx: WriteContext, endpoint: Endpoint, new: JsonObject, ol
 
     This covers every write except server-side apply. ``old`` is the stored object, or None on create.
     """
-    stage = update_managed_fields(endpoint, new, old, manager_name(ctx.options.field_manager, ctx.request.user_agent))
+    manager = manager_name(ctx.options.field_manager, ctx.request.user_agent)
+    stage = update_managed_fields(endpoint, new, old, manager, ctx.request.sent_values if old else None)
     await ctx.run_coroutine(stage)
 
 
-async def update_managed_fields(endpoint: Endpoint, new: JsonObject, old: JsonObject | None, manager: str) -> None:
+async def update_managed_fields(
+    endpoint: Endpoint, new: JsonObject, old: JsonObject | None, manager: str, sent: SentValues | None = None
+) -> None:
     """Set the managedFields of ``new``, attributing its differences from ``old`` to the field manager ``manager``."""
     field_manager = endpoint.codec.field_manager
-    view = new if endpoint.has_own_kind else endpoint.codec.to_tracked(new)
+    view = new if endpoint.has_own_kind else endpoint.codec.to_tracked(new, sent)
     # ``managedFields: []`` requests a reset, but converting the object may have dropped the empty list.
     copy_field(view["metadata"], new["metadata"], "managedFields")
     if old is None:

@@ -12,6 +12,7 @@ from typing import TypeAlias
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.status import invalid
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.sent_values import for_messages
 from crdkit.apiserver.managedfields.manager import ignore_timestamp_changes
 from crdkit.apiserver.registry import metadata
 from crdkit.apiserver.registry.admission import AdmissionChain, RequestAdmission
@@ -79,9 +80,16 @@ def _validate(ctx: WriteContext, strategy: Strategy, new: JsonObject, old: JsonO
     """Run the metadata checks that all updates share, then the kind's validation."""
     if old is not None:
         ctx.metadata_errors = metadata.validate_update(new["metadata"], old["metadata"], ctx.info)
-    _reject_if_invalid(strategy, new, [*ctx.metadata_errors, *strategy.validate(ctx, new, old)])
+    found = strategy.validate(ctx, new, old)
+    if found and ctx.request.sent_values:
+        # Empty values must not change which errors there are, but only the values that these show.
+        reworded = strategy.validate(ctx, for_messages(new, ctx.request.sent_values), old)
+        if [error.path for error in reworded] == [error.path for error in found]:
+            found = reworded
+    _reject_if_invalid(strategy, new, [*ctx.metadata_errors, *found])
 
 
 def _reject_if_invalid(strategy: Strategy, obj: JsonObject, errors: list[FieldError]) -> None:
     if errors:
-        raise invalid(strategy.error_group_kind(obj), obj["metadata"].get("name") or "", errors, strategy.kube)
+        name = obj["metadata"].get("name") or ""
+        raise invalid(strategy.error_group_kind(obj), name, strategy.arrange_errors(errors), strategy.kube)

@@ -11,6 +11,7 @@ from typing import Final
 from urllib.parse import parse_qs
 
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.scheme.sent_values import SentValues
 from crdkit.apiserver.auth.user import ANONYMOUS, User
 from crdkit.apiserver.registry.chunked_body import ChunkedBody
 from crdkit.apiserver.trace.entries import Effects
@@ -71,6 +72,8 @@ class Request:
     """Collects the warnings for the client, which error responses carry too."""
     annotations: dict[str, str] = field(default_factory=dict)
     """Collects the audit annotations that admission adds."""
+    sent_values: SentValues | None = field(default=None, kw_only=True)
+    """What decoding has normalized in the built-in object that the request writes."""
     audit_bodies: dict[str, bytes | ChunkedBody] | None = field(default=None, kw_only=True)
     """Collects the decoded object as JSON under ``requestObject``, if the audit log wants it."""
     path: str = field(default="", kw_only=True)

@@ -18,7 +18,7 @@ def gated_objects(type_name, kube):
         container, element = split_container(field.type)
         if "gates" in field.options:
             yield field.options["gates"].split(","), {name: {}}, {}
-        elif not element.startswith(("meta.", "apiextensions.v1.JSON")):
+        elif name != "volumeClaimTemplates" and not element.startswith(("meta.", "apiextensions.v1.JSON")):
             for gates, *objects in gated_objects(element, kube):
                 yield gates, *({name: [it] if container == "[]" else {"k": it} if container else it} for it in objects)
 

@@ -13,6 +13,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.decode_errors import DecodeError, UnknownField, converter_message
+from crdkit.apimachinery.scheme.sent_values import SentValues
 from crdkit.apimachinery.scheme.type_meta import read_type_meta
 from crdkit.apiserver.managedfields.manager import FieldManager
 from crdkit.apiserver.managedfields.typed.schema import Type
@@ -66,13 +67,17 @@ class Codec(ABC):
         `ObjectDecodeError`, for example if a field has the wrong type.
         """
 
-    def decode_applied(self, obj: JsonObject) -> AppliedValues:
+    def decode_patched(self, obj: JsonObject, request: Request, *, converted: bool) -> list[str]:
+        """Call `decode_object` for the result of the patch in ``request``."""
+        return self.decode_object(obj, converted=converted)
+
+    def decode_applied(self, obj: JsonObject, request: Request) -> AppliedValues:
         """Decode and default the object that a server-side apply produced, in place. Raises `ObjectDecodeError`.
 
         Returns the values, such as ``labels: {}``, that decoding dropped but that kube-apiserver keeps after an
         apply. They must be put back before the object is stored.
         """
-        self.decode_object(obj, converted=True)
+        self.decode_patched(obj, request, converted=True)
         return NO_APPLIED_VALUES
 
     @cached_property
@@ -95,7 +100,7 @@ class Codec(ABC):
         """
         return obj
 
-    def to_tracked(self, obj: JsonObject) -> JsonObject:
+    def to_tracked(self, obj: JsonObject, sent: SentValues | None) -> JsonObject:
         """Convert an object to the form that is compared with the stored one, to find the fields that a write owns."""
         return self.to_external(obj)
 

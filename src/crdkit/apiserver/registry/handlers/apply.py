@@ -16,6 +16,7 @@ from crdkit.apiserver.registry.encoding import bodies
 from crdkit.apiserver.registry.encoding.applied_values import NO_APPLIED_VALUES, AppliedValues
 from crdkit.apiserver.registry.encoding.codec import Codec, ObjectDecodeError, apply_field_validation
 from crdkit.apiserver.registry.options import IGNORE
+from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.registry.strategy import equal_except
 
@@ -30,7 +31,7 @@ async def build_applied(ctx: WriteContext, endpoint: Endpoint, old: JsonObject |
     live = old and await ctx.run(endpoint.view_for_update, old)
     view = await field_management.apply_configuration(ctx, endpoint, config, live)
     try:
-        view, ctx.applied = await ctx.run(_decode, endpoint.codec, view, live)
+        view, ctx.applied = await ctx.run(_decode, endpoint.codec, request, view, live)
     except ObjectDecodeError as error:
         description = endpoint.codec.field_manager.describe(config)
         raise unknown(
@@ -67,20 +68,22 @@ def _body_noun(ctx: WriteContext) -> str:
     return "patch" if ctx.info.kube.has(Feature.PATCH_SYNTAX_CHECKED_FIRST) else "YAML"
 
 
-def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[JsonObject, AppliedValues]:
+def _decode(
+    codec: Codec, request: Request, merged: JsonObject, live: JsonObject | None
+) -> tuple[JsonObject, AppliedValues]:
     """Decode and default ``merged``, the result of a server-side apply to the stored object ``live``.
 
     Returns the object and the empty values that decoding dropped, such as ``labels: {}``, so that they can be put
     back for storage. As in kube-apiserver, an apply that changed only managedFields is not decoded or defaulted.
     """
     if live is None:
-        return merged, codec.decode_applied(merged)
+        return merged, codec.decode_applied(merged, request)
     content = without_managed_fields(merged)
     if equal_except(content["metadata"], live["metadata"], "managedFields") and equal_except(content, live, "metadata"):
         # The strategies and admission plugins of built-in kinds modify nested values in place.
         content, applied = deep_copy(content) if codec.type_name else content, NO_APPLIED_VALUES
     else:
         content = deep_copy(content)  # Defaulting must not modify the old object.
-        applied = codec.decode_applied(content)
+        applied = codec.decode_applied(content, request)
     metadata.set_managed_fields(content, merged["metadata"].get("managedFields"))
     return content, applied

@@ -69,10 +69,10 @@ def _patch_view(ctx: WriteContext, endpoint: Endpoint, patch_type: str, old: Jso
     patcher = PATCHERS[patch_type](ctx, endpoint.codec)
     view = patcher.apply(original)
     try:
-        strict_errors = patcher.strict_errors + endpoint.codec.decode_object(view, converted=patcher.uses_converter)
+        unknown_fields = endpoint.codec.decode_patched(view, ctx.request, converted=patcher.uses_converter)
     except ObjectDecodeError as error:
         raise invalid_patch(error.converter_message if patcher.uses_converter else str(error)) from error
-    if message := apply_field_validation(strict_errors, ctx.request, ctx.options):
+    if message := apply_field_validation(patcher.strict_errors + unknown_fields, ctx.request, ctx.options):
         raise invalid_patch(message)
     metadata.ensure_matches_url(metadata.metadata_of(view), ctx.info, ctx.request)
     return view

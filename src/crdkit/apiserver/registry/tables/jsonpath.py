@@ -138,7 +138,7 @@ def _compile(source: str) -> Iterator[_Step | str]:
         elif char in " @$":
             position += 1
         else:
-            raise JSONPathError(f"unrecognized character in action: {char!r}")
+            raise JSONPathError(f"unrecognized character in action: U+{ord(char):04X} {char!r}")
 
 
 def _closing_bracket(source: str, opening: int) -> int:

@@ -1,4 +1,4 @@
-"""The admission plugins for CertificateSigningRequests."""
+"""The admission plugins for CertificateSigningRequests and ClusterTrustBundles."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.apiserver.auth.user import MASTERS
 from crdkit.apiserver.registry.admission import AdmissionPlugin
 from crdkit.apiserver.registry.context import WriteContext
+from crdkit.apiserver.resources.builtin.updates import is_garbage_collection
 from crdkit.apiserver.resources.certificates.pem_fields import request_organizations
 
 _CLIENT_SIGNER: Final = "kubernetes.io/kube-apiserver-client"
@@ -36,6 +37,15 @@ class CertificateSigning(AdmissionPlugin):
             _require_signer_permission(self.cluster.access_control.authorizer, ctx, new, "sign")
 
 
+class ClusterTrustBundleAttest(AdmissionPlugin):
+    """Lets a user write a signer's ClusterTrustBundle only with the ``attest`` permission on that signer."""
+
+    @override
+    async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if "signerName" in new["spec"] and not (old and is_garbage_collection(new, old)):
+            _require_signer_permission(self.cluster.access_control.authorizer, ctx, new, "attest")
+
+
 class CertificateSubjectRestriction(AdmissionPlugin):
     """Rejects requests for client certificates in the group system:masters."""
 
@@ -48,16 +58,17 @@ class CertificateSubjectRestriction(AdmissionPlugin):
             raise forbidden(ctx.info.group_resource, new["metadata"]["name"], detail)
 
 
-def _require_signer_permission(authorizer: Authorizer, ctx: WriteContext, csr: JsonObject, verb: str) -> None:
-    """Raise `StatusError` (403) unless the user may ``approve`` or ``sign`` (``verb``) for a CSR's signerName.
+def _require_signer_permission(authorizer: Authorizer, ctx: WriteContext, obj: JsonObject, verb: str) -> None:
+    """Raise `StatusError` (403) unless the user has the permission ``verb`` on an object's signerName.
 
     The permission may name the signer itself or its whole domain, as in ``example.com/*``.
     """
-    signer = csr["spec"]["signerName"]
+    signer = obj["spec"]["signerName"]
     for name in (signer, f"{signer.partition('/')[0]}/*"):
         if authorizer.authorize(
             ctx.request.user, RequestAttributes(verb, ctx.info.group, "signers", name=name)
         ).allowed:
             return
-    detail = f"user not permitted to {verb} requests with signerName {fmt.quote(signer)}"
-    raise forbidden(ctx.info.group_resource, csr["metadata"]["name"], detail)
+    action = "attest for" if verb == "attest" else f"{verb} requests with"
+    detail = f"user not permitted to {action} signerName {fmt.quote(signer)}"
+    raise forbidden(ctx.info.group_resource, obj["metadata"]["name"], detail)

@@ -35,6 +35,7 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "runtime_class:RuntimeClass": ("pods",),
     "certificates:CertificateApproval": ("certificatesigningrequests.certificates.k8s.io/approval",),
     "certificates:CertificateSigning": ("certificatesigningrequests.certificates.k8s.io/status",),
+    "certificates:ClusterTrustBundleAttest": ("clustertrustbundles.certificates.k8s.io",),
     "certificates:CertificateSubjectRestriction": ("certificatesigningrequests.certificates.k8s.io",),
     "default_classes:DefaultIngressClass": ("ingresses.networking.k8s.io",),
     "nodes:PodTopologyLabels": ("pods", "pods/binding"),
@@ -43,7 +44,7 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
 """The plugins as ``module:Class`` in calling order, each with the resources it handles, such as ``pods/status``."""
 
 _UNIMPLEMENTED: Final = """
-    AlwaysAdmit AlwaysDeny AlwaysPullImages ClusterTrustBundleAttest DenyServiceExternalIPs EventRateLimit
+    AlwaysAdmit AlwaysDeny AlwaysPullImages DenyServiceExternalIPs EventRateLimit
     ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology NamespaceAutoProvision
     NamespaceExists NodeRestriction PodNodeSelector PodTolerationRestriction NodeDeclaredFeatureValidator
 """

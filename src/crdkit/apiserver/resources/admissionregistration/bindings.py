@@ -11,7 +11,8 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.admissionregistration import matching
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_SELECTOR, PATH_SEGMENT, invalid_if, one_of
-from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, declared_required, each_unique, struct
+from crdkit.apiserver.resources.builtin.declarative import declared_required
+from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, each_unique, struct
 
 
 def default_binding(obj: JsonObject) -> None:
@@ -46,7 +47,7 @@ _ACTIONS: Final = declared_required(
     detail="at least one validation action is required",
 )
 _COMMON: Final = struct(
-    policyName=Required(DNS_SUBDOMAIN),
+    policyName=declared_required(DNS_SUBDOMAIN),
     paramRef=all_of(_validate_name_or_selector, struct(parameterNotFoundAction=Required(one_of("Deny", "Allow")))),
     matchResources=matching.MATCH_RESOURCES,
 )

@@ -33,6 +33,7 @@ _MAX_INLINE_SCHEMA_NODES: Final = 200
 class CustomResourceDefinitionStrategy(BuiltinStrategy):
     """Defaults and validates CRDs, and defines their ``kubectl get`` columns."""
 
+    has_declarative_validation = False
     allow_unconditional_update = False
 
     @override

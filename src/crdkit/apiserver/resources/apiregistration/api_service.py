@@ -53,6 +53,7 @@ _STATUS: Final = struct(conditions=each(struct(status=one_of("True", "False", "U
 class APIServiceStrategy(BuiltinStrategy):
     """Defaults and validates APIServices. One without ``spec.service`` is local and is marked Available on creation."""
 
+    has_declarative_validation = False
     allow_unconditional_update = False
     metadata_rules = MetadataRules(create_checks_on_update=True)
     status_resets_metadata = True

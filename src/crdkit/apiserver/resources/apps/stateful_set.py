@@ -38,6 +38,7 @@ from crdkit.apiserver.resources.builtin.field_types.percentages import (
     validate_at_most_100_percent,
     validate_count_or_percentage,
 )
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import round_up
 from crdkit.apiserver.resources.builtin.fields import items, set_missing
 from crdkit.apiserver.resources.builtin.rules import Check, Scope, all_of, each, since, struct, unless_empty
 from crdkit.apiserver.resources.core.workloads import columns
@@ -134,13 +135,15 @@ class StatefulSetStrategy(WorkloadStrategy):
         set_missing(spec.setdefault(_RETENTION, {}), whenDeleted="Retain", whenScaled="Retain")
         if "type" not in strategy:
             set_missing(strategy, type="RollingUpdate", rollingUpdate={})
-        if "rollingUpdate" in strategy:
+        if strategy["type"] == "RollingUpdate" and "rollingUpdate" in strategy:
             strategy["rollingUpdate"].setdefault("partition", 0)
             if is_enabled("MaxUnavailableStatefulSet", self.kube):
                 strategy["rollingUpdate"].setdefault("maxUnavailable", 1)
         for claim in spec.get("volumeClaimTemplates", ()):
             claim.update(apiVersion="v1", kind="PersistentVolumeClaim")
             claim["status"].setdefault("phase", "Pending")
+            for name in ("capacity", "allocatedResources"):
+                round_up(claim["status"].get(name))
             set_claim_spec_defaults(claim["spec"])
 
     @override

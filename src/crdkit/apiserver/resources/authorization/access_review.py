@@ -10,9 +10,11 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.user import User
@@ -81,11 +83,16 @@ def _request_attributes(spec: JsonObject) -> RequestAttributes:
     return RequestAttributes(*(spec["resourceAttributes"].get(field, "") for field in fields))
 
 
-def _validate_one_request(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    if "resourceAttributes" not in spec and "nonResourceAttributes" not in spec:
-        message = "exactly one of nonResourceAttributes or resourceAttributes must be specified"
+def _validate_one_request(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if ("resourceAttributes" in spec) != ("nonResourceAttributes" in spec):
+        return
+    message = "exactly one of nonResourceAttributes or resourceAttributes must be specified"
+    if scope.kube.has(Feature.ACCESS_REVIEW_UNION_ERRORS):
+        value = error_value("*authorization.v1.NonResourceAttributes", spec.get("nonResourceAttributes"), scope.kube)
+        yield errors.invalid(path, value, message)
+    elif "resourceAttributes" not in spec:
         yield errors.invalid(path / "resourceAttributes", fmt.Typed(None, '"null"'), message)
-    elif "resourceAttributes" in spec and "nonResourceAttributes" in spec:
+    else:
         yield _invalid_non_resource_attributes(spec, "cannot be specified in combination with resourceAttributes")
 
 

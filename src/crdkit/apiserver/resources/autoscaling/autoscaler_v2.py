@@ -20,6 +20,7 @@ from crdkit.apiserver.resources.autoscaling.behavior import BEHAVIOR, set_behavi
 from crdkit.apiserver.resources.autoscaling.columns import autoscaler_table
 from crdkit.apiserver.resources.autoscaling.conversion import without_conversion_annotations
 from crdkit.apiserver.resources.builtin.checks import non_negative
+from crdkit.apiserver.resources.builtin.declarative import declared
 from crdkit.apiserver.resources.builtin.fields import set_missing
 from crdkit.apiserver.resources.builtin.rules import Scope, SpecScope, all_of, each, struct
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, MetadataRules
@@ -47,17 +48,23 @@ def _validate_bounds(spec: JsonObject, path: FieldPath, scope: SpecScope) -> Ite
     if minimum < lowest:
         yield errors.invalid(path / "minReplicas", minimum, f"must be greater than or equal to {lowest}")
     if maximum == 0 and scope.kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED):
-        detail = "" if scope.kube.has(Feature.DECLARATIVE_REQUIRED_ERRORS) else "must be set and greater than 0"
+        detail = "" if scope.kube.has(Feature.DECLARATIVE_ERRORS) else "must be set and greater than 0"
         yield errors.required(path / "maxReplicas", detail)
     elif maximum <= 0:
         bound = "or equal to 1" if scope.kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED) else "0"
         yield errors.invalid(path / "maxReplicas", maximum, f"must be greater than {bound}")
-    if maximum < minimum:
-        yield errors.invalid(path / "maxReplicas", maximum, "must be greater than or equal to `minReplicas`")
+
+
+def _validate_order(spec: JsonObject, path: FieldPath, _scope: SpecScope) -> Iterator[FieldError]:
+    if spec["maxReplicas"] < spec["minReplicas"]:
+        yield errors.invalid(
+            path / "maxReplicas", spec["maxReplicas"], "must be greater than or equal to `minReplicas`"
+        )
 
 
 _SPEC: Final = all_of(
-    _validate_bounds,
+    declared(_validate_bounds),
+    _validate_order,
     struct(scaleTargetRef=_validate_target, metrics=each(metrics.validate_metric)),
     _validate_scale_to_zero,
     struct(behavior=BEHAVIOR),

@@ -14,15 +14,12 @@ from crdkit.apimachinery.meta.paths import METADATA, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.registry.tables.durations import elapsed
-from crdkit.apiserver.resources.batch.job_spec import (
-    JOB_SPEC,
-    job_spec_warnings,
-    set_failure_policy_defaults,
-)
+from crdkit.apiserver.resources.batch.job_spec import JOB_SPEC, job_spec_warnings, set_failure_policy_defaults
 from crdkit.apiserver.resources.batch.schedule import validate_schedule, validate_time_zone
 from crdkit.apiserver.resources.builtin.checks import NON_NEGATIVE, one_of
+from crdkit.apiserver.resources.builtin.declarative import declared_required
 from crdkit.apiserver.resources.builtin.fields import set_missing, string_field
-from crdkit.apiserver.resources.builtin.rules import Required, struct
+from crdkit.apiserver.resources.builtin.rules import struct
 from crdkit.apiserver.resources.core.workloads.strategy import WorkloadStrategy
 from crdkit.apiserver.resources.core.workloads.validation import WorkloadScope, invalid_selector
 
@@ -100,7 +97,7 @@ def _validate_job_spec(spec: JsonObject, path: FieldPath, scope: WorkloadScope) 
 
 
 _SPEC: Final = struct(
-    schedule=Required(validate_schedule),
+    schedule=declared_required(validate_schedule),
     startingDeadlineSeconds=NON_NEGATIVE,
     timeZone=_validate_changed_time_zone,
     concurrencyPolicy=one_of("Allow", "Forbid", "Replace"),

@@ -11,6 +11,7 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, SPEC
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
@@ -20,11 +21,7 @@ from crdkit.apiserver.registry.delete_options import ORPHAN, DeleteOptions
 from crdkit.apiserver.registry.strategy import FieldGetter
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.registry.tables.durations import elapsed, human_duration
-from crdkit.apiserver.resources.batch.job_spec import (
-    JOB_SPEC,
-    job_spec_warnings,
-    set_failure_policy_defaults,
-)
+from crdkit.apiserver.resources.batch.job_spec import JOB_SPEC, job_spec_warnings, set_failure_policy_defaults
 from crdkit.apiserver.resources.batch.job_status import JobStatusUpdate, conditions_with
 from crdkit.apiserver.resources.batch.job_update import validate_job_changes
 from crdkit.apiserver.resources.builtin.checks import MAX_INT32
@@ -118,6 +115,11 @@ class JobStrategy(WorkloadStrategy):
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
         spec = obj["spec"]
         spec_errors = list(_SPEC(spec, SPEC, self.spec_scope(old)))
+        if old and self.kube.has(Feature.JOB_UPDATE_VALIDATED_ONCE):
+            yield from spec_errors
+            yield from validate_job_changes(obj, old, self.kube)
+            yield from _validate_hostnames(obj)
+            return
         if "selector" in spec and not spec["manualSelector"]:
             yield from _validate_generated_selector(obj, old, self.scope)
         yield from spec_errors

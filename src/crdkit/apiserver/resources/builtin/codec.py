@@ -13,6 +13,7 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decode_errors import DecodeError
 from crdkit.apimachinery.scheme.decoding import Decoded, decode, normalize
 from crdkit.apimachinery.scheme.kinds import BuiltinKind, is_registered, is_removed
+from crdkit.apimachinery.scheme.sent_values import SentValues, as_sent
 from crdkit.apiserver.managedfields import kinds as field_managers
 from crdkit.apiserver.managedfields import type_converter
 from crdkit.apiserver.managedfields.manager import FieldManager
@@ -91,10 +92,21 @@ class BuiltinCodec(Codec):
             raise bodies.wrong_version(body.api_version, self.api_version)
         if request.content_type != bodies.PROTOBUF:
             self.report_strict_errors(decoded.strict_errors, body, request, options)
+        request.sent_values = decoded.sent_values
         return obj
 
     @override
     def decode_object(self, obj: JsonObject, *, converted: bool = False) -> list[str]:
+        decoded = self._decode_in_place(obj, converted=converted)
+        return decoded.converter_errors if converted else decoded.strict_errors
+
+    @override
+    def decode_patched(self, obj: JsonObject, request: Request, *, converted: bool) -> list[str]:
+        decoded = self._decode_in_place(obj, converted=converted)
+        request.sent_values = decoded.sent_values
+        return decoded.converter_errors if converted else decoded.strict_errors
+
+    def _decode_in_place(self, obj: JsonObject, *, converted: bool) -> Decoded:
         kind, api_version = type_of(obj)
         kind, api_version = kind or self.kind, api_version or self.api_version
         # A patch may name a removed version. That has other fields and defaults, but the same status.
@@ -104,7 +116,7 @@ class BuiltinCodec(Codec):
         result, decoded = self._decode_and_default(obj, (), converted=converted)
         obj.clear()
         obj.update(result)
-        return decoded.converter_errors if converted else decoded.strict_errors
+        return decoded
 
     @override
     def create_field_manager(self) -> FieldManager:
@@ -129,8 +141,10 @@ class BuiltinCodec(Codec):
         return obj
 
     @override
-    def to_tracked(self, obj: JsonObject) -> JsonObject:
+    def to_tracked(self, obj: JsonObject, sent: SentValues | None) -> JsonObject:
         external = self.to_external(obj)
+        if sent:
+            obj = as_sent(obj, sent)
         return obj if external is obj else _with_atomic_lists(self.merge_type(self.api_version), external, obj)
 
     def decode_fields(self, value: JsonObject, duplicates: Sequence[str], *, converted: bool) -> Decoded:

@@ -52,6 +52,8 @@ def _branches(type_name: str, kube: KubeVersion) -> tuple[_Branch, ...]:
         return ()
     branches = []
     for name, field in json_fields(type_name, kube).items():
+        if name == "volumeClaimTemplates":  # Their fields are dropped only from the claims that are made from them.
+            continue
         gates = field.options.get("gates", "")
         disabled = gates and not all(is_enabled(gate, kube) for gate in gates.split(","))
         container, element = split_container(field.type)

@@ -203,8 +203,3 @@ def since(feature: Feature, check: Check, before: Check | None = None) -> Check:
     """
     fallback = before or all_of()
     return lambda value, path, scope: (check if scope.kube.has(feature) else fallback)(value, path, scope)
-
-
-def declared_required(*checks: Check, detail: str) -> Always:
-    """Return a rule like `Required` for a field whose error has lost its ``detail`` to declarative validation."""
-    return Always(since(Feature.DECLARATIVE_REQUIRED_ERRORS, not_empty(*checks), not_empty(*checks, detail=detail)))

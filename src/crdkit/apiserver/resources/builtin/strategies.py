@@ -17,6 +17,7 @@ STRATEGIES: Final = {
     "CertificateSigningRequest": "certificate_signing_request",
     "ClusterRole": "role",
     "ClusterRoleBinding": "role_binding",
+    "ClusterTrustBundle": "cluster_trust_bundle",
     "ComponentStatus": "component_status",
     "ConfigMap": "config_map",
     "ControllerRevision": "controller_revision",

@@ -35,6 +35,7 @@ from crdkit.apiserver.registry.metadata import METADATA_PATH, reset_metadata
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.registry.store import Store
 from crdkit.apiserver.registry.strategy import FieldGetter, Strategy, copy_field
+from crdkit.apiserver.resources.builtin.declarative import in_reported_order
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.gated_fields import drop_disabled_fields
 from crdkit.apiserver.resources.builtin.rules import Check, Scope
@@ -68,6 +69,7 @@ class BuiltinStrategy(Strategy):
 
     allow_unconditional_update = True
     metadata_rules = MetadataRules()
+    has_declarative_validation = True
     tracks_generation = False
     keeps_status_on_create = False
     unowned_fields: tuple[str, ...] = ()
@@ -243,6 +245,10 @@ class BuiltinStrategy(Strategy):
         repeated = self.validate_metadata(new) if self.metadata_rules.create_checks_on_update else ()
         return [*self.validate_metadata_update(new, old), *repeated, *self.validate_update(new, old)]
 
+    @override
+    def arrange_errors(self, found: list[FieldError]) -> list[FieldError]:
+        return in_reported_order(found, self.kube) if self.has_declarative_validation else found
+
     def validate_metadata(self, obj: JsonObject) -> Iterator[FieldError]:
         """Validate an object's name, namespace, labels and other metadata by the rules that apply on create."""
         yield from objectmeta.check_create(
@@ -311,6 +317,10 @@ class SubresourceStrategy(Strategy):
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         assert old is not None
         return [*self.parent.validate_metadata_update(new, old), *self.validate_update(new, old)]
+
+    @override
+    def arrange_errors(self, found: list[FieldError]) -> list[FieldError]:
+        return self.parent.arrange_errors(found)
 
 
 class StatusStrategy(SubresourceStrategy):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Collection, Iterable, Iterator
 from itertools import islice
 from typing import Final
@@ -9,15 +10,22 @@ from typing import Final
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath, parse_constant
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.equality import semantic_equal
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apimachinery.scheme.types import json_fields
+from crdkit.apiserver.registry.strategy import equal_except
 from crdkit.apiserver.resources.builtin.rules import Check
 
+_GARBAGE_COLLECTION_FIELDS: Final = ("finalizers", "ownerReferences", "managedFields", "resourceVersion")
+_GO_ESCAPES: Final = {ord(char): f"\\u{ord(char):04x}" for char in "<>&\u2028\u2029"}
 _MAX_CHANGES: Final = 20
+_MAX_DIFF_CHARACTERS: Final = 50_000
+_MAX_DIFF_LINES: Final = 1000
+"""The most lines to compare, because the time for a unified diff can grow with the cube of their number."""
 
 
 def immutable(go_type: str, new: Json, old: Json, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
@@ -31,9 +39,9 @@ def immutable(go_type: str, new: Json, old: Json, path: FieldPath, kube: KubeVer
         yield errors.invalid(path, error_value(go_type, new, kube), "field is immutable")
 
 
-def twice(field_errors: Iterable[FieldError]) -> list[FieldError]:
-    """Return a list with every error twice, to match kube-apiserver, which validates updates of some kinds twice."""
-    return list(field_errors) * 2
+def twice_before(feature: Feature, found: Iterable[FieldError], kube: KubeVersion) -> list[FieldError]:
+    """Return the errors of an update, each twice in the releases before ``feature``, which validate it twice."""
+    return list(found) if kube.has(feature) else list(found) * 2
 
 
 def without_existing(
@@ -75,6 +83,12 @@ def immutable_fields(
             yield from immutable(f"*{field_type}" if field.pointer else field_type, after, before, path, kube)
 
 
+def is_garbage_collection(new: JsonObject, old: JsonObject) -> bool:
+    """Return whether an update changes only the fields that the garbage collector writes."""
+    same_metadata = equal_except(new["metadata"], old["metadata"], *_GARBAGE_COLLECTION_FIELDS)
+    return same_metadata and equal_except(new, old, "metadata")
+
+
 def drop_unless_stored(new: JsonObject, old: JsonObject, *fields: str) -> None:
     """Remove ``fields``, whose feature gates are off, from ``new``, except those that the stored ``old`` has."""
     for name in fields:
@@ -82,12 +96,25 @@ def drop_unless_stored(new: JsonObject, old: JsonObject, *fields: str) -> None:
             new.pop(name, None)
 
 
-def describe_changes(new: JsonObject, old: JsonObject) -> str:
-    """Return a diff for an error message, with ``- path: old`` and ``+ path: new`` lines for up to 20 changed fields.
+def describe_changes(go_type: str, new: JsonObject, old: JsonObject, kube: KubeVersion) -> str:
+    """Return a unified diff of two values of the type ``go_type``, for an error message.
 
-    kube-apiserver prints a diff of Go structs in these messages, which this does not reproduce exactly.
+    Large values get ``- path: old`` and ``+ path: new`` lines for up to 20 changed fields instead. So do all values in
+    the releases that print a diff of Go structs.
     """
+    if kube.has(Feature.JSON_DIFFS) and len(json.dumps([new, old])) <= _MAX_DIFF_CHARACTERS:
+        import difflib  # noqa: PLC0415 (start-up time)
+
+        before = _indented_lines(error_value(go_type, old, kube))
+        after = _indented_lines(error_value(go_type, new, kube))
+        if max(len(before), len(after)) <= _MAX_DIFF_LINES:
+            return "".join(islice(difflib.unified_diff(before, after), 2, None))  # The first two lines name files.
     return "".join(islice(_changes(new, old, ROOT), _MAX_CHANGES))
+
+
+def _indented_lines(value: Json) -> list[str]:
+    text = json.dumps(json.loads(fmt.to_json(value)), indent=1, ensure_ascii=False)
+    return [f"{line}\n" for line in text.translate(_GO_ESCAPES).split("\n")]
 
 
 def _changes(new: Json, old: Json, path: FieldPath) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
@@ -12,8 +13,10 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError, field_warning
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC, STATUS
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.registry.metadata import METADATA_PATH
 from crdkit.apiserver.registry.strategy import FieldGetter
@@ -21,13 +24,14 @@ from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, Ta
 from crdkit.apiserver.resources.builtin.checks import POSITIVE, QUALIFIED_NAME
 from crdkit.apiserver.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import round_up, validate_resource_quantity
-from crdkit.apiserver.resources.builtin.fields import string_field
+from crdkit.apiserver.resources.builtin.fields import items, string_field
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, repeated, struct
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 from crdkit.apiserver.resources.builtin.updates import drop_unless_stored
 from crdkit.apiserver.resources.core.pod.validation.scheduling import TAINT_EFFECT, validate_taint_value
 
 _ROLE_PREFIX: Final = "node-role.kubernetes.io/"
+_FEATURE_NAME: Final = re.compile(r"[A-Z][a-zA-Z0-9]*(/[a-zA-Z][a-zA-Z0-9]*)*")
 _RESOURCE_LISTS: Final = ("capacity", "allocatable")
 
 
@@ -100,6 +104,7 @@ class NodeStrategy(BuiltinStrategy):
         yield from _validate_taints(obj["spec"].get("taints", []), self.scope)
         yield from _validate_resources(obj["status"])
         yield from _SWAP(obj["status"]["nodeInfo"].get("swap", {}), METADATA_PATH / "nodeSwapStatus", self.scope)
+        yield from _validate_declared_features(obj["status"])
         yield from _validate_pod_cidrs(obj["spec"].get("podCIDRs", []), self.scope)
 
     @override
@@ -107,10 +112,10 @@ class NodeStrategy(BuiltinStrategy):
         yield from self.validate_object(new)
         yield from self.validate_status_update(new, old)
         spec, old_spec = new["spec"], old["spec"]
-        for name in ("podCIDRs", "providerID"):
-            if name in old_spec and spec.get(name) != old_spec[name]:
-                detail = f'node updates may not change {name.removesuffix("s")} except from "" to valid'
-                yield errors.forbidden(SPEC / name, detail)
+        if "podCIDRs" in old_spec and spec.get("podCIDRs") != old_spec["podCIDRs"]:
+            yield errors.forbidden(SPEC / "podCIDRs", 'node updates may not change podCIDR except from "" to valid')
+        if "providerID" in old_spec and spec.get("providerID") != old_spec["providerID"]:
+            yield _changed_provider_id(spec, self.kube)
         yield from _validate_taints(spec.get("taints", []), self.scope)  # kube-apiserver reports these twice.
         if spec.get("externalID") != old_spec.get("externalID"):
             yield errors.forbidden(SPEC / "externalID", "may not be updated")
@@ -118,6 +123,7 @@ class NodeStrategy(BuiltinStrategy):
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from _validate_resources(new["status"])
+        yield from _validate_declared_features(new["status"])
         addresses = new["status"].get("addresses", [])
         for index, _ in repeated((address["type"], address["address"]) for address in addresses):
             value = error_value("core.v1.NodeAddress", addresses[index], self.kube)
@@ -155,9 +161,43 @@ def _validate_resources(status: JsonObject) -> Iterator[FieldError]:
             yield from validate_resource_quantity(name, value, STATUS / section / name)
 
 
+def _changed_provider_id(spec: JsonObject, kube: KubeVersion) -> FieldError:
+    if not kube.has(Feature.IMMUTABLE_REFERENCE_WORDING):
+        return errors.forbidden(SPEC / "providerID", 'node updates may not change providerID except from "" to valid')
+    change = "modified" if "providerID" in spec else "cleared"
+    return errors.invalid(SPEC / "providerID", None, f"field cannot be {change} once set")
+
+
+def _validate_declared_features(status: JsonObject) -> Iterator[FieldError]:
+    previous = None
+    for name, path in items(status, "declaredFeatures", STATUS):
+        if name == previous:
+            yield errors.duplicate(path, name)
+        elif previous and name < previous:
+            yield errors.invalid(path, name, "list must be sorted alphabetically")
+        if problem := _feature_name_problem(name):
+            yield errors.invalid(path, name, f"invalid feature name {fmt.quote(name)}: {problem}")
+        previous = name
+
+
+def _feature_name_problem(name: str) -> str | None:
+    if len(name.encode()) > 253:
+        return "must be no more than 253 characters"
+    if not _FEATURE_NAME.fullmatch(name):
+        return (
+            "must start with an UpperCamelCase segment, with subsequent segments separated by '/' (e.g., MyFeature or "
+            "MyFeature/mySubFeature), and contain only alphanumeric characters and slashes"
+        )
+    return None
+
+
 def _validate_pod_cidrs(cidrs: list[str], scope: Scope) -> Iterator[FieldError]:
     path = SPEC / "podCIDRs"
     yield from each(validate_cidr)(cidrs, path, scope)
+    malformed = [index for index, cidr in enumerate(cidrs) if parse_cidr(cidr) is None]
+    if malformed and len(cidrs) > 1:
+        cause = f"invalid CIDR[{malformed[0]}]: <nil> (invalid CIDR address: {cidrs[malformed[0]]})"
+        yield errors.internal(path, f"invalid PodCIDRs. failed to check with dual stack with error:{cause}")
     families = {parsed.version for cidr in cidrs if (parsed := parse_cidr(cidr))}
     if len(cidrs) > max(len(families), 1):
         yield errors.invalid(path, fmt.strings(cidrs), "may specify no more than one CIDR for each IP family")

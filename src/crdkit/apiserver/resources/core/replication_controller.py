@@ -8,6 +8,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
@@ -15,9 +16,10 @@ from crdkit.apiserver.registry.delete_options import ORPHAN
 from crdkit.apiserver.registry.strategy import FieldGetter
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN
 from crdkit.apiserver.resources.builtin.checks import NON_NEGATIVE
+from crdkit.apiserver.resources.builtin.declarative import declared
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, first_failure, must_set, struct
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES
-from crdkit.apiserver.resources.builtin.updates import twice
+from crdkit.apiserver.resources.builtin.updates import twice_before
 from crdkit.apiserver.resources.core.workloads import columns
 from crdkit.apiserver.resources.core.workloads.strategy import WorkloadStrategy
 from crdkit.apiserver.resources.core.workloads.validation import (
@@ -34,7 +36,7 @@ def _validate_selector_matches(spec: JsonObject, path: FieldPath, scope: Scope) 
 
 _TEMPLATE: Final = all_of(_validate_selector_matches, validate_pod_template, long_running("ReplicationController"))
 _SPEC: Final = all_of(
-    struct(minReadySeconds=NON_NEGATIVE, selector=Required(), replicas=NON_NEGATIVE),
+    struct(minReadySeconds=declared(NON_NEGATIVE), selector=Required(), replicas=declared(NON_NEGATIVE)),
     first_failure(must_set("template"), _TEMPLATE),
 )
 
@@ -62,7 +64,7 @@ class ReplicationControllerStrategy(WorkloadStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
-        return twice(self.validate_spec(new, old))
+        return twice_before(Feature.UPDATES_VALIDATED_ONCE, self.validate_spec(new, old), self.kube)
 
     @override
     def scale_selector(self, obj: JsonObject) -> str:

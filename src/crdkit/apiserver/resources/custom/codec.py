@@ -66,7 +66,7 @@ class CustomCodec(Codec):
         return self._prune_and_default(obj)
 
     @override
-    def decode_applied(self, obj: JsonObject) -> AppliedValues:
+    def decode_applied(self, obj: JsonObject, request: Request) -> AppliedValues:
         """Normalize the metadata and apply the defaults of an object that server-side apply has merged, in place.
 
         Normalizing drops or changes some values that must still be stored, such as ``labels: {}``. They are returned

@@ -25,6 +25,7 @@ from crdkit.apiserver.resources.builtin.checks import (
     max_items,
     one_of,
 )
+from crdkit.apiserver.resources.builtin.declarative import declared, declared_immutable, declared_required
 from crdkit.apiserver.resources.builtin.field_types.addresses import (
     PROTOCOL,
     ip_warnings,
@@ -35,7 +36,6 @@ from crdkit.apiserver.resources.builtin.field_types.addresses import (
 from crdkit.apiserver.resources.builtin.fields import items, string_field
 from crdkit.apiserver.resources.builtin.rules import (
     Check,
-    Required,
     Scope,
     all_of,
     each,
@@ -71,8 +71,8 @@ def _hints(name: Check) -> Check:
 
 def _endpoints(*address_checks: Check) -> Check:
     endpoint = struct(
-        addresses=Required(
-            max_items(100), each(first_failure(*address_checks)), detail="must contain at least 1 address"
+        addresses=declared_required(
+            declared(max_items(100)), each(first_failure(*address_checks)), detail="must contain at least 1 address"
         ),
         nodeName=DNS_SUBDOMAIN,
         hostname=DNS_LABEL,
@@ -89,7 +89,7 @@ _ENDPOINTS: Final = {
 """The rules of the endpoints, by address type."""
 _PORT: Final = struct(name=unless_empty(DNS_LABEL), protocol=PROTOCOL, appProtocol=QUALIFIED_NAME)
 _SLICE: Final = struct(
-    addressType=Required(one_of(*_ENDPOINTS)),
+    addressType=declared_required(declared(one_of(*_ENDPOINTS))),
     ports=first_failure(max_items(20000), all_of(each(_PORT), unique("name"))),
 )
 
@@ -149,7 +149,7 @@ class EndpointSliceStrategy(BuiltinStrategy):
         yield from self.validate_object(
             new | {"endpoints": None} if new.get("endpoints") == old.get("endpoints") else new
         )
-        yield from self.validate_unchanged(new, old, "addressType")
+        yield from declared_immutable(self.validate_unchanged(new, old, "addressType"), self.kube)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

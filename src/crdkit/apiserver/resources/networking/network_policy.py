@@ -9,18 +9,20 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.checks import LABEL_SELECTOR, invalid_if, one_of
+from crdkit.apiserver.resources.builtin.declarative import declared_required
 from crdkit.apiserver.resources.builtin.field_types.addresses import validate_port
 from crdkit.apiserver.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
 from crdkit.apiserver.resources.builtin.fields import items
-from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, first_failure, struct
+from crdkit.apiserver.resources.builtin.rules import Scope, each, first_failure, struct
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-from crdkit.apiserver.resources.builtin.updates import twice
+from crdkit.apiserver.resources.builtin.updates import twice_before
 
 _PEER_FIELDS: Final = {"ingress": "from", "egress": "to"}
 _POLICY_TYPES: Final = ("Ingress", "Egress")
@@ -71,11 +73,12 @@ def _validate_end_port(port: JsonObject, path: FieldPath, scope: Scope) -> Itera
         yield errors.invalid(path, last, f"may not be specified when `port` is {reason}")
         return
     if last < first:
-        yield errors.invalid(path, first, "must be greater than or equal to `port`")
+        shown = last if scope.kube.has(Feature.END_PORT_ERROR_VALUE) else first
+        yield errors.invalid(path, shown, "must be greater than or equal to `port`")
     yield from validate_port(last, path, scope)
 
 
-_IP_BLOCK: Final = struct(_validate_exceptions, cidr=Required(_validate_cidr))
+_IP_BLOCK: Final = struct(_validate_exceptions, cidr=declared_required(_validate_cidr))
 _PEER: Final = struct(
     _validate_peer_kind, podSelector=LABEL_SELECTOR, namespaceSelector=LABEL_SELECTOR, ipBlock=_IP_BLOCK
 )
@@ -129,7 +132,8 @@ class NetworkPolicyStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return twice(_SPEC(new["spec"], SPEC, _PolicyScope(self.kube, dict(_cidrs(old["spec"])))))
+        found = _SPEC(new["spec"], SPEC, _PolicyScope(self.kube, dict(_cidrs(old["spec"]))))
+        return twice_before(Feature.POLICY_UPDATE_VALIDATED_ONCE, found, self.kube)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

@@ -19,17 +19,21 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, PATH_SEGMENT
+from crdkit.apiserver.resources.builtin.declarative import declared, declared_immutable, declared_required
 from crdkit.apiserver.resources.builtin.field_types.addresses import validate_canonical_ip
 from crdkit.apiserver.resources.builtin.field_types.cidrs import parse_cidr, validate_canonical_cidr
-from crdkit.apiserver.resources.builtin.rules import Required, each, must_set, struct
+from crdkit.apiserver.resources.builtin.rules import each, must_set, struct
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.apiserver.resources.builtin.updates import immutable
 
 _CIDRS: Final = SPEC / "cidrs"
 _PARENT: Final = struct(
-    group=DNS_SUBDOMAIN, resource=Required(PATH_SEGMENT), name=Required(PATH_SEGMENT), namespace=PATH_SEGMENT
+    group=DNS_SUBDOMAIN,
+    resource=declared_required(PATH_SEGMENT),
+    name=declared_required(PATH_SEGMENT),
+    namespace=PATH_SEGMENT,
 )
-_ADDRESS_SPEC: Final = struct(must_set("parentRef"), parentRef=_PARENT)
+_ADDRESS_SPEC: Final = struct(declared(must_set("parentRef")), parentRef=_PARENT)
 
 
 class ServiceCIDRStrategy(BuiltinStrategy):
@@ -80,8 +84,12 @@ class IPAddressStrategy(BuiltinStrategy):
 
     metadata_rules = MetadataRules(standard_finalizers=True)
     spec_check = staticmethod(_ADDRESS_SPEC)
-    immutable_paths = ("spec.parentRef",)
     table_columns = (NAME_COLUMN, column("ParentRef", "The object that has the address.", _parent_cell))
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_object(new)
+        yield from declared_immutable(self.validate_unchanged(new, old, "spec.parentRef"), self.kube)
 
     @override
     def validate_name(self, name: str) -> list[str]:

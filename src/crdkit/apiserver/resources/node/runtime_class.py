@@ -15,6 +15,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.checks import DNS_LABEL, LABELS
+from crdkit.apiserver.resources.builtin.declarative import declared_immutable
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.rules import Scope, not_empty, repeated, reported_as, since, struct
@@ -24,7 +25,8 @@ from crdkit.apiserver.resources.core.pod.validation.scheduling import TOLERATION
 
 
 def _validate_tolerations(tolerations: list[JsonObject], path: FieldPath, scope: Scope) -> Iterator[FieldError]:
-    yield from TOLERATIONS(tolerations, path / "tolerations", scope)  # kube-apiserver repeats the field name.
+    reported = path if scope.kube.has(Feature.RUNTIME_TOLERATION_PATHS) else path / "tolerations"
+    yield from TOLERATIONS(tolerations, reported, scope)
     identities = (tuple(map(item.get, ("key", "operator", "value", "effect"))) for item in tolerations)
     for index, _ in repeated(identities):
         yield errors.duplicate(path.index(index), error_value("core.v1.Toleration", tolerations[index], scope.kube))
@@ -44,12 +46,16 @@ class RuntimeClassStrategy(BuiltinStrategy):
     allow_unconditional_update = False
     metadata_rules = MetadataRules(create_checks_on_update=True)
     object_check = staticmethod(_FIELDS)
-    immutable_paths = ("handler",)
     table_columns = (
         NAME_COLUMN,
         column("Handler", "The container runtime configuration that runs the pods.", string_field("handler")),
         AGE_COLUMN,
     )
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_object(new)
+        yield from declared_immutable(self.validate_unchanged(new, old, "handler"), self.kube)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

@@ -16,7 +16,8 @@ from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.escalation import EscalationChecker
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.resources.builtin.checks import LABEL_SELECTOR, invalid_if
-from crdkit.apiserver.resources.builtin.rules import Required, Scope, declared_required, each, struct
+from crdkit.apiserver.resources.builtin.declarative import declared_required
+from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, struct
 from crdkit.apiserver.resources.rbac.strategy import RbacStrategy
 
 
@@ -28,6 +29,12 @@ def _validate_resources_or_urls(rule: JsonObject, path: FieldPath, scope: Scope)
         yield errors.invalid(path / "nonResourceURLs", fmt.strings(urls), message)
 
 
+def _validate_selector(selector: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if found := list(LABEL_SELECTOR(selector, path, scope)):
+        yield from found
+        yield errors.invalid(path, None, "invalid label selector.")
+
+
 _RESOURCE_RULE: Final = struct(
     apiGroups=Required(detail="resource rules must supply at least one api group"),
     resources=Required(detail="resource rules must supply at least one resource"),
@@ -35,7 +42,7 @@ _RESOURCE_RULE: Final = struct(
 _VERBS: Final = declared_required(detail="verbs must contain at least one value")
 _NO_URLS: Final = invalid_if(bool, "namespaced rules cannot apply to non-resource URLs", "[]string")
 _SELECTORS: Final = Required(
-    each(LABEL_SELECTOR), detail="at least one clusterRoleSelector required if aggregationRule is non-nil"
+    each(_validate_selector), detail="at least one clusterRoleSelector required if aggregationRule is non-nil"
 )
 _ROLE: Final = struct(rules=each(struct(verbs=_VERBS, nonResourceURLs=_NO_URLS), _validate_resources_or_urls))
 _CLUSTER_ROLE: Final = struct(

@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import Final
 
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.auth.escalation import EscalationChecker
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, PATH_SEGMENT, one_of
-from crdkit.apiserver.resources.builtin.fields import internal_struct
-from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, struct
+from crdkit.apiserver.resources.builtin.declarative import declared_required
+from crdkit.apiserver.resources.builtin.rules import Scope, each, struct
 from crdkit.apiserver.resources.rbac.strategy import RbacStrategy
 
 _GROUP: Final = "rbac.authorization.k8s.io"
@@ -43,17 +45,17 @@ def _validate_account_namespace(subject: JsonObject, path: FieldPath, _scope: Sc
 
 
 _SUBJECTS: Final = {
-    "ServiceAccount": struct(name=Required(DNS_SUBDOMAIN), apiGroup=one_of("")),
-    "User": struct(name=Required(), apiGroup=one_of(_GROUP)),
-    "Group": struct(name=Required(), apiGroup=one_of(_GROUP)),
+    "ServiceAccount": struct(name=declared_required(DNS_SUBDOMAIN), apiGroup=one_of("")),
+    "User": struct(name=declared_required(), apiGroup=one_of(_GROUP)),
+    "Group": struct(name=declared_required(), apiGroup=one_of(_GROUP)),
 }
-_UNKNOWN_SUBJECT: Final = struct(name=Required(), kind=one_of(*_SUBJECTS))
+_UNKNOWN_SUBJECT: Final = struct(name=declared_required(), kind=one_of(*_SUBJECTS))
 _ROLE_BINDING: Final = struct(
-    roleRef=struct(apiGroup=one_of(_GROUP), kind=one_of("Role", "ClusterRole"), name=Required(PATH_SEGMENT)),
+    roleRef=struct(apiGroup=one_of(_GROUP), kind=one_of("Role", "ClusterRole"), name=declared_required(PATH_SEGMENT)),
     subjects=each(_validate_subject),
 )
 _CLUSTER_ROLE_BINDING: Final = struct(
-    roleRef=struct(apiGroup=one_of(_GROUP), kind=one_of("ClusterRole"), name=Required(PATH_SEGMENT)),
+    roleRef=struct(apiGroup=one_of(_GROUP), kind=one_of("ClusterRole"), name=declared_required(PATH_SEGMENT)),
     subjects=each(_validate_subject, _validate_account_namespace),
 )
 
@@ -85,11 +87,11 @@ class RoleBindingStrategy(RbacStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
-        if new["roleRef"] != old["roleRef"]:
-            go_names = {"apiGroup": "APIGroup", "kind": "Kind", "name": "Name"}
-            yield errors.invalid(
-                ROOT / "roleRef", internal_struct("rbac.RoleRef", new["roleRef"], go_names), "cannot change roleRef"
-            )
+        for error in self.validate_unchanged(new, old, "roleRef"):
+            if self.kube.has(Feature.IMMUTABLE_REFERENCE_WORDING):
+                yield error
+            else:
+                yield replace(error, detail="cannot change roleRef")
 
 
 class ClusterRoleBindingStrategy(RoleBindingStrategy):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import Final
 
 from typing_extensions import override
 
@@ -12,10 +11,8 @@ from crdkit.apimachinery.meta.validation import names
 from crdkit.apiserver.auth.escalation import EscalationChecker
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.request import Request
-from crdkit.apiserver.registry.strategy import equal_except
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-
-_GARBAGE_COLLECTION_FIELDS: Final = ("finalizers", "ownerReferences", "managedFields", "resourceVersion")
+from crdkit.apiserver.resources.builtin.updates import is_garbage_collection
 
 
 class RbacStrategy(BuiltinStrategy, ABC):
@@ -35,11 +32,5 @@ class RbacStrategy(BuiltinStrategy, ABC):
     @override
     async def authorize(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         checker = ctx.cluster.access_control.escalation if ctx.cluster else None
-        if checker is not None and not (old and _is_garbage_collection(new, old)):
+        if checker is not None and not (old and is_garbage_collection(new, old)):
             await self.check_escalation(checker, ctx.request, new, old)
-
-
-def _is_garbage_collection(new: JsonObject, old: JsonObject) -> bool:
-    """Return whether an update changes only the fields that the garbage collector writes."""
-    same_metadata = equal_except(new["metadata"], old["metadata"], *_GARBAGE_COLLECTION_FIELDS)
-    return same_metadata and equal_except(new, old, "metadata")

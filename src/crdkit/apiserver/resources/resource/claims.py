@@ -8,6 +8,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import STATUS, FieldPath
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
@@ -25,11 +26,21 @@ from crdkit.apiserver.resources.builtin.checks import (
     max_items,
     one_of,
 )
+from crdkit.apiserver.resources.builtin.declarative import declared_immutable
 from crdkit.apiserver.resources.builtin.field_types.cidrs import parse_cidr
 from crdkit.apiserver.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import NODE_SELECTOR
 from crdkit.apiserver.resources.builtin.fields import items
-from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, each, first_failure, repeated, struct
+from crdkit.apiserver.resources.builtin.rules import (
+    Required,
+    Scope,
+    all_of,
+    each,
+    first_failure,
+    repeated,
+    since,
+    struct,
+)
 from crdkit.apiserver.resources.builtin.updates import immutable
 from crdkit.apiserver.resources.resource.common import (
     BINDING_CONDITIONS,
@@ -85,7 +96,8 @@ def validate_status(type_name: str, new: JsonObject, old: JsonObject, kube: Kube
             yield errors.forbidden(STATUS / "reservedFor", detail)
     if "allocation" in status and "allocation" in stored:
         go_type = json_fields(f"{type_name}Status", kube)["allocation"].type
-        yield from immutable(go_type, status["allocation"], stored["allocation"], STATUS / "allocation", kube)
+        changes = immutable(go_type, status["allocation"], stored["allocation"], STATUS / "allocation", kube)
+        yield from declared_immutable(changes, kube, "field cannot be modified once set")
     elif "allocation" in status:
         yield from _ALLOCATION(status["allocation"], STATUS / "allocation", scope)
 
@@ -164,9 +176,15 @@ _DEVICE: Final = struct(
     device=DNS_LABEL,
     shareID=invalid_if(lambda uid: not _UUID.fullmatch(uid), "must be a lowercase UUID in RFC 4122 form"),
 )
+_ALLOCATED_TOLERATIONS: Final = since(Feature.ALLOCATED_TOLERATIONS_VALIDATED, each(_TOLERATION))
 _ALLOCATION: Final = struct(
     devices=struct(
-        results=list_of(32, struct(_DEVICE, BINDING_CONDITIONS, request=_validate_request_reference)),
+        results=list_of(
+            32,
+            struct(
+                _DEVICE, BINDING_CONDITIONS, request=_validate_request_reference, tolerations=_ALLOCATED_TOLERATIONS
+            ),
+        ),
         config=list_of(
             64, struct(CONFIGURATION, source=Required(one_of("FromClaim", "FromClass")), requests=_REFERENCES)
         ),

@@ -15,13 +15,15 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.scheme.kinds import NAMESPACE
+from crdkit.apimachinery.scheme.kinds import NAMESPACE, BuiltinKind
 from crdkit.apimachinery.scheme.types import type_name_for_kind
 from crdkit.apiserver.registry.context import WriteContext
+from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.metadata import reset_metadata
 from crdkit.apiserver.registry.strategy import FieldGetter
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.apiserver.resources.builtin.checks import DNS_LABEL, invalid_if
+from crdkit.apiserver.resources.builtin.declarative import declared_immutable
 from crdkit.apiserver.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import is_extended
 from crdkit.apiserver.resources.builtin.fields import items, string_field
@@ -37,6 +39,7 @@ from crdkit.apiserver.resources.core.pod.validation.volume_sources import TEMPLA
 from crdkit.apiserver.resources.resource import claims, v1beta1
 from crdkit.apiserver.resources.resource.common import CONFIGURATION, DRIVER, POOL, SELECTORS, list_of
 from crdkit.apiserver.resources.resource.slices import SLICE_SPEC, TAINT
+from crdkit.apiserver.resources.resource.status_permissions import missing_permissions
 
 _ADMIN_ACCESS: Final = "resource.kubernetes.io/admin-access"
 _CLASS_SPEC: Final = struct(
@@ -95,6 +98,13 @@ class DeviceTaintRuleStrategy(_ResourceStrategy):
 
     tracks_generation = True
     spec_check = staticmethod(_TAINT_RULE_SPEC)
+    status_resets_metadata = True
+
+    def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
+        super().__init__(info, kind)
+        if kind.version == "v1":
+            self.allow_unconditional_update = False
+            self.return_deleted_object = False
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -146,6 +156,13 @@ class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
     table_columns = (NAME_COLUMN, column("State", "The progress of the allocation.", _state_cell), AGE_COLUMN)
 
     @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        if self.kube.has(Feature.UPDATES_VALIDATED_ONCE):
+            yield from declared_immutable(immutable_fields(self.stored_type, new, old, self.kube, "spec"), self.kube)
+        else:
+            yield from super().validate_update(new, old)
+
+    @override
     def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
         return {"status": _ClaimStatusStrategy(self)}
 
@@ -167,7 +184,12 @@ class _ClaimStatusStrategy(StatusStrategy):
         devices = new["status"].get("allocation", {}).get("devices", {})
         results = items(devices, "results", STATUS / "allocation" / "devices")
         paths = [path for result, path in results if result.get("adminAccess")]
-        return [] if old and "allocation" in old["status"] else _authorize_admin_access(ctx, new, paths)
+        assert old is not None
+        found = [] if "allocation" in old["status"] else _authorize_admin_access(ctx, new, paths)
+        if ctx.cluster and self.kube.has(Feature.CLAIM_STATUS_PERMISSIONS):
+            authorizer = ctx.cluster.access_control.authorizer
+            found += missing_permissions(authorizer, ctx.request, new["status"], old["status"])
+        return found
 
 
 class ResourceSliceStrategy(_ResourceStrategy):

@@ -15,6 +15,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.registry.tables.table import NAME
 from crdkit.apiserver.resources.builtin.checks import QUALIFIED_NAME, max_bytes, one_of
+from crdkit.apiserver.resources.builtin.declarative import declared_immutable, declared_required
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
 from crdkit.apiserver.resources.builtin.fields import annotations_of, string_field
 from crdkit.apiserver.resources.builtin.rules import (
@@ -29,7 +30,7 @@ from crdkit.apiserver.resources.builtin.rules import (
     unless_empty,
 )
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-from crdkit.apiserver.resources.builtin.updates import twice
+from crdkit.apiserver.resources.builtin.updates import twice_before
 
 _DEFAULT_ANNOTATIONS: Final = (
     "storageclass.kubernetes.io/is-default-class",
@@ -79,7 +80,7 @@ _TOPOLOGY_TERM: Final = struct(
     matchLabelExpressions=all_of(each(struct(values=Required(distinct), key=QUALIFIED_NAME)), unique("key"))
 )
 _STORAGE_CLASS: Final = struct(
-    provisioner=Required(_validate_provisioner),
+    provisioner=declared_required(_validate_provisioner),
     parameters=_validate_parameters,
     reclaimPolicy=unless_empty(one_of("Delete", "Retain")),
     volumeBindingMode=one_of("Immediate", "WaitForFirstConsumer"),
@@ -116,6 +117,12 @@ class StorageClassStrategy(BuiltinStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
+        if self.kube.has(Feature.DECLARATIVE_ERRORS):
+            changes = self.validate_unchanged(
+                new, old, "provisioner", "parameters", "reclaimPolicy", "volumeBindingMode"
+            )
+            yield from declared_immutable(changes, self.kube)
+            return
         if self.kube.has(Feature.STORAGE_CLASS_IMMUTABLE_WORDING):
             yield from self.validate_unchanged(new, old, *_IMMUTABLE)
         else:
@@ -142,4 +149,7 @@ class VolumeAttributesClassStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
-        return [*twice(self.validate_object(new)), *_forbid_updates(new, old, ("driverName", "parameters"))]
+        return [
+            *twice_before(Feature.UPDATES_VALIDATED_ONCE, self.validate_object(new), self.kube),
+            *_forbid_updates(new, old, ("driverName", "parameters")),
+        ]

@@ -10,6 +10,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
@@ -67,6 +68,8 @@ class CSIDriverStrategy(BuiltinStrategy):
     @override
     def set_defaults(self, obj: JsonObject) -> None:
         obj["spec"] = {**_DEFAULTS, "volumeLifecycleModes": ["Persistent"], **obj["spec"]}
+        if self.kube.has(Feature.VOLUME_LIMIT_SCALING):
+            obj["spec"].setdefault("preventPodSchedulingIfMissing", False)
 
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:

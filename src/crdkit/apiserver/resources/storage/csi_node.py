@@ -26,7 +26,7 @@ from crdkit.apiserver.resources.builtin.rules import (
     unique,
 )
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-from crdkit.apiserver.resources.builtin.updates import immutable, twice
+from crdkit.apiserver.resources.builtin.updates import immutable, twice_before
 from crdkit.apiserver.resources.core.pod.validation.volume_sources import CSI_DRIVER_NAME
 
 
@@ -53,7 +53,8 @@ class CSINodeStrategy(BuiltinStrategy):
 
     allow_unconditional_update = False
     return_deleted_object = True
-    metadata_rules = CORE_METADATA_RULES
+    status_resets_metadata = True
+    metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
     spec_check = staticmethod(_SPEC)
     table_columns = (
         NAME_COLUMN,
@@ -63,7 +64,8 @@ class CSINodeStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from twice(self.validate_object(new))
+        found = self.validate_object(new)
+        yield from twice_before(Feature.POLICY_UPDATE_VALIDATED_ONCE, found, self.kube)
         stored = {driver["name"]: driver for driver in _drivers(old)}
         ignored = {"allocatable": None} if self.kube.has(Feature.MUTABLE_CSI_NODE_ALLOCATABLE) else {}
         for driver in _drivers(new):

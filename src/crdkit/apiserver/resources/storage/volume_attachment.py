@@ -15,7 +15,9 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.registry.tables.table import Column
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, MAX_INT32, between, max_bytes
+from crdkit.apiserver.resources.builtin.declarative import declared, declared_immutable
 from crdkit.apiserver.resources.builtin.field_types.claim_spec import ACCESS_MODES
+from crdkit.apiserver.resources.builtin.field_types.driver_names import DECLARED_DRIVER_NAME
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.rules import (
     Check,
@@ -25,10 +27,11 @@ from crdkit.apiserver.resources.builtin.rules import (
     first_failure,
     forbid,
     not_empty,
+    since,
     struct,
 )
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-from crdkit.apiserver.resources.builtin.updates import twice
+from crdkit.apiserver.resources.builtin.updates import twice_before
 from crdkit.apiserver.resources.core.pod.defaults import set_source_defaults
 from crdkit.apiserver.resources.core.pod.validation.volume_sources import CSI_DRIVER_NAME
 from crdkit.apiserver.resources.core.volumes.sources import validate_source
@@ -57,8 +60,19 @@ _INLINE_SPEC: Final = struct(
 _SOURCE: Final = struct(
     persistentVolumeName=not_empty(detail="must specify non empty persistentVolumeName"), inlineVolumeSpec=_INLINE_SPEC
 )
-_SPEC: Final = struct(attacher=Required(), source=first_failure(_validate_one_source, _SOURCE), nodeName=DNS_SUBDOMAIN)
-_NEW_SPEC: Final = all_of(_SPEC, struct(attacher=CSI_DRIVER_NAME, source=struct(persistentVolumeName=DNS_SUBDOMAIN)))
+_TARGET: Final = struct(source=first_failure(_validate_one_source, _SOURCE), nodeName=DNS_SUBDOMAIN)
+_VOLUME_NAME: Final = struct(source=struct(persistentVolumeName=DNS_SUBDOMAIN))
+_WITHOUT_NAMES: Final = struct(_TARGET, attacher=Required())
+_NEW_SPEC: Final = since(
+    Feature.ATTACHMENT_UPDATE_CHECKS_NAMES,
+    struct(_TARGET, _VOLUME_NAME, attacher=declared(DECLARED_DRIVER_NAME, before=CSI_DRIVER_NAME.check)),
+    before=all_of(_WITHOUT_NAMES, struct(attacher=CSI_DRIVER_NAME), _VOLUME_NAME),
+)
+_UPDATED_SPEC: Final = since(
+    Feature.ATTACHMENT_UPDATE_CHECKS_NAMES,
+    struct(_TARGET, _VOLUME_NAME, attacher=CSI_DRIVER_NAME),
+    before=_WITHOUT_NAMES,
+)
 _VOLUME_ERROR: Final = struct(message=max_bytes(1024), errorCode=between(0, MAX_INT32))
 _STATUS: Final = struct(attachError=_VOLUME_ERROR, detachError=_VOLUME_ERROR)
 
@@ -69,7 +83,7 @@ class VolumeAttachmentStrategy(BuiltinStrategy):
     allow_unconditional_update = False
     return_deleted_object = True
     status_resets_metadata = True
-    metadata_rules = CORE_METADATA_RULES
+    metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
     spec_check = staticmethod(_NEW_SPEC)
     status_check = staticmethod(_STATUS)
     table_columns = (
@@ -98,5 +112,5 @@ class VolumeAttachmentStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from twice(_SPEC(new["spec"], SPEC, self.scope))
-        yield from self.validate_unchanged(new, old, "spec")
+        yield from twice_before(Feature.UPDATES_VALIDATED_ONCE, _UPDATED_SPEC(new["spec"], SPEC, self.scope), self.kube)
+        yield from declared_immutable(self.validate_unchanged(new, old, "spec"), self.kube)

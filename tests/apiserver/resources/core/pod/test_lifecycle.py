@@ -21,7 +21,7 @@ async def delete(api: Api, **options: Json) -> Json:
 async def test_spec_is_immutable_apart_from_images(api: Api) -> None:
     await create(api)
     assert (await patch(api, spec=pod_spec("container: {image: b}"))).body["metadata"]["generation"] == 2
-    assert (await patch(api, spec={"hostname": "b"})).message.endswith('\n- hostname: null\n+ hostname: "b"\n')
+    assert '\n- "Hostname": "",\n+ "Hostname": "b",\n' in (await patch(api, spec={"hostname": "b"})).message
 
 
 async def test_gated_pod_can_only_narrow_its_placement(api: Api) -> None:

@@ -148,6 +148,8 @@ class ServiceStrategy(BuiltinStrategy):
 
     @override
     async def after_delete(self, cluster: Cluster, obj: JsonObject) -> None:
+        if self.kube.has(Feature.SERVICE_DELETION_KEEPS_ENDPOINTS):
+            return
         namespace, name = obj["metadata"]["namespace"], obj["metadata"]["name"]
         try:
             await cluster.handle(

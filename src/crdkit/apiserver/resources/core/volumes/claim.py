@@ -9,6 +9,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.quantity import Quantity
 from crdkit.apimachinery.meta.types import JsonObject
@@ -28,7 +29,7 @@ from crdkit.apiserver.resources.builtin.field_types.resource_lists import is_nat
 from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.rules import Scope, all_of, each, first_failure, struct
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-from crdkit.apiserver.resources.builtin.updates import describe_changes, immutable, twice
+from crdkit.apiserver.resources.builtin.updates import describe_changes, immutable, twice_before
 from crdkit.apiserver.resources.core.volumes.common import (
     CLASS_ANNOTATION,
     CLASS_COLUMNS,
@@ -73,22 +74,27 @@ def _normalize_data_sources(spec: JsonObject, old: JsonObject, kube: KubeVersion
             del spec["dataSource"]
 
 
-def _permitted_spec(new: JsonObject, old: JsonObject, kube: KubeVersion) -> JsonObject:
-    """Return a copy of a PVC's old spec to which only the allowed changes in ``new``, such as a resize, are applied.
-
-    If the result differs from the new spec, the update changes an immutable field.
-    """
-    spec: JsonObject = deep_copy(old["spec"])
-    _normalize_data_sources(spec, old["spec"], kube)
-    if "volumeName" not in spec:
-        copy_field(spec, new["spec"], "volumeName")
-    if "storageClassName" not in spec and annotated_class(old) in (None, new["spec"].get("storageClassName")):
-        copy_field(spec, new["spec"], "storageClassName")
+def _validate_spec_changes(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+    """Reject an update whose spec differs from the old one after the allowed changes, such as a resize, are undone."""
+    before: JsonObject = deep_copy(old["spec"])
+    _normalize_data_sources(before, old["spec"], kube)
+    if "volumeName" not in before:
+        copy_field(before, new["spec"], "volumeName")
+    undone: JsonObject = {}
+    if "storageClassName" not in before and annotated_class(old) in (None, new["spec"].get("storageClassName")):
+        undone["storageClassName"] = None
     if old["status"].get("phase") == "Bound":
-        copy_field(spec, new["spec"], "volumeAttributesClassName")
-        if requests := new["spec"]["resources"].get("requests"):
-            copy_field(spec["resources"].setdefault("requests", {}), requests, "storage")
-    return spec
+        undone["volumeAttributesClassName"] = before.get("volumeAttributesClassName")
+        resources = new["spec"]["resources"]
+        if requests := resources.get("requests"):
+            undone["resources"] = resources | {"requests": requests | {"storage": str(requested_size(old))}}
+    after = new["spec"] | undone
+    if not semantic_equal(_SPEC_TYPE, after, before, kube):
+        yield errors.forbidden(
+            SPEC,
+            "spec is immutable after creation except resources.requests and volumeAttributesClassName "
+            f"for bound claims\n{describe_changes(_SPEC_TYPE, after, before, kube)}",
+        )
 
 
 def _validate_class_annotation(new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -159,15 +165,10 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        spec, permitted = new["spec"], _permitted_spec(new, old, self.kube)
-        yield from twice(self.validate_object(new))
+        spec = new["spec"]
+        yield from twice_before(Feature.UPDATES_VALIDATED_ONCE, self.validate_object(new), self.kube)
         yield from _validate_class_annotation(new, old)
-        if not semantic_equal(_SPEC_TYPE, spec, permitted, self.kube):
-            yield errors.forbidden(
-                SPEC,
-                "spec is immutable after creation except resources.requests and volumeAttributesClassName "
-                f"for bound claims\n{describe_changes(spec, permitted)}",
-            )
+        yield from _validate_spec_changes(new, old, self.kube)
         size, capacity = requested_size(new), quantity(_capacity(old["status"]))
         if size.compare(requested_size(old)) < 0 and size.compare(capacity) <= 0:
             yield errors.forbidden(

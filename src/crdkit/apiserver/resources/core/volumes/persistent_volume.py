@@ -10,6 +10,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors, time
 from crdkit.apimachinery.meta.errors import FieldError, field_warning
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
@@ -20,9 +21,9 @@ from crdkit.apiserver.resources.builtin.field_types.claim_spec import ACCESS_MOD
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import NODE_SELECTOR, term_warnings
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import POSITIVE_QUANTITY, round_up
 from crdkit.apiserver.resources.builtin.fields import annotations_of, string_field
-from crdkit.apiserver.resources.builtin.rules import Always, Required, Scope, not_empty, struct
+from crdkit.apiserver.resources.builtin.rules import Required, Scope, not_empty, struct
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-from crdkit.apiserver.resources.builtin.updates import describe_changes, immutable, twice
+from crdkit.apiserver.resources.builtin.updates import describe_changes, immutable, twice_before
 from crdkit.apiserver.resources.core.pod.defaults import set_source_defaults
 from crdkit.apiserver.resources.core.pod.validation.volume_sources import ISCSI_NAME_TOO_LONG
 from crdkit.apiserver.resources.core.pod.warnings import deprecated_source_warnings
@@ -47,9 +48,13 @@ _GA_LABELS: Final = {
 }
 
 
-def _validate_capacity(capacity: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
-    if list(capacity) != ["storage"]:
-        yield errors.not_supported(path, error_value("core.v1.ResourceList", capacity or None, scope.kube), ["storage"])
+def _validate_capacity(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    capacity = spec.get("capacity")
+    path /= "capacity"
+    if not capacity:
+        yield errors.required(path)
+    if list(capacity or ()) != ["storage"]:
+        yield errors.not_supported(path, error_value("core.v1.ResourceList", capacity, scope.kube), ["storage"])
     if capacity:
         yield from validate_sizes(capacity, path, scope)
         for name, size in capacity.items():
@@ -74,16 +79,14 @@ def _validate_source_constraints(obj: JsonObject) -> Iterator[FieldError]:
         yield errors.invalid(SPEC / "iscsi" / "targetportal", iscsi["targetPortal"], ISCSI_NAME_TOO_LONG)
 
 
-_SPEC: Final = struct(
-    validate_source,
-    accessModes=Required(ACCESS_MODES),
-    capacity=Always(not_empty(), _validate_capacity),
+_SETTINGS: Final = struct(
     persistentVolumeReclaimPolicy=one_of("Delete", "Recycle", "Retain"),
     nodeAffinity=struct(required=Required(NODE_SELECTOR, detail="must specify required node constraints")),
     storageClassName=DNS_SUBDOMAIN,
     volumeMode=VOLUME_MODE,
     volumeAttributesClassName=not_empty(DNS_SUBDOMAIN, detail="an empty string is disallowed"),
 )
+_SPEC: Final = struct(_validate_capacity, _SETTINGS, validate_source, accessModes=Required(ACCESS_MODES))
 
 
 def _affinity_terms(spec: JsonObject) -> list[JsonObject]:
@@ -115,7 +118,7 @@ class PersistentVolumeStrategy(BuiltinStrategy):
     """Defaults and validates PersistentVolumes, and defines their ``kubectl get`` columns."""
 
     return_deleted_object = True
-    metadata_rules = CORE_METADATA_RULES
+    metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
     table_columns = (
         NAME_COLUMN,
         column("Capacity", "The size of the volume.", string_field("spec.capacity.storage")),
@@ -162,12 +165,12 @@ class PersistentVolumeStrategy(BuiltinStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         spec, old_spec = new["spec"], old["spec"]
-        yield from twice(self.validate_object(new))
+        yield from twice_before(Feature.DECLARATIVE_ERRORS, self.validate_object(new), self.kube)
         sources, old_sources = deep_copy(sources_of(spec)), sources_of(old_spec)
         if "controllerExpandSecretRef" not in old_sources.get("csi", {}):
             sources.get("csi", {}).pop("controllerExpandSecretRef", None)  # It may be set once.
         if sources != old_sources:
-            changes = describe_changes(sources, old_sources)
+            changes = describe_changes("core.v1.PersistentVolumeSource", sources, old_sources, self.kube)
             detail = f"spec.persistentvolumesource is immutable after creation\n{changes}"
             yield errors.forbidden(SPEC / "persistentvolumesource", detail)
         yield from immutable("string", spec["volumeMode"], old_spec["volumeMode"], ROOT / "volumeMode", self.kube)

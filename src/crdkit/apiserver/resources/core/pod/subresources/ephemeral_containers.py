@@ -37,4 +37,5 @@ class EphemeralContainersStrategy(SpecUpdateStrategy):
             if (after := by_name.get(before["name"])) is None:
                 yield errors.forbidden(path, f"{subject} may not be removed\n")
             elif not semantic_equal("core.v1.EphemeralContainer", after, before, self.kube):
-                yield errors.forbidden(path, f"{subject} may not be changed\n{describe_changes(after, before)}")
+                changes = describe_changes("core.v1.EphemeralContainer", after, before, self.kube)
+                yield errors.forbidden(path, f"{subject} may not be changed\n{changes}")

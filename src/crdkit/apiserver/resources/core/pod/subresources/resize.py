@@ -43,7 +43,14 @@ class ResizeStrategy(SpecUpdateStrategy):
             set_pod_level_defaults(spec)
 
     @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+    def validate_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
+        found = list(self._validate_resize(new, old))
+        changes_resources = new["spec"].get("resources") != old["spec"].get("resources")
+        if not found and changes_resources and not _has_amounts(new["spec"]):
+            return [errors.forbidden(SPEC, "only cpu and memory resources are mutable")]
+        return found
+
+    def _validate_resize(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         spec, old_spec = new["spec"], old["spec"]
         if kind := self._unsupported_kind(old):
             yield errors.forbidden(WHOLE_POD, f"{kind} cannot be resized")
@@ -70,7 +77,9 @@ class ResizeStrategy(SpecUpdateStrategy):
         return "windows pods" if pod["spec"].get("os") == {"name": "windows"} else None
 
     def _validate_pod_level(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        if old.get("resources") and "resources" not in new:
+        if not (_has_amounts(new) or _has_amounts(old)):
+            return
+        if "resources" in old and "resources" not in new:
             yield errors.forbidden(SPEC / "resources", "pod-level resources cannot be removed")
             return
         for section in _shrunk_sections(new, old):
@@ -109,6 +118,10 @@ def _names(spec: JsonObject, name: str) -> list[str]:
 def _amounts(holder: JsonObject, section: str) -> ResourceList:
     amounts: ResourceList = holder.get("resources", {}).get(section, {})
     return amounts
+
+
+def _has_amounts(spec: JsonObject) -> bool:
+    return any(_amounts(spec, section) for section in _SECTIONS)
 
 
 def _shrunk_sections(new: JsonObject, old: JsonObject) -> list[str]:

@@ -13,22 +13,17 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import STATUS, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.registry.strategy import copy_field
-from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, QUALIFIED_NAME, between, invalid_if, one_of
+from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, QUALIFIED_NAME, between, invalid_if
 from crdkit.apiserver.resources.builtin.field_types.addresses import ip_warnings, parse_ip, validate_ip
 from crdkit.apiserver.resources.builtin.fields import items
-from crdkit.apiserver.resources.builtin.rules import (
-    Always,
-    Check,
-    Scope,
-    all_of,
-    each,
-    reported_as,
-    since,
-    struct,
-    unique,
-)
+from crdkit.apiserver.resources.builtin.rules import Check, Scope, all_of, each, reported_as, since, struct
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
 from crdkit.apiserver.resources.builtin.updates import without_existing
+from crdkit.apiserver.resources.core.pod.subresources.device_status import (
+    CLAIM_STATUSES,
+    DEVICE_HEALTH,
+    EXTENDED_CLAIM_STATUS,
+)
 from crdkit.apiserver.resources.core.pod.traversal import all_containers
 from crdkit.apiserver.resources.core.pod.validation.annotations import validate_annotation_update
 from crdkit.apiserver.resources.core.pod.validation.common import LINUX_ID, PodScope
@@ -124,26 +119,25 @@ def _validate_primary_host_ip(status: JsonObject, path: FieldPath, _scope: Scope
         yield errors.invalid((path / "hostIPs").index(0) / "ip", first, "must be equal to `hostIP`")
 
 
-def _validate_claim_exists(name: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
-    if name not in scope.claim_names:
-        yield errors.invalid(path, name, "must match the name of an entry in `spec.resourceClaims`")
+def _validate_linux_user(user: JsonObject, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
+    if scope.os == "windows":
+        yield errors.forbidden(path, "cannot be set for a windows pod")
+    else:
+        yield from _LINUX_USER(user, path, scope)
 
 
 _GENERATION: Final = invalid_if(lambda generation: generation < 0, "must be a non-negative integer")
-_DEVICES: Final = all_of(each(struct(health=Always(one_of("Healthy", "Unhealthy", "Unknown")))), unique("resourceID"))
 _USER_ID: Final = since(Feature.UNSIGNED_STATUS_UID, between(0, 2**32 - 1), before=LINUX_ID)
-_CONTAINER_STATUS: Final = struct(
-    user=struct(linux=struct(uid=_USER_ID, gid=LINUX_ID, supplementalGroups=each(LINUX_ID))),
-    allocatedResourcesStatus=each(struct(resources=_DEVICES)),
-)
+_LINUX_USER: Final = struct(uid=_USER_ID, gid=LINUX_ID, supplementalGroups=each(LINUX_ID))
+_CONTAINER_STATUS: Final = struct(user=struct(linux=_validate_linux_user))
 _STATUS: Final = struct(
     _validate_primary_host_ip,
+    DEVICE_HEALTH,
     conditions=each(struct(observedGeneration=_GENERATION, type=reported_as("Type", QUALIFIED_NAME))),
     nominatedNodeName=DNS_SUBDOMAIN,
     observedGeneration=_GENERATION,
-    resourceClaimStatuses=all_of(
-        each(struct(name=_validate_claim_exists, resourceClaimName=DNS_SUBDOMAIN)), unique("name")
-    ),
+    resourceClaimStatuses=CLAIM_STATUSES,
+    extendedResourceClaimStatus=EXTENDED_CLAIM_STATUS,
     podIPs=_addresses("[]core.v1.PodIP"),
     hostIPs=_addresses("[]core.v1.HostIP"),
     containerStatuses=each(_CONTAINER_STATUS),

@@ -84,7 +84,7 @@ def _validate_one_policy_each(policies: list[JsonObject], path: FieldPath, _scop
 
 def _validate_resize_restart(policy: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
     if scope.spec["restartPolicy"] == "Never" and policy != "NotRequired":
-        subject = "pod `restartPolicy`" if scope.kube.has(Feature.POD_ERROR_WORDING) else "`restartPolicy`"
+        subject = "pod `restartPolicy`" if scope.kube.has(Feature.RESTART_ERROR_WORDING) else "`restartPolicy`"
         yield errors.invalid(path, policy, f"must be 'NotRequired' when {subject} is 'Never'")
 
 

@@ -12,6 +12,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.equality import semantic_equal
 from crdkit.apimachinery.scheme.error_values import error_value
+from crdkit.apiserver.registry.strategy import copy_field
 from crdkit.apiserver.resources.builtin.checks import MAX_INT32
 from crdkit.apiserver.resources.builtin.fields import items
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, struct
@@ -46,20 +47,27 @@ def validate_spec_update(new: JsonObject, old: JsonObject, scope: Scope) -> Iter
         if "activeDeadlineSeconds" in new:
             return
     yield from _validate_tolerations_and_gates(new, old, scope)
-    if gated := "schedulingGates" in old:
+    if "schedulingGates" in old:
         yield from _validate_narrowed_placement(new, old, scope.kube)
-    after, before = (_immutable_part(spec, gated=gated) for spec in (new, old))
-    if not semantic_equal("core.v1.PodSpec", after, before, scope.kube):
-        yield errors.forbidden(SPEC, f"{_IMMUTABLE}\n{describe_changes(after, before)}")
+    remaining = _without_allowed_changes(new, old)
+    if not semantic_equal("core.v1.PodSpec", remaining, old, scope.kube):
+        changes = describe_changes("core.v1.PodSpec", remaining, old, scope.kube)
+        yield errors.forbidden(SPEC, f"{_IMMUTABLE}\n{changes}")
 
 
-def _immutable_part(spec: JsonObject, *, gated: bool) -> JsonObject:
-    part = spec | dict.fromkeys(("activeDeadlineSeconds", "schedulingGates", "tolerations"))
-    for name in ("containers", "initContainers"):
-        part[name] = [container | {"image": ""} for container in spec.get(name, ())]
-    if gated:
-        part |= {"nodeSelector": None, "affinity": spec.get("affinity", {}) | {"nodeAffinity": None}}
-    return part
+def _without_allowed_changes(new: JsonObject, old: JsonObject) -> JsonObject:
+    """Return a copy of the new spec of a pod in which the mutable fields have their old values."""
+    spec = new | {name: old.get(name) for name in ("activeDeadlineSeconds", "schedulingGates", "tolerations")}
+    for name in old.keys() & {"containers", "initContainers"}:
+        pairs = zip(new[name], old[name], strict=True)
+        spec[name] = [container | {"image": stored.get("image")} for container, stored in pairs]
+    if "schedulingGates" in old:
+        spec["nodeSelector"] = old.get("nodeSelector")
+        affinity = dict(new.get("affinity", {}))
+        copy_field(affinity, old.get("affinity", {}), "nodeAffinity")
+        if affinity != new.get("affinity", {}):
+            spec["affinity"] = affinity if affinity or "affinity" in old else None
+    return spec
 
 
 def _deadline_problem(new: int | None, old: int | None) -> str | None:

@@ -1,0 +1,56 @@
+"""The checks that kube-apiserver has replaced with declarative validation, which it generates from ``+k8s:`` markers.
+
+They reject the same objects as before. But their errors have a standard wording and follow all others, and merging the
+two lists removes repeated errors. Only markers that are beta or stable have this effect.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.resources.builtin.rules import Always, Check, all_of, first_failure, not_empty, since
+
+
+class _DeclaredError(FieldError):
+    """An error of declarative validation."""
+
+    __slots__ = ()
+
+
+def as_declared(found: Iterable[FieldError], kube: KubeVersion) -> Iterable[FieldError]:
+    """Mark errors as those of declarative validation, if the release enforces it."""
+    if not kube.has(Feature.DECLARATIVE_ERRORS):
+        return found
+    return [_DeclaredError(error.kind, error.path, error.value, error.detail, error.check) for error in found]
+
+
+def declared(check: Check, before: Check | None = None) -> Check:
+    """Return a check that declarative validation runs. Earlier releases run ``before``, or else the same check."""
+    versioned = since(Feature.DECLARATIVE_ERRORS, check, before) if before else check
+    return lambda value, path, scope: as_declared(versioned(value, path, scope), scope.kube)
+
+
+def declared_required(*checks: Check, detail: str = "") -> Always:
+    """Return a rule like `Required` for a field that is declared as required. Only earlier releases show ``detail``."""
+    return Always(first_failure(declared(not_empty(), before=not_empty(detail=detail)), all_of(*checks)))
+
+
+def declared_immutable(
+    found: Iterable[FieldError], kube: KubeVersion, detail: str = "field is immutable"
+) -> Iterable[FieldError]:
+    """Return the errors for changed fields that are declared as immutable. These show null instead of the new value."""
+    if not kube.has(Feature.DECLARATIVE_ERRORS):
+        return found
+    return as_declared((replace(error, value=None, detail=detail) for error in found), kube)
+
+
+def in_reported_order(found: list[FieldError], kube: KubeVersion) -> list[FieldError]:
+    """Return an object's errors without repeats, and with those of declarative validation at the end."""
+    if not kube.has(Feature.DECLARATIVE_ERRORS):
+        return found
+    distinct = {error.text(kube): error for error in found}
+    return sorted(distinct.values(), key=lambda error: isinstance(error, _DeclaredError))
