@@ -8,6 +8,7 @@ from itertools import takewhile
 from typing import Any, NamedTuple
 
 VALUES = re.compile(r'"(?:[^"\\]|\\.)*"|\d+')
+QUOTED_RESOURCE_VERSION = re.compile(r'(?<=\\"resourceVersion\\":\\")\d+')
 EXCERPT_LENGTH = 200
 
 
@@ -38,7 +39,8 @@ def parts_of(status: dict[str, Any]) -> list[str]:
     for text in sorted(texts, key=len, reverse=True):  # One cause can be the start of another.
         message = message.replace(text, "<cause>")
     parts = [f"{text} ({cause.get('reason')})" for text, cause in zip(texts, causes, strict=True)]
-    return [*parts, *f"{status.get('reason')}: {message}".splitlines()]
+    parts += f"{status.get('reason')}: {message}".splitlines()
+    return [QUOTED_RESOURCE_VERSION.sub("<rv>", part) for part in parts]
 
 
 def compare(real: list[str], ours: list[str]) -> MessageDifference | None:

@@ -236,3 +236,24 @@ async def test_backticks_quote_the_key_of_a_map(api: Api) -> None:
     assert (await api.request("create", body=kiln("a", spec={"labels": {"example.com/a-b": "yes"}}))).code == 201
     assert (await api.request("create", body=kiln("b", spec={"labels": {"example.com/a-b": "no"}}))).code == 422
     assert (await api.request("create", body=kiln("c", spec={"labels": {}}))).code == 422
+
+
+@pytest.mark.parametrize(("kube", "expected"), [(V1_36, None), (V1_37, False)])
+async def test_csi_driver_scheduling_default(objects: Objects, expected: object) -> None:
+    assert (await objects.create("CSIDriver"))["spec"].get("preventPodSchedulingIfMissing") is expected
+
+
+@pytest.mark.parametrize(("kube", "code"), [(V1_36, 404), (V1_37, 200)])
+async def test_csi_node_status_changes_nothing_else(objects: Objects, code: int) -> None:
+    await objects.create("CSINode")
+    stored = await objects.get("CSINode")
+    assert (await objects.patch("CSINode", metadata={"labels": {"a": "b"}}, status={})).code == code
+    assert await objects.get("CSINode") == stored
+
+
+@pytest.mark.parametrize(("kube", "code"), [(V1_36, 404), (V1_37, 200)])
+async def test_endpoints_outlive_their_service(objects: Objects, code: int) -> None:
+    await objects.create("Service", spec={"clusterIP": "None"})
+    await objects.create("Endpoints")
+    await objects.delete("Service")
+    assert (await objects.request("get", "Endpoints", "a")).code == code

@@ -182,10 +182,12 @@ class Feature(enum.Enum):
 
     # Dynamic resource allocation
     DEVICE_ERROR_PATHS = "1.35", "Duplicates are reported at the list item, and invalid map keys at the map."
+    DEVICE_ATTRIBUTE_WORDING = "1.35", "The errors for an attribute without a value or a domain are reworded."
     SEPARATE_COUNTER_SLICES = "1.35", "Shared counters have ResourceSlices of their own, with other limits."
     DEVICE_TAINT_EFFECT_NONE = "1.35", "A device can have 16 taints instead of 4, and their effect can be None."
     CLAIM_STATUS_PERMISSIONS = "1.36", "Allocating a claim and reporting on its devices need permissions of their own."
     ALLOCATED_TOLERATIONS_VALIDATED = "1.37", "The tolerations in a claim's allocation are validated."
+    CAPACITY_DEFAULT_ERROR_PATH = "1.37", "A default outside a capacity's validRange is not reported at the bound."
     SLICE_POOL_SELECTOR = "1.37", "ResourceSlices can be selected by spec.pool.name."
 
     # Server-side apply

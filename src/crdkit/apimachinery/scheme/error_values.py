@@ -73,7 +73,7 @@ def _internal_name(expression: str) -> str:
 def _json_value(expression: str, value: Json, kube: KubeVersion) -> Json:
     underlying = _underlying(expression, kube)
     if underlying == STRUCT:
-        return fmt.Ordered(dict(_json_fields(expression, value or {}, kube)))
+        return fmt.Ordered(dict(_json_fields(expression, {} if value is None else value, kube)))
     if value is None:
         return _ZERO_VALUES.get(underlying)
     container, element = split_container(underlying)
@@ -101,7 +101,7 @@ def _go_syntax(expression: str, value: Json, kube: KubeVersion) -> str:
     name, underlying = _internal_name(expression), _underlying(expression, kube)
     container, element = split_container(underlying)
     if underlying == STRUCT:
-        struct = internal_value(expression, value or {}, kube)
+        struct = internal_value(expression, {} if value is None else value, kube)
         items = (_go_field(field, struct, kube) for field in internal_fields(expression, kube))
     elif not container and underlying != "[]byte":
         return _go_scalar(underlying, _ZERO_VALUES.get(underlying) if value is None else value)

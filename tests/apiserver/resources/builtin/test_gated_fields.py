@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.values import deep_copy
-from crdkit.apimachinery.meta.version import SUPPORTED
+from crdkit.apimachinery.meta.version import SUPPORTED, V1_37
 from crdkit.apimachinery.scheme.feature_gates import known_gates
 from crdkit.apimachinery.scheme.kinds import known_kinds
 from crdkit.apimachinery.scheme.types import json_fields, split_container
@@ -43,3 +43,8 @@ def test_marked_fields_are_dropped_unless_enabled_or_stored(kube):
         assert dropped(type_name, with_field, None, off) == without_field
         assert dropped(type_name, with_field, with_field, off) == with_field
         assert dropped(type_name, with_field, None, on) == with_field
+
+
+def test_claim_templates_keep_their_fields():
+    obj = {"spec": {"volumeClaimTemplates": [{"status": {"healthStatus": {}}}]}}
+    assert dropped("apps.v1.StatefulSet", obj, None, V1_37) == obj

@@ -146,10 +146,9 @@ class EndpointSliceStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_object(
-            new | {"endpoints": None} if new.get("endpoints") == old.get("endpoints") else new
-        )
-        yield from declared_immutable(self.validate_unchanged(new, old, "addressType"), self.kube)
+        found = self.validate_object(new | {"endpoints": None} if new.get("endpoints") == old.get("endpoints") else new)
+        changes = declared_immutable(self.validate_unchanged(new, old, "addressType"), self.kube)
+        yield from (*changes, *found) if self.kube.has(Feature.DECLARATIVE_ERRORS) else (*found, *changes)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

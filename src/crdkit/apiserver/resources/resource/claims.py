@@ -49,6 +49,7 @@ from crdkit.apiserver.resources.resource.common import (
     POOL,
     SELECTORS,
     TAINT_EFFECT,
+    declared_set_of,
     list_of,
     set_of,
     validate_attribute_name,
@@ -147,7 +148,12 @@ def _validate_request_type(request: JsonObject, path: FieldPath, _scope: Scope) 
 def _validate_constrained_attribute(constraint: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     if field := next((name for name in ("matchAttribute", "distinctAttribute") if name in constraint), None):
         yield from validate_attribute_name(constraint[field], path / field, scope)
-        if constraint[field] and "/" not in constraint[field]:
+        if "/" in constraint[field]:
+            return
+        if scope.kube.has(Feature.DEVICE_ATTRIBUTE_WORDING):
+            detail = "a fully qualified name must be a domain and a name separated by a slash"
+            yield errors.invalid(path / field, constraint[field], detail)
+        elif constraint[field]:
             yield errors.invalid(path / field, constraint[field], "must include a domain")
     elif is_enabled("DRAConsumableCapacity", scope.kube):
         detail = 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set'
@@ -162,10 +168,12 @@ _TOLERATION: Final = struct(
 _SELECTION: Final = struct(
     _validate_count, deviceClassName=Required(DNS_SUBDOMAIN), selectors=SELECTORS, tolerations=each(_TOLERATION)
 )
-_ALTERNATIVES: Final = struct(exactly=_SELECTION, firstAvailable=set_of(8, struct(_SELECTION, name=DNS_LABEL), "name"))
+_ALTERNATIVES: Final = struct(
+    exactly=_SELECTION, firstAvailable=declared_set_of(8, struct(_SELECTION, name=DNS_LABEL), "name")
+)
 _REFERENCES: Final = set_of(32, _validate_request_reference)
 _DEVICE_CLAIM: Final = struct(
-    requests=set_of(32, struct(first_failure(_validate_request_type, _ALTERNATIVES), name=DNS_LABEL), "name"),
+    requests=declared_set_of(32, struct(first_failure(_validate_request_type, _ALTERNATIVES), name=DNS_LABEL), "name"),
     constraints=list_of(32, struct(_validate_constrained_attribute, requests=_REFERENCES)),
     config=list_of(32, struct(CONFIGURATION, requests=_REFERENCES)),
 )
@@ -203,6 +211,6 @@ _DEVICE_STATUS: Final = struct(
     ),
 )
 _STATUS: Final = struct(
-    reservedFor=set_of(256, struct(resource=Required(), name=Required(), uid=Required()), "uid"),
+    reservedFor=declared_set_of(256, struct(resource=Required(), name=Required(), uid=Required()), "uid"),
     devices=each(_DEVICE, _DEVICE_STATUS),
 )

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
@@ -20,6 +20,8 @@ from crdkit.apiserver.resources.builtin.checks import (
     max_items,
     one_of,
 )
+from crdkit.apiserver.resources.builtin.declarative import declared
+from crdkit.apiserver.resources.builtin.field_types.driver_names import DECLARED_DRIVER_NAME
 from crdkit.apiserver.resources.builtin.fields import items
 from crdkit.apiserver.resources.builtin.rules import (
     Check,
@@ -30,6 +32,7 @@ from crdkit.apiserver.resources.builtin.rules import (
     first_failure,
     must_set,
     not_empty,
+    repeated,
     since,
     struct,
     unique,
@@ -47,6 +50,7 @@ _IDENTIFIER: Final = all_of(
 )
 
 DRIVER: Final = CSI_DRIVER_NAME.check
+DECLARED_DRIVER: Final = declared(DECLARED_DRIVER_NAME, before=DRIVER)
 POOL: Final = not_empty(
     max_bytes(253), lambda name, path, scope: each(DNS_SUBDOMAIN, indexed=False)(name.split("/"), path, scope)
 )
@@ -64,6 +68,18 @@ def set_of(limit: int, check: Check, key: str = "") -> Check:
     """Return a check like `list_of` that also rejects repeated items, or objects with the same ``key``."""
     duplicates = since(Feature.DEVICE_ERROR_PATHS, unique(key, at_item=True), unique(key)) if key else distinct
     return first_failure(max_items(limit), all_of(each(check), duplicates))
+
+
+def declared_set_of(limit: int, check: Check, key: str) -> Check:
+    """Return a check like `set_of` for a list whose duplicates declarative validation reports with the whole item."""
+
+    def validate_unique(values: list[JsonObject], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+        for index, _ in repeated(value[key] for value in values):
+            text = json.encode(values[index]).decode()
+            yield errors.duplicate(path.index(index), fmt.Rendered(text, text))
+
+    current = first_failure(declared(max_items(limit)), all_of(each(check), declared(validate_unique)))
+    return since(Feature.DECLARATIVE_ERRORS, current, before=set_of(limit, check, key))
 
 
 def map_of(check_key: Check, *checks: Check) -> Check:
@@ -115,5 +131,5 @@ BINDING_CONDITIONS: Final = struct(
 )
 SELECTORS: Final = list_of(32, struct(must_set("cel"), cel=struct(expression=validate_expression)))
 CONFIGURATION: Final = struct(
-    must_set("opaque"), opaque=struct(must_set("parameters"), driver=DRIVER, parameters=validate_json_object)
+    must_set("opaque"), opaque=struct(must_set("parameters"), driver=DECLARED_DRIVER, parameters=validate_json_object)
 )

@@ -22,6 +22,7 @@ from crdkit.apiserver.resources.builtin.checks import (
     max_bytes,
     max_items,
 )
+from crdkit.apiserver.resources.builtin.declarative import declared
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import NODE_SELECTOR
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
 from crdkit.apiserver.resources.builtin.fields import items
@@ -31,6 +32,7 @@ from crdkit.apiserver.resources.resource.common import (
     DRIVER,
     POOL,
     TAINT_EFFECT,
+    declared_set_of,
     list_of,
     map_of,
     set_of,
@@ -122,7 +124,7 @@ def _validate_capacities(device: JsonObject, path: FieldPath, scope: Scope) -> I
             yield from _validate_values(policy, capacity["value"], policy_path / "validValues", scope)
         elif kinds:
             yield from _validate_range(
-                policy["validRange"], policy["default"], capacity["value"], policy_path / "validRange"
+                policy["validRange"], policy["default"], capacity["value"], policy_path / "validRange", scope
             )
 
 
@@ -142,17 +144,20 @@ def _validate_values(policy: JsonObject, capacity: str, path: FieldPath, scope: 
         yield errors.invalid(path, policy["default"], "default value is not valid according to the requestPolicy")
 
 
-def _validate_range(bounds: JsonObject, default: str, capacity: str, path: FieldPath) -> Iterator[FieldError]:
+def _validate_range(
+    bounds: JsonObject, default: str, capacity: str, path: FieldPath, scope: Scope
+) -> Iterator[FieldError]:
     if (low := bounds.get("min")) is None:
         yield errors.required(path / "min", "required when validRange is defined")
         return
     high, step = bounds.get("max"), bounds.get("step")
+    at_default = scope.kube.has(Feature.CAPACITY_DEFAULT_ERROR_PATH)
     for field, value, smaller, larger, detail in (
         ("min", low, low, capacity, f"min is larger than capacity value: {capacity}"),
-        ("min", default, low, default, f"default is less than min: {low}"),
+        ("default" if at_default else "min", default, low, default, f"default is less than min: {low}"),
         ("max", low, low, high, f"min is larger than max: {high}"),
         ("max", high, high, capacity, f"max is larger than capacity value: {capacity}"),
-        ("max", default, default, high, f"default is more than max: {high}"),
+        ("default" if at_default else "max", default, default, high, f"default is more than max: {high}"),
     ):
         if smaller and larger and milli_value(smaller) > milli_value(larger):
             yield errors.invalid(path / field, value, detail)
@@ -173,13 +178,22 @@ def _whole(value: str) -> int:
     return -(-milli_value(value) // 1000)
 
 
-def _validate_single_value(attribute: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    if not attribute:
+def _validate_single_value(attribute: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if not attribute and not scope.kube.has(Feature.DEVICE_ATTRIBUTE_WORDING):
         yield errors.required(path, "exactly one value must be specified")
+    elif len(attribute) != 1:
+        yield errors.invalid(path, attribute or "", "exactly one value must be specified")
+
+
+def _validate_value_union(attribute: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    members = "`int`, `bool`, `string`, `version`, `ints`, `bools`, `strings`, `versions`"
+    if not attribute:
+        yield errors.invalid(path, "", f"must specify one of: {members}")
     elif len(attribute) > 1:
-        yield errors.invalid(path, attribute, "exactly one value must be specified")
+        yield errors.invalid(path, f"{{{', '.join(attribute)}}}", f"must specify exactly one of: {members}")
 
 
+_ONE_VALUE: Final = declared(_validate_value_union, before=_validate_single_value)
 _TRUE: Final = invalid_if(lambda value: not value, "must be either unset or set to true")
 _VERSION: Final = all_of(
     invalid_if(
@@ -200,11 +214,13 @@ _DEVICE: Final = struct(
     _validate_capacities,
     BINDING_CONDITIONS,
     name=DNS_LABEL,
-    attributes=map_of(validate_attribute_name, struct(_validate_single_value, string=max_bytes(64), version=_VERSION)),
+    attributes=map_of(validate_attribute_name, struct(_ONE_VALUE, string=max_bytes(64), version=_VERSION)),
     capacity=map_of(validate_attribute_name),
     taints=since(Feature.DEVICE_TAINT_EFFECT_NONE, list_of(16, TAINT), list_of(4, TAINT)),
     consumesCounters=since(
-        Feature.SEPARATE_COUNTER_SLICES, set_of(2, _CONSUMPTION, "counterSet"), set_of(32, _CONSUMPTION, "counterSet")
+        Feature.SEPARATE_COUNTER_SLICES,
+        declared_set_of(2, _CONSUMPTION, "counterSet"),
+        set_of(32, _CONSUMPTION, "counterSet"),
     ),
 )
 
@@ -233,6 +249,6 @@ SLICE_SPEC: Final = struct(
     perDeviceNodeSelection=_TRUE,
     devices=set_of(128, _DEVICE, "name"),
     sharedCounters=since(
-        Feature.SEPARATE_COUNTER_SLICES, set_of(8, _COUNTER_SET, "name"), set_of(32, _COUNTER_SET, "name")
+        Feature.SEPARATE_COUNTER_SLICES, declared_set_of(8, _COUNTER_SET, "name"), set_of(32, _COUNTER_SET, "name")
     ),
 )

@@ -15,6 +15,7 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.scheme.kinds import NAMESPACE, BuiltinKind
 from crdkit.apimachinery.scheme.types import type_name_for_kind
 from crdkit.apiserver.registry.context import WriteContext
@@ -22,12 +23,12 @@ from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.metadata import reset_metadata
 from crdkit.apiserver.registry.strategy import FieldGetter
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
-from crdkit.apiserver.resources.builtin.checks import DNS_LABEL, invalid_if
-from crdkit.apiserver.resources.builtin.declarative import declared_immutable
+from crdkit.apiserver.resources.builtin.checks import DNS_LABEL, invalid_if, versioned_format
+from crdkit.apiserver.resources.builtin.declarative import declared, declared_immutable
 from crdkit.apiserver.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import is_extended
 from crdkit.apiserver.resources.builtin.fields import items, string_field
-from crdkit.apiserver.resources.builtin.rules import struct
+from crdkit.apiserver.resources.builtin.rules import all_of, struct
 from crdkit.apiserver.resources.builtin.strategy import (
     BuiltinStrategy,
     MetadataRules,
@@ -42,10 +43,21 @@ from crdkit.apiserver.resources.resource.slices import SLICE_SPEC, TAINT
 from crdkit.apiserver.resources.resource.status_permissions import missing_permissions
 
 _ADMIN_ACCESS: Final = "resource.kubernetes.io/admin-access"
+_EXTENDED_NAME: Final = declared(
+    all_of(
+        invalid_if(
+            lambda name: "/" not in name, "a name must be a domain-prefixed path, such as 'example.com/my-prop'"
+        ),
+        invalid_if(lambda name: "kubernetes.io/" in name, 'must not have "kubernetes.io/" domain'),
+        invalid_if(lambda name: name.startswith("requests."), 'must not have "requests." prefix'),
+        versioned_format(lambda name, kube: names.label_key(f"requests.{name}", kube)),
+    ),
+    before=invalid_if(lambda name: not is_extended(name), "must be a valid extended resource name"),
+)
 _CLASS_SPEC: Final = struct(
     selectors=SELECTORS,
     config=list_of(32, CONFIGURATION),
-    extendedResourceName=invalid_if(lambda name: not is_extended(name), "must be a valid extended resource name"),
+    extendedResourceName=_EXTENDED_NAME,
 )
 _TEMPLATE_SPEC: Final = struct(metadata=TEMPLATE_METADATA, spec=claims.validate_spec)
 _TAINT_RULE_SPEC: Final = struct(deviceSelector=struct(driver=DRIVER, pool=POOL, device=DNS_LABEL), taint=TAINT)

@@ -20,6 +20,7 @@ from crdkit.apiserver.resources.builtin.rules import (
     Scope,
     all_of,
     each,
+    first_failure,
     forbid,
     must_set,
     not_empty,
@@ -156,7 +157,11 @@ _SIDECAR: Final = all_of(
     since(Feature.RESTART_ALL_CONTAINERS, _RESTART_POLICY, before=_NO_RESTART_RULES), PROBES_AND_HOOKS
 )
 _RUN_TO_COMPLETION: Final = struct(
-    since(Feature.CONTAINER_RESTART_RULES, _RESTART_POLICY, before=struct(restartPolicy=one_of("Always"))),
+    since(
+        Feature.CONTAINER_RESTART_RULES,
+        first_failure(_validate_rules_have_policy, _RESTART_POLICY),
+        before=struct(restartPolicy=one_of("Always")),
+    ),
     forbid("lifecycle", *PROBES, detail="may not be set for init containers without restartPolicy=Always"),
     resizePolicy=since(Feature.INIT_CONTAINER_RESIZE, each(struct(restartPolicy=_NO_RESIZE_RESTART))),
 )
