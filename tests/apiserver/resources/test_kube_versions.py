@@ -257,3 +257,11 @@ async def test_endpoints_outlive_their_service(objects: Objects, code: int) -> N
     await objects.create("Endpoints")
     await objects.delete("Service")
     assert (await objects.request("get", "Endpoints", "a")).code == code
+
+
+@pytest.mark.parametrize(("kube", "count"), [(V1_33, 0), (V1_35, 1)])
+async def test_new_csi_token_requests_cause_a_warning(objects: Objects, count: int) -> None:
+    await objects.create("CSIDriver")
+    spec = {"tokenRequests": [{"audience": "a"}]}
+    assert len((await objects.patch("CSIDriver", spec=spec)).warnings) == count
+    assert (await objects.patch("CSIDriver", spec=spec)).warnings == []

@@ -176,6 +176,7 @@ class Feature(enum.Enum):
     END_PORT_ERROR_VALUE = "1.37", "The error for a NetworkPolicy's endPort shows that value instead of the port."
     POLICY_UPDATE_VALIDATED_ONCE = "1.36", "Updates of NetworkPolicies and CSINodes list each cause once."
     ATTACHMENT_UPDATE_CHECKS_NAMES = "1.36", "An update of a VolumeAttachment validates the driver and volume names."
+    CSI_TOKEN_SECRETS = "1.35", "A CSIDriver that requests tokens outside its secrets causes a warning."
     VOLUME_LIMIT_SCALING = "1.37", "A CSIDriver's preventPodSchedulingIfMissing defaults to false."
     MUTABLE_CSI_NODE_ALLOCATABLE = "1.35", "CSI drivers can update how many volumes a node supports."
     STORAGE_CLASS_IMMUTABLE_WORDING = "1.36", 'Changes to a StorageClass fail with "field is immutable".'
@@ -228,6 +229,7 @@ GATES: Final = {
     Feature.CONSTRAINED_IMPERSONATION: "ConstrainedImpersonation",
     Feature.CONTAINER_RESTART_RULES: "ContainerRestartRules",
     Feature.CRD_OBSERVED_GENERATION: "CRDObservedGenerationTracking",
+    Feature.CSI_TOKEN_SECRETS: "CSIServiceAccountTokenSecrets",
     Feature.EMPTY_POD_RESOURCES_IGNORED: "PodLevelResourcesFixKubeletQOSClass",
     Feature.ENV_FILES: "EnvFiles",
     Feature.HPA_GENERATION: "HPAGeneration",

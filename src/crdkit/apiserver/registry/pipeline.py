@@ -33,7 +33,7 @@ async def prepare_write(
     ``build`` produces the new object from the request, by decoding the body or applying a patch. ``old`` is the
     stored object, or None on create. Raises `StatusError` if any step rejects the write.
     """
-    strategy = endpoint.strategy
+    strategy = endpoint.resource.main.strategy if old is None and endpoint.subresource else endpoint.strategy
     admission = RequestAdmission(chain, ctx, endpoint, old)
 
     new = await build(ctx, old)

@@ -18,6 +18,7 @@ from crdkit.apiserver.resources.admissionregistration.param_authorization import
     authorize_param_ref,
 )
 from crdkit.apiserver.resources.registry import Registry
+from tests.support.apiserver.permissions import AllowOnly
 from tests.support.apiserver.registry import Api
 
 ALICE = User("alice", ("dev", "system:authenticated"), "alice-uid", {"b": ("2",), "a": ("1", "x")})
@@ -170,3 +171,27 @@ async def test_policy_status_is_validated(api: Api) -> None:
         "status.conditions[0].lastTransitionTime",
         "status.conditions[0].reason",
     ]
+
+
+@pytest.mark.parametrize(
+    ("allowed", "code"),
+    [
+        ([], 403),
+        (["create validatingadmissionpolicies a"], 422),
+        (["create validatingadmissionpolicies a", "get configmaps *"], 201),
+    ],
+)
+async def test_an_apply_to_the_status_creates_a_policy_with_the_same_permissions(
+    api: Api, allowed: list[str], code: int
+) -> None:
+    api.registry.access_control = AccessControl(AllowOnly(*allowed))
+    rule = {"apiGroups": ["a"], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["a"]}
+    spec = {
+        "paramKind": CONFIG_MAP,
+        "matchConstraints": {"resourceRules": [rule]},
+        "validations": [{"expression": "true"}],
+    }
+    policy = {"apiVersion": f"{GROUP}/v1", "kind": VALIDATING_POLICY.kind, "metadata": {"name": "a"}, "spec": spec}
+    options = {"type": "application/apply-patch+yaml", "query": "fieldManager=a", "subresource": "status"}
+    response = await api.request("patch", "a", policy, of=(GROUP, "v1", VALIDATING_POLICY.plural), **options)
+    assert response.code == code

@@ -26,3 +26,8 @@ async def test_the_error_for_a_large_spec_names_the_changed_fields(objects):
     await objects.create("Pod", spec=pod_spec({"args": ["a"] * 2000}))
     response = await objects.patch("Pod", spec={"hostname": "b"})
     assert response.message.endswith('\n- hostname: null\n+ hostname: "b"\n')
+
+
+async def test_an_empty_overhead_needs_a_runtime_class(objects):
+    response = await objects.dry_run("Pod", spec=pod_spec(overhead={}))
+    assert "Pod Overhead set without corresponding RuntimeClass" in response.message

@@ -25,11 +25,12 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
     patch_type = check_patch_type(request.content_type, endpoint.resource.patch_types)
     options = write_options(request, store.kube, apply=patch_type == APPLY_PATCH)
     metadata.check_path_segment(request.name)
+    may_create = patch_type == APPLY_PATCH and (not endpoint.subresource or endpoint.strategy.status_apply_creates)
 
     async def build(ctx: WriteContext, old: JsonObject | None) -> JsonObject:
         if patch_type != APPLY_PATCH and store.kube.has(Feature.PATCH_SYNTAX_CHECKED_FIRST):
             await ctx.run(_check_syntax, request)
-        if old is None and (patch_type != APPLY_PATCH or endpoint.subresource):
+        if old is None and not may_create:
             raise not_found(ctx.info.group_resource, request.name)
         if old is None or patch_type == APPLY_PATCH:
             view = await build_applied(ctx, endpoint, old)

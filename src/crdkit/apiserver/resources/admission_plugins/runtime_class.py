@@ -8,6 +8,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.status import unknown
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
@@ -48,7 +49,7 @@ class RuntimeClass(AdmissionPlugin):
             return
         if (overhead := self._class_of(ctx, new).get("overhead")) is not None:
             _check_overhead(ctx, new, overhead.get("podFixed", {}))
-        elif "overhead" in new["spec"]:
+        elif "overhead" in new["spec"] or SPEC / "overhead" in (ctx.request.sent_values or ()):
             detail = "pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead"
             raise rejection(ctx, new, detail)
 

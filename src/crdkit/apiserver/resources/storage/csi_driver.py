@@ -9,7 +9,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import FieldError, warning_about
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import JsonObject
@@ -89,3 +89,15 @@ class CSIDriverStrategy(BuiltinStrategy):
         for error in self.validate_unchanged(new, old, "spec.attachRequired"):
             yield replace(error, path=SPEC / "attachedRequired")  # kube-apiserver misspells the field.
         yield from self.validate_unchanged(new, old, "spec.volumeLifecycleModes")
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        requests = new["spec"].get("tokenRequests")
+        if not requests or (old and requests == old["spec"].get("tokenRequests")):
+            return
+        if "serviceAccountTokenInSecrets" not in new["spec"] and self.kube.has(Feature.CSI_TOKEN_SECRETS):
+            yield warning_about(
+                SPEC,
+                "spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent "
+                "possible logging of tokens in volume attributes",
+            )

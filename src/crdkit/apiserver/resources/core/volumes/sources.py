@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.builtin.checks import DNS_LABEL, DNS_SUBDOMAIN, invalid_if
 from crdkit.apiserver.resources.builtin.rules import Check, Required, Scope, all_of, first_failure, not_empty, struct
 from crdkit.apiserver.resources.core.pod.validation.common import NO_BACKSTEPS
-from crdkit.apiserver.resources.core.pod.validation.volume_sources import CSI_DRIVER_NAME, SOURCES
+from crdkit.apiserver.resources.core.pod.validation.volume_sources import CSI_DRIVER_NAME, SOURCES, iscsi_source
 
 _NAMESPACED_SECRET: Final = struct(secretRef=struct(namespace=Required()))
 _CSI_SECRET: Final = struct(name=Required(DNS_SUBDOMAIN), namespace=Required(DNS_LABEL))
@@ -35,7 +35,7 @@ _RULES: Final[Mapping[str, Check]] = {
         nodeExpandSecretRef=_CSI_SECRET,
     ),
     "glusterfs": all_of(SOURCES["glusterfs"], struct(endpointsNamespace=first_failure(_EMPTY_NAMESPACE, DNS_LABEL))),
-    "iscsi": all_of(SOURCES["iscsi"], struct(secretRef=struct(name=Required()))),
+    "iscsi": all_of(iscsi_source(), struct(secretRef=struct(name=Required()))),
     "local": struct(path=Required(NO_BACKSTEPS)),
     "storageos": all_of(SOURCES["storageos"], _NAMESPACED_SECRET),
 }

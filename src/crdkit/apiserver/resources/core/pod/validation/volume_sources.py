@@ -60,10 +60,21 @@ def _validate_size_limit(size: str, path: FieldPath, _scope: Scope) -> Iterator[
         yield errors.forbidden(path, "SizeLimit field must be a valid resource quantity")
 
 
-def _validate_iscsi_name(name: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    if not _ISCSI_NAME.fullmatch(name):
-        hint = "" if name.startswith(("iqn", "eui", "naa")) else " starting with iqn, eui, or naa"
-        yield errors.invalid(path, name, f"must be valid format{hint}")
+def iscsi_source(prefix_hint: str = "") -> Check:
+    """Return the check of an iSCSI source. ``prefix_hint`` ends the error for a name without a known prefix."""
+
+    def validate_name(name: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+        if not _ISCSI_NAME.fullmatch(name):
+            hint = "" if name.startswith(("iqn", "eui", "naa")) else prefix_hint
+            yield errors.invalid(path, name, f"must be valid format{hint}")
+
+    return struct(
+        _validate_chap_secret,
+        targetPortal=Required(),
+        iqn=Required(validate_name),
+        lun=_LUN,
+        initiatorName=reported_as("initiatorname", validate_name),
+    )
 
 
 def _validate_chap_secret(source: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
@@ -147,13 +158,7 @@ SOURCES: Final[Mapping[str, Check]] = {
         server=Required(),
         path=Always(not_empty(), invalid_if(lambda path: not path.startswith("/"), "must be an absolute path")),
     ),
-    "iscsi": struct(
-        _validate_chap_secret,
-        targetPortal=Required(),
-        iqn=Required(_validate_iscsi_name),
-        lun=_LUN,
-        initiatorName=reported_as("initiatorname", _validate_iscsi_name),
-    ),
+    "iscsi": iscsi_source(" starting with iqn, eui, or naa"),
     "glusterfs": struct(endpoints=Required(), path=Required()),
     "flocker": struct(_validate_flocker, datasetName=invalid_if(lambda name: "/" in name, "must not contain '/'")),
     "persistentVolumeClaim": struct(claimName=Required()),
