@@ -5,6 +5,7 @@ from contextlib import closing
 
 import pytest
 
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import format_path
 from tests.support.checkers.repository import write
 from tests.support.checkers.widgets import QUANTITY, SET, array, integer, keyed, mapping, string, struct, version
@@ -165,12 +166,14 @@ def test_field_that_only_the_storage_version_gains_cannot_be_applied(cluster, se
     assert cluster.apply("v1", {"a": 2}).status == 200
 
 
-def test_update_that_sets_a_field_which_another_version_lacks_deletes_all_managed_fields(cluster):
+def test_update_that_sets_a_field_which_another_version_lacks_is_not_tracked(cluster, server):
     cluster.install(version(A), version(A, "v2"))
     assert cluster.apply("v2", {"a": 1}).status == 201
     assert only(cluster.install(version(AB), version(A, "v2")), "v2 lacks this field")
     patched = cluster.send("PATCH", cluster.path("v1"), {"spec": {"b": 2}}, "application/merge-patch+json")
-    assert (patched.body["spec"], patched.body["metadata"].get("managedFields")) == ({"a": 1, "b": 2}, None)
+    assert patched.body["spec"] == {"a": 1, "b": 2}
+    managers = [entry["manager"] for entry in patched.body["metadata"].get("managedFields", ())]
+    assert managers == (["a"] if server.kube.has(Feature.FAILED_TRACKING_KEEPS_MANAGERS) else [])
 
 
 def test_storage_version_that_lacks_a_field_deletes_it_from_older_objects(cluster):

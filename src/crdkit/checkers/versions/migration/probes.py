@@ -94,7 +94,7 @@ class Prober:
         self._send(apply_configuration(obj, {}), APPLY_PATCH)
         # Any patch adds the defaults that the stored version lacks, which can take an atomic value from its manager.
         # Those losses are no effect of a removal, and are subtracted from its result.
-        self._always_lost = self._lost_fields(self._patch([])) or Effects()
+        self._always_lost = self._patch([]) or Effects()
 
     def effects(self, field: Field) -> Effects | None:
         """Return the owned fields of old versions that change with ``field``, or None if no request could show them.
@@ -152,15 +152,15 @@ class Prober:
     def _remove(self, field: Field) -> Effects | None:
         """Remove a field in a dry run, and return the old fields that their managers lose, or None if that fails."""
         try:
-            lost = self._lost_fields(self._patch([{"op": "remove", "path": paths.json_pointer(field.location)}]))
+            lost = self._patch([{"op": "remove", "path": paths.json_pointer(field.location)}])
         except ApiError:
             return None
         return None if lost is None else Effects(removed=lost.removed - self._always_lost.removed)
 
-    def _patch(self, operations: list[JsonObject]) -> JsonObject:
-        """Send a JSON Patch as a dry run, and return the resulting object."""
-        # If a conversion fails, the write succeeds without any managedFields. A removal can also leave no entry, so the
-        # patch adds a marker entry, which is missing only after a failure.
+    def _patch(self, operations: list[JsonObject]) -> Effects | None:
+        """Send a JSON Patch as a dry run, and return the old fields that are lost, or None if a conversion fails."""
+        # If a conversion fails, the write succeeds without managedFields, or from Kubernetes 1.37 on with the stored
+        # ones. A removal can have the same result, so the patch adds a marker entry, which only a failure drops.
         marker = {
             "manager": FIELD_MANAGER,
             "operation": APPLY,
@@ -168,9 +168,13 @@ class Prober:
             "fieldsType": "FieldsV1",
             "fieldsV1": {"f:metadata": {"f:generateName": {}}},
         }
-        return self._send(
-            [*operations, {"op": "add", "path": "/metadata/managedFields/-", "value": marker}], JSON_PATCH
+        add_marker = {"op": "add", "path": "/metadata/managedFields/-", "value": marker}
+        response = self._send([*operations, add_marker], JSON_PATCH)
+        has_marker = any(
+            entry.get("manager") == FIELD_MANAGER for entry in response["metadata"].get("managedFields", ())
         )
+        ignores_marker = self._path.endswith("/status")  # A subresource cannot set managedFields.
+        return self._lost_fields(response) if has_marker or ignores_marker else None
 
     def _lost_fields(self, response: JsonObject) -> Effects | None:
         """Return the old fields that no entry of a response has, or None if it has no managedFields at all."""
