@@ -96,6 +96,7 @@ subtrees:
   - file: docs/reference/console
   - file: docs/reference/compatibility
   - file: docs/reference/kinds
+  - file: docs/reference/feature-gates
   - file: docs/reference/validate
   - file: docs/reference/inputs
   - file: docs/reference/sandbox
