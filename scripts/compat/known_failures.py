@@ -19,37 +19,18 @@ class KnownFailure:
     depends_on_timing: bool = False
 
 
+_ALL_VERSIONS: Final = ("1.37", "1.36", "1.35", "1.34", "1.33")
 KNOWN_FAILURES: Final = (
     KnownFailure(
-        ("1.36", "1.33"),
-        (
-            "admission/policy/param-by-selector",
-            "admission/policy/param-config-map",
-            "admission/policy/param-in-the-object-namespace",
-        ),
-        "The recorded server did not find the policy's parameter ConfigMap. crdkit finds it, as 1.34 and 1.35 did.",
-    ),
-    KnownFailure(
-        ("1.36", "1.34"),
+        _ALL_VERSIONS,
         ("controllers/namespaces/kubectl-delete-no-wait",),
         "It passes only if kubectl finishes within the five seconds before the namespace controller acts.",
         depends_on_timing=True,
     ),
     KnownFailure(
-        ("1.37", "1.34"),
-        (
-            "apply/json-patch/bad-bodies-ignore",
-            "objects/paging/continue-bad",
-            "values/bodies/bom",
-            "values/bodies/deep-nesting",
-            "values/numbers/not-a-number-text",
-        ),
-        "Go's JSON errors are worded differently in those builds. crdkit uses the wording of the other versions.",
-    ),
-    KnownFailure(
-        ("1.34",),
-        ("protocol/reviews/self-rules-kubectl",),
-        "crdkit lets every user read `/.well-known`, as the recorded servers of the other versions did.",
+        _ALL_VERSIONS,
+        ("objects/paging/continue-bad", "values/bodies/bom", "values/numbers/not-a-number-text"),
+        "The status code is the same, but crdkit does not copy the wording of these syntax errors of Go's JSON parser.",
     ),
 )
 

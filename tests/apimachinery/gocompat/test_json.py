@@ -86,7 +86,7 @@ def test_numbers_round_trip(value: Any) -> None:
         (b'"\\u12x"', "invalid character 'x' in \\u hexadecimal character escape"),
         (b'"a\nb"', "invalid character '\\n' in string literal"),
         (b"1e309", "json: cannot unmarshal number 1e309 into Go value of type float64"),
-        (b"[" * 1_025, "exceeded max depth"),
+        (b"[" * 1_025, "invalid character '[' exceeded max depth"),
     ],
 )
 def test_syntax_error_messages(text: bytes, message: str) -> None:

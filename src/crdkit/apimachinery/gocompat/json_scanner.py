@@ -78,7 +78,7 @@ class _Scanner:
         char = self._skip_whitespace()
         if char in "{[":
             if len(self._path) >= MAX_DEPTH:
-                raise JsonError("exceeded max depth")
+                raise self._unexpected("exceeded max depth")
             self._position += 1
             self._path.append(0)
             container = self._object() if char == "{" else self._array()

@@ -47,10 +47,10 @@ def decode_patch(value: Json) -> list[JsonObject]:
         return []
     if type(value) is not list:
         raise InvalidPatch(f"json: cannot unmarshal {json_type_name(value)} into Go value of type jsonpatch.Patch")
-    for index, operation in enumerate(value):
+    for operation in value:
         if operation is not None and type(operation) is not dict:
             raise InvalidPatch(
-                f"json: cannot unmarshal {json_type_name(operation)} into Patch.{index} of type jsonpatch.Operation"
+                f"json: cannot unmarshal {json_type_name(operation)} into Go value of type jsonpatch.Operation"
             )
     return [operation or {} for operation in value]
 

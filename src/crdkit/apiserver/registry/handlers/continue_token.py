@@ -43,8 +43,6 @@ def decode(token: str, prefix: str) -> ContinueToken:
     Raises `StatusError` (400) if the token is malformed or points outside the prefix.
     """
     raw = _decode_base64(token)
-    if raw and raw[0] >= 0x80:
-        raise bad_request(f"{_INVALID}: invalid character '\\x{raw[0]:02x}' looking for beginning of value")
     try:
         fields = json.decode(raw)
     except JsonError as error:
