@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.conditions import is_true
-from crdkit.apimachinery.meta.version import V1_35, V1_36, V1_37, KubeVersion
+from crdkit.apimachinery.meta.version import DEFAULT, V1_35, V1_36, V1_37, KubeVersion
 from crdkit.apimachinery.scheme.runtime_config import configure, parse_runtime_config
 from crdkit.apiserver.controllers.manager import CRDControllers
 from crdkit.apiserver.controllers.storage_migration import (
@@ -231,9 +231,9 @@ async def test_deleted_migration_does_not_block_the_next(api):
 def test_pending_migrations():
     new = {"metadata": {}, "status": {}}
     assert is_pending(new)
-    assert is_pending(mark_running(new, "now"))
-    assert not is_pending(mark_finished(mark_running(new, "now"), "later", None))
-    assert not is_pending(mark_finished(new, "later", "why"))
+    assert is_pending(mark_running(new, "now", DEFAULT))
+    assert not is_pending(mark_finished(mark_running(new, "now", DEFAULT), "later", None, DEFAULT))
+    assert not is_pending(mark_finished(new, "later", "why", DEFAULT))
     assert not is_pending({"metadata": {"deletionTimestamp": "now"}, "status": {}})
 
 

@@ -21,6 +21,7 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.status import PlainTextError, StatusError
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, MIGRATION
 from crdkit.apiserver.auth.user import MASTERS, User
 from crdkit.apiserver.controllers.client import ignore_concurrent_changes
@@ -37,6 +38,8 @@ MIN_DURATION: Final = 1.5
 _POLL_INTERVAL: Final = 0.25
 _USER: Final = User("system:kube-controller-manager", (MASTERS,))
 _REQUIRED_VERBS: Final = ("update", "patch", "list")
+_IN_PROGRESS: Final = "StorageVersionMigrationInProgress"
+_COMPLETED: Final = "Migration completed"
 
 
 class _MigrationFailed(Exception):
@@ -53,26 +56,34 @@ def is_pending(migration: JsonObject) -> bool:
     return not is_finished and migration["metadata"].get("deletionTimestamp") is None
 
 
-def mark_running(migration: JsonObject, now: str) -> JsonObject:
+def mark_running(migration: JsonObject, now: str, kube: KubeVersion) -> JsonObject:
     """Return a copy of a migration with its Running condition set."""
-    running = Condition(RUNNING, "True", "MigrationRunning", "The migration is running")
-    return with_conditions(migration, running, now=now)
+    if not kube.has(Feature.MIGRATION_RUNS_AT_ONCE):
+        return _with_condition(migration, Condition(RUNNING, "True", _IN_PROGRESS, ""), now)
+    return _with_condition(migration, Condition(RUNNING, "True", "MigrationRunning", "The migration is running"), now)
 
 
-def mark_finished(migration: JsonObject, now: str, failure: str | None) -> JsonObject:
+def mark_finished(migration: JsonObject, now: str, failure: str | None, kube: KubeVersion) -> JsonObject:
     """Return a copy of a StorageVersionMigration with its final conditions set.
 
     ``failure`` is the error message, or None if the migration succeeded.
     """
-    completed = Condition(RUNNING, "False", "MigrationCompleted", "Migration completed")
-    if failure is None:
-        outcome = Condition(SUCCEEDED, "True", "StorageVersionMigrationSucceeded", "")
-    else:
-        outcome = Condition(FAILED, "True", "StorageVersionMigrationFailed", failure)
-    finished = with_conditions(migration, completed, outcome, now=now)
-    for condition in finished["status"]["conditions"]:
-        condition.setdefault("message", "")
-    return finished
+    if kube.has(Feature.MIGRATION_RUNS_AT_ONCE):
+        migration = _with_condition(migration, Condition(RUNNING, "False", "MigrationCompleted", _COMPLETED), now)
+    elif is_true(migration, RUNNING):
+        migration = _with_condition(migration, Condition(RUNNING, "False", _IN_PROGRESS, ""), now)
+    if failure is not None:
+        return _with_condition(migration, Condition(FAILED, "True", "StorageVersionMigrationFailed", failure), now)
+    message = _COMPLETED if kube.has(Feature.MIGRATION_SUCCESS_MESSAGE) else ""
+    return _with_condition(migration, Condition(SUCCEEDED, "True", "StorageVersionMigrationSucceeded", message), now)
+
+
+def _with_condition(migration: JsonObject, condition: Condition, now: str) -> JsonObject:
+    """Return a copy of a migration with a condition, whose message is present even if it is empty."""
+    changed = with_conditions(migration, condition, now=now)
+    for entry in changed["status"]["conditions"]:
+        entry.setdefault("message", "")
+    return changed
 
 
 class StorageMigrationController(Controller):
@@ -104,7 +115,9 @@ class StorageMigrationController(Controller):
 
     async def _run(self, name: str, target: str) -> None:
         earliest_end = asyncio.get_running_loop().time() + MIN_DURATION
-        await self._update_status(name, lambda migration: mark_running(migration, time.now()))
+        kube = self.registry.kube
+        if kube.has(Feature.MIGRATION_RUNS_AT_ONCE):
+            await self._mark_running(name)
         generation = await self._mark_crd(name, target)
         failure = None
         try:
@@ -116,7 +129,10 @@ class StorageMigrationController(Controller):
             target,
             lambda crd: crd_migration.finish(crd, time.now(), succeeded=not failure, started_at_generation=generation),
         )
-        await self._update_status(name, lambda migration: mark_finished(migration, time.now(), failure))
+        await self._update_status(name, lambda migration: mark_finished(migration, time.now(), failure, kube))
+
+    async def _mark_running(self, name: str) -> None:
+        await self._update_status(name, lambda migration: mark_running(migration, time.now(), self.registry.kube))
 
     async def _mark_crd(self, name: str, target: str) -> int | None:
         """Set the StorageMigrating condition on the CRD ``target``, on behalf of the migration ``name``.
@@ -133,6 +149,8 @@ class StorageMigrationController(Controller):
         resource = await self._discover(name, target)
         await self._mark_crd(name, target)  # the CRD may have been created in the meantime
         await self._update_status(name, lambda migration: _with_resource_version(migration, self.cache.revision))
+        if not self.registry.kube.has(Feature.MIGRATION_RUNS_AT_ONCE):
+            await self._mark_running(name)
         self.cache.require_readable(resource.info.prefix)
         async for entry in time_sliced(self.cache.list(resource.info.prefix).entries):
             if not entry.value.startswith(resource.stored_head):
