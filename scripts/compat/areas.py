@@ -37,7 +37,7 @@ _MIGRATION: Final = (
     "--runtime-config=storagemigration.k8s.io/v1beta1=true",
     "--feature-gates=StorageVersionMigrator=true",
 )
-_DELETION_CONTROLLERS: Final = ("namespace-controller", "garbage-collector-controller")
+_BASIC_CONTROLLERS: Final = ("namespace-controller", "garbage-collector-controller", "serviceaccount-controller")
 
 AREAS: Final = {
     "bootstrap": Area("The discovery, roles, bindings and other objects of a new server"),
@@ -58,7 +58,7 @@ AREAS: Final = {
     "controllers": Area(
         "Namespaces, garbage collection, storage migration and built-in kinds",
         {"1.35": _MIGRATION},
-        (*_DELETION_CONTROLLERS, "storage-version-migrator-controller"),
+        (*_BASIC_CONTROLLERS, "storage-version-migrator-controller"),
     ),
     "kinds": Area("Workload, network, storage and policy kinds"),
     "gates": Area(
@@ -80,6 +80,6 @@ AREAS: Final = {
     "plugins": Area(
         "Admission plugins, APIServices and the status of policies",
         {"1.33": ("--enable-admission-plugins=OwnerReferencesPermissionEnforcement",)},
-        (*_DELETION_CONTROLLERS, "validatingadmissionpolicy-status-controller"),
+        (*_BASIC_CONTROLLERS, "validatingadmissionpolicy-status-controller"),
     ),
 }

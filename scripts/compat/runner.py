@@ -28,6 +28,8 @@ Step = dict[str, Any]
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 POLL_TIMEOUT = 10
+ESTABLISH_TIMEOUT = 90
+"""A busy kube-apiserver can take much longer than `POLL_TIMEOUT` to establish many CRDs."""
 POLL_INTERVAL = 0.05
 WAITING_PER_JOB = 4
 _CLEANED_UP_KINDS = (
@@ -175,7 +177,7 @@ class _CaseRun:
             self._cleanup.callback(self._delete, f"{path.partition('?')[0].rstrip('/')}/{name}")
         if kind == "CustomResourceDefinition":
             # A write to the status can remove the conditions for good.
-            timeout = 1 if path.partition("?")[0].endswith("/status") else POLL_TIMEOUT
+            timeout = 1 if path.partition("?")[0].endswith("/status") else ESTABLISH_TIMEOUT
             _poll(lambda: self._client.request("GET", f"{CRDS}/{name}"), _is_crd_settled, timeout)
             time.sleep(self._target.settle)
         if "/admissionregistration.k8s.io/" in path:
@@ -220,9 +222,9 @@ def _body(step: Step) -> bytes | None:
 
 def _poll(send: Callable[[], Response], is_done: Callable[[Response], bool], timeout: float = POLL_TIMEOUT) -> Response:
     """Repeat a request until ``is_done`` accepts the response or the timeout expires. Return the last response."""
-    deadline = time.monotonic() + timeout
-    while not is_done(response := send()) and time.monotonic() < deadline:
-        time.sleep(POLL_INTERVAL)
+    started = time.monotonic()
+    while not is_done(response := send()) and (elapsed := time.monotonic() - started) < timeout:
+        time.sleep(max(POLL_INTERVAL, elapsed / 5))  # Frequent requests would slow down what they wait for.
     return response
 
 
