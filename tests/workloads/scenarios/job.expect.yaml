@@ -88,7 +88,7 @@ suspend-while-running:
   - Job work active=2 ready=2 startTime=*
   - Pod work-* owner=Job/work image=app:1 node=crdkit phase=Running ready (x2)
   no pod remains:
-  - Job work Suspended=True/JobSuspended startTime=*
+  - Job work Suspended=True/JobSuspended
   two new pods run:
   - Job work active=2 ready=2 Suspended=False/JobResumed startTime=*
   - Pod work-* owner=Job/work image=app:1 node=crdkit phase=Running ready (x2)

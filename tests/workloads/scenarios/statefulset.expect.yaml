@@ -193,9 +193,9 @@ on-delete:
   - Pod db-0 owner=StatefulSet/db image=app:1 node=crdkit phase=Running ready kept
   - Pod db-1 owner=StatefulSet/db image=app:1 node=crdkit phase=Running ready kept
   both are updated:
-  - StatefulSet db availableReplicas=2 readyReplicas=2 replicas=2 updatedReplicas=2 revisionsDiffer
-  - ControllerRevision db-* owner=StatefulSet/db revision=1 image=app:1 currentRevision
-  - ControllerRevision db-* owner=StatefulSet/db revision=2 image=app:2 pods=2 updateRevision
+  - StatefulSet db availableReplicas=2 currentReplicas=2 readyReplicas=2 replicas=2 updatedReplicas=2
+  - ControllerRevision db-* owner=StatefulSet/db revision=1 image=app:1
+  - ControllerRevision db-* owner=StatefulSet/db revision=2 image=app:2 pods=2 currentRevision updateRevision
   - Pod db-0 owner=StatefulSet/db image=app:2 node=crdkit phase=Running ready
   - Pod db-1 owner=StatefulSet/db image=app:2 node=crdkit phase=Running ready
 

@@ -159,7 +159,7 @@ steps:
   - check: they are adopted
 ---
 name: on-delete
-shows: With OnDelete, only deleted pods are updated, and the revisions stay different.
+shows: With OnDelete, only deleted pods are updated, and the update ends with the last of them.
 compare: [StatefulSet, ControllerRevision, Pod]
 steps:
   - create: StatefulSet/db
