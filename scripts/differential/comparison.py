@@ -6,6 +6,7 @@ import secrets
 import time
 from collections.abc import Iterator
 from contextlib import closing
+from http.client import RemoteDisconnected
 from itertools import islice
 from typing import Any, NamedTuple
 
@@ -86,7 +87,12 @@ def play(history: list[Request], real: Server, ours: Server) -> Outcome:
     message_differences: list[messages.MessageDifference] = []
     with closing(Player(real, name)) as first, closing(Player(ours, name)) as second:
         for request in history:
-            expected, actual = first.play(request), second.play(request)
+            try:
+                expected = first.play(request)
+            except RemoteDisconnected:  # It panics, for example, if a JSON Patch tests a list that contains null.
+                print(f"\n--- Not compared, because kube-apiserver closed the connection\n{request}")
+                break
+            actual = second.play(request)
             codes.append(expected["status"])
             if actual["status"] != codes[-1] or (codes[-1] < 300 and actual != expected):
                 parts = ["status", "message"] if actual["status"] != codes[-1] else ["stored"]

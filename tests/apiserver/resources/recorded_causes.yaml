@@ -342,3 +342,20 @@ volume-iscsi-name:
       - 'spec.iscsi.iqn: Invalid value: "a": must be valid format'
     1.37.2:
       - 'spec.iscsi.iqn: Invalid value: "a": must be valid format'
+
+pod-empty-claims:
+  kind: Pod
+  object: {spec: {containers: [{name: a, image: a}], resources: {claims: []}}}
+  causes:
+    1.36.3:
+      - 'spec.resources.claims: Forbidden: claims may not be set for Resources at pod-level'
+
+pod-ephemeral-empty-ports:
+  kind: Pod
+  object: {spec: {containers: [{name: a, image: a}]}}
+  subresource: ephemeralcontainers
+  patch: {spec: {ephemeralContainers: [{name: e, image: e, ports: []}, {name: f, image: f, resources: {limits: {}}}]}}
+  causes:
+    1.36.3:
+      - 'spec.ephemeralContainers[0].ports: Forbidden: cannot be set for an Ephemeral Container'
+      - 'spec.ephemeralContainers[1].resources: Forbidden: cannot be set for an Ephemeral Container'

@@ -8,6 +8,7 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decode_errors import DecodeError
@@ -45,6 +46,16 @@ def _with_atomic_lists(type_: Type | None, value: Json, sent: Json) -> Json:
     if type_ and type_.list and type(value) is list:
         return sent if type_.list.atomic else list(map(partial(_with_atomic_lists, type_.list.items), value, sent))
     return value
+
+
+def _is_forbidden_even_if_empty(path: FieldPath) -> bool:
+    """Return whether validation rejects a pod's field even as ``[]`` or ``{}``, so that decoding must keep it."""
+    match tuple(path):
+        case (*_, "ephemeralContainers", _, "ports" | "resizePolicy" | "restartPolicyRules"):
+            return True
+        case (*_, "ephemeralContainers", _, "resources", _) | (*_, "spec", "resources", "claims"):
+            return True
+    return False
 
 
 class BuiltinCodec(Codec):
@@ -176,6 +187,8 @@ class BuiltinCodec(Codec):
         if self._keeps_empty_values(obj):
             with_empty = decode(self.type_name, value, kube=self.kube, keep_empty=True, converted=converted).value
             obj |= with_empty | {"metadata": obj["metadata"]}
+        elif sent := decoded.sent_values:
+            obj = as_sent(obj, {path: sent[path] for path in sent if _is_forbidden_even_if_empty(path)})
         obj["apiVersion"] = self.api_version  # in place of an older one that is accepted
         if (value.get("metadata") or {}).get("managedFields") == []:
             # An empty list requests a reset, so it must survive decoding.
