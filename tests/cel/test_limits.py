@@ -2,6 +2,7 @@
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_36
 from crdkit.cel import limits
 from crdkit.cel.errors import CostLimitExceeded
 from crdkit.cel.openapi.decl_types import schema_decl_type
@@ -71,7 +72,6 @@ def test_invalid_strings_fail_cleanly(format: str, expression: str, string: str,
         (INTEGERS, f"{SHARED}.flatten(60)", []),
         (INTEGERS, f"{SHARED}.indexOf(1)", []),
         (INTEGERS, f"'%s'.format({SHARED})", []),
-        (INTEGERS | {"x-kubernetes-list-type": "set"}, f"self == {SHARED}", [1]),
     ],
     ids=short_id,
 )
@@ -79,6 +79,12 @@ def test_undercharged_work_is_stopped(schema: dict, expression: str, value: obje
     rule = Rule(schema, expression)
     with pytest.raises(CostLimitExceeded):
         rule.expression.program().evaluate({"self": rule.adapt(value)}, limits.PER_CALL_LIMIT - 1)
+
+
+def test_comparing_a_set_with_a_huge_value_is_stopped_in_1_36() -> None:
+    rule = Rule(INTEGERS | {"x-kubernetes-list-type": "set"}, f"self == {SHARED}", V1_36)
+    with pytest.raises(CostLimitExceeded):
+        rule.expression.program().evaluate({"self": rule.adapt([1])}, limits.PER_CALL_LIMIT - 1)
 
 
 def test_the_full_cost_limit_allows_more_memory_but_not_any_amount() -> None:

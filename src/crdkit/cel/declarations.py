@@ -67,6 +67,8 @@ class Function:
     """Cost rules by type name, for calls whose arguments all have that type."""
     variadic: bool = False
     """Whether cel-go evaluates even a call with two arguments as a variadic call."""
+    special_form: str = ""
+    """The name of the interpreter's special form that evaluates calls, if that is not the function's own name."""
 
     def merged(self, other: Function) -> Function:
         """Combine two declarations of a function; ``other`` replaces overloads that have the same signature."""
@@ -81,16 +83,19 @@ class Function:
             self.mixed_literals or other.mixed_literals,
             self.type_costs | other.type_costs,
             self.variadic or other.variadic,
+            other.special_form or self.special_form,
         )
 
 
 class Library:
     """A set of CEL functions, macros and type names that are enabled together, such as Kubernetes' URL library."""
 
-    def __init__(self, name: str, *, quoted_field_names: bool = False) -> None:
+    def __init__(self, name: str, *, quoted_field_names: bool = False, strict_scopes: bool = False) -> None:
         self.name = name
         self.quoted_field_names = quoted_field_names
         """Whether the library enables the syntax for field names in backticks."""
+        self.strict_scopes = strict_scopes
+        """Whether the library makes a loop variable hide qualified names, and a leading dot skip loop variables."""
         self.functions: dict[str, Function] = {}
         self.macros: list[Macro] = []
         self.types: list[Type] = []

@@ -79,6 +79,7 @@ class Environment:
         self._macros: dict[tuple[str, int, bool], Macro] = {}
         self._types: dict[str, Type] = dict(_TYPE_NAMES)
         self._quoted_field_names = False
+        self._strict_scopes = False
         for library in (*stdlib.LIBRARIES, *libraries):
             self._add(library)
 
@@ -90,6 +91,8 @@ class Environment:
         self._types |= {type_.name: type_ for type_ in library.types}
         if library.quoted_field_names:
             self._quoted_field_names = True
+        if library.strict_scopes:
+            self._strict_scopes = True
 
     def compile(self, source: str, variables: Mapping[str, Type], provider: TypeProvider | None = None) -> Expression:
         """Parse and type-check a CEL expression. Raises `CompileError`.
@@ -97,8 +100,9 @@ class Environment:
         ``variables`` gives the type of each variable, and ``provider`` the fields of the object types among them.
         """
         parsed = parse(source, self._macros, quoted_field_names=self._quoted_field_names)
+        declarations = Declarations(self._functions, self._types, variables, provider or NoTypes(), self._strict_scopes)
         try:
-            checked = check(parsed, Declarations(self._functions, self._types, variables, provider or NoTypes()))
+            checked = check(parsed, declarations)
             issues = checked.issues or check_literals(checked, self._functions)
         except (TooComplex, RecursionError):
             issues = [Issue(NO_LOCATION, "the types in the expression are too complex")]

@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_33
 from crdkit.cel.types import BOOL, DYN, INT, STRING, list_of, map_of
-from tests.support.cel.evaluation import Rule, compile_errors, compiled, evaluated, first_message
+from tests.support.cel.evaluation import Rule, compile_errors, compiled, first_message
 
 
 @pytest.mark.parametrize(
@@ -34,11 +34,9 @@ def test_types(expression: str, type_: str) -> None:
     assert str(compiled(expression).type) == type_
 
 
-def test_a_leading_dot_still_finds_comprehension_variables() -> None:
-    assert evaluated("[1, 2].all(x, .x > 0)") is True
-    assert (
-        first_message("[1].all(x, .x.y == 1)", x=map_of(STRING, INT)) == "type 'int' does not support field selection"
-    )
+def test_a_leading_dot_skips_comprehension_variables() -> None:
+    assert first_message("[1, 2].all(x, .x > 0)") == "undeclared reference to '.x' (in container '')"
+    assert compiled("[1].all(x, .x.y == 1)", x=map_of(STRING, INT)).variables == {"x"}
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.apimachinery.meta.version import V1_33
+from crdkit.apimachinery.meta.version import V1_33, V1_36
 from crdkit.cel.costs import MAX_COST
 from crdkit.cel.errors import CostLimitExceeded, Panic
 from tests.support.cel.evaluation import Rule, compile_errors, compiled, cost, evaluated, failure
@@ -22,7 +22,6 @@ from tests.support.cel.evaluation import Rule, compile_errors, compiled, cost, e
         ("[dyn(1), dyn(1.0), dyn('a')].distinct()", [1, "a"]),
         ("[1, 2].reverse()", [2, 1]),
         ("lists.range(3)", [0, 1, 2]),
-        ("lists.range(-1)", []),
     ],
 )
 def test_values(expression: str, value: object) -> None:
@@ -36,6 +35,7 @@ def test_values(expression: str, value: object) -> None:
         ("[1].slice(1, 0)", "cannot slice(1, 0), start index must be less than or equal to end index"),
         ("[1].slice(-1, 0)", "cannot slice(-1, 0), negative indexes not supported"),
         ("[].flatten(-1)", "level must be non-negative"),
+        ("lists.range(1000001)", "lists.range: size 1000001 exceeds maximum allowed (1000000)"),
         ("[null].sort()", "list elements must be comparable"),
         ("[dyn(1), dyn('a')].sort()", "list elements must have the same type"),
     ],
@@ -53,9 +53,9 @@ def test_a_failing_sort_key_panics() -> None:
         compiled("[0, 1].sortBy(x, 1 / x) == [] || true").program().evaluate({})
 
 
-def test_a_huge_range_exceeds_the_cost_limit() -> None:
+def test_a_huge_range_exceeds_the_cost_limit_in_1_36() -> None:
     with pytest.raises(CostLimitExceeded):
-        compiled("lists.range(9223372036854775807).size() > 0").program().evaluate({})
+        compiled("lists.range(9223372036854775807).size() > 0", V1_36).program().evaluate({})
 
 
 def test_sort_cost_is_quadratic() -> None:

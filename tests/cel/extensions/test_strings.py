@@ -13,7 +13,7 @@ from tests.support.cel.evaluation import Rule, compile_errors, compiled, cost, e
     [
         ("'hello'.charAt(4) + 'hello'.charAt(5)", "o"),
         ("'tacocat'.indexOf('ac') + 'tacocat'.indexOf('a', 2)", 6),
-        ("'tacocat'.indexOf('', 9)", 9),
+        ("'tacocat'.indexOf('', 9)", 7),
         ("'ab'.indexOf('b', 5)", -1),
         ("'tacocat'.lastIndexOf('a') + 'tacocat'.lastIndexOf('a', 4)", 6),
         ("'ab'.lastIndexOf('b', 5)", -1),

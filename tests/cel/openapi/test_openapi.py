@@ -209,8 +209,10 @@ def test_invalid_data_fails_on_access(string: str, raw: object, message: str) ->
         ({"type": "string", "format": "byte"}, "YQ==", "[]uint8"),
     ],
 )
-def test_set_operations_fail_on_unhashable_items(expression: str, items: dict, item: object, go_type: str) -> None:
-    rule = Rule({"type": "array", "x-kubernetes-list-type": "set", "items": items}, expression)
+def test_set_operations_fail_on_unhashable_items_in_1_36(
+    expression: str, items: dict, item: object, go_type: str
+) -> None:
+    rule = Rule({"type": "array", "x-kubernetes-list-type": "set", "items": items}, expression, V1_36)
     assert rule.failure([item]) == f"internal error: runtime error: hash of unhashable type {go_type}"
     assert rule.value([]) is (expression == "self == self")
 
@@ -229,11 +231,11 @@ def test_null_properties_break_equality_in_1_33() -> None:
         ({"type": "number"}, 1),
     ],
 )
-def test_set_of_converted_items_does_not_equal_itself(items: dict, item: object) -> None:
+def test_set_of_converted_items_does_not_equal_itself_in_1_36(items: dict, item: object) -> None:
     schema = {"type": "array", "x-kubernetes-list-type": "set", "items": items}
-    assert Rule(schema, "self == self").value([item]) is False
-    assert Rule(schema, "size(self + self)").value([item]) == 2
-    assert Rule(schema, "self[0] in self && [self[0]] == self").value([item]) is True
+    assert Rule(schema, "self == self", V1_36).value([item]) is False
+    assert Rule(schema, "size(self + self)", V1_36).value([item]) == 2
+    assert Rule(schema, "self[0] in self && [self[0]] == self", V1_36).value([item]) is True
 
 
 @pytest.mark.parametrize(("kube", "expected"), [(V1_36, True), (V1_37, False)])

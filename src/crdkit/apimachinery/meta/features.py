@@ -81,6 +81,12 @@ class Feature(enum.Enum):
     CEL_BOUNDED_INT_OR_STRING = "1.34", "Cost estimates use the maxLength of an int-or-string field."
     CEL_EMPTY_LAST_INDEX_OF = "1.34", "lastIndexOf on an empty string returns -1 instead of failing."
     CEL_NULL_PROPERTY_EQUALITY = "1.34", "An object with a null property can equal another object."
+    CEL_STRING_MATCH_COSTS = "1.37", "startsWith and endsWith are charged by the affix, and matches(a, b) by both."
+    CEL_CHECKED_SEARCH_OFFSET = "1.37", "A search for an empty substring never returns an index outside the string."
+    CEL_CHECKED_LIST_SIZES = "1.37", "lists.range rejects bad sizes, and flatten charges a negative depth like 1."
+    CEL_NO_INT_DURATION = "1.37", "duration(int), which always failed, no longer compiles."
+    CEL_STRICT_OPTIONALS = "1.37", "or and orValue fail on a value that is not optional; optional_type has a parameter."
+    CEL_STRICT_SCOPES = "1.37", "A loop variable hides qualified names such as net.IP, and a leading dot skips it."
     CEL_STRICT_LIST_TYPES = "1.37", "Sets compare CEL values, and no set or map list equals a list with duplicates."
     STRICT_URL_PORTS = "1.36", "A URL's host may contain only one colon (Go 1.26)."
     STRICT_URL_BRACKETS = "1.33.6 1.34.2", "Brackets in a URL's host may enclose only an IPv6 address (Go 1.24.8)."
@@ -109,7 +115,7 @@ class Feature(enum.Enum):
     NEGOTIATE_BEFORE_LIST_OPTIONS = "1.36", "Lists and watches check the Accept header before their options."
     NO_SERVICE_ACCOUNT_SECRETS_COLUMN = "1.35", "The table of ServiceAccounts has no Secrets column."
     SHARD_SELECTOR = "1.36", "OpenAPI documents the shardSelector list parameter."
-    OPENAPI_OMITS_ELEMENT_DEFAULTS = "1.36", "Schemas of built-in list items and map values have no default."
+    OPENAPI_OMITS_ELEMENT_DEFAULTS = "1.37", "Schemas of built-in list items and map values have no default."
 
     # Pods
     NO_APPARMOR_ANNOTATIONS = "1.34", "A new pod's AppArmor fields are not copied to annotations."

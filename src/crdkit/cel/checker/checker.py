@@ -73,6 +73,8 @@ class Declarations:
     types: Mapping[str, Type]
     variables: Mapping[str, Type]
     provider: TypeProvider
+    strict_scopes: bool
+    """Whether a loop variable hides qualified names, and a leading dot skips loop variables."""
 
     def global_name(self, name: str) -> Type | None:
         """Return the type of a global identifier, which is a variable or a type name; None if it is undeclared."""
@@ -145,8 +147,12 @@ class _Checker:
         return node
 
     def _resolve(self, name: str) -> tuple[str, Type] | None:
-        # By the specification a leading dot skips comprehension variables, but cel-go finds them anyway.
+        """Return the canonical name and the type of an identifier or qualified name, or None if it is undeclared."""
         unqualified = name.removeprefix(".")
+        if self._declarations.strict_scopes and self._local(unqualified.partition(".")[0]) is not None:
+            # The dot stays, so that the planner does not take the name for the loop variable.
+            found = self._declarations.global_name(name) if name.startswith(".") else self._local(name)
+            return None if found is None else (name, found)
         found = self._local(unqualified) or self._declarations.global_name(unqualified)
         return None if found is None else (unqualified, found)
 
@@ -157,11 +163,9 @@ class _Checker:
         return None
 
     def _select(self, node: Select) -> Node:
-        if (names := _qualifiers(node)) is not None and self._local(names[0].removeprefix(".")) is None:
-            name = ".".join(names)
-            if (found := self._declarations.global_name(name)) is not None:
-                self._types[node.id] = found
-                return Ident(node.id, node.offset, name.removeprefix("."))
+        if (names := _qualifiers(node)) is not None and (found := self._resolve(".".join(names))) is not None:
+            name, self._types[node.id] = found
+            return Ident(node.id, node.offset, name)
         node.operand = self._check(node.operand)
         result = self._field(node, node.operand, node.field, optional=False)
         self._types[node.id] = BOOL if node.test_only else self._substitutions.resolve(result)

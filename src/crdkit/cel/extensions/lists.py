@@ -18,6 +18,8 @@ from crdkit.cel.types import BYTES, DYN, INT, PRIMITIVES, STRING, Type, list_of,
 from crdkit.cel.values import LISTS, Value, overload_mismatch, size_of, type_of
 
 LIBRARY: Final = Library("cel.lib.ext.lists")
+LEGACY_SIZES: Final = Library("cel.lib.ext.lists.legacy")
+"""Overrides for Kubernetes versions that check neither the size of a range nor the depth in the cost of ``flatten``."""
 
 _T: Final = list_of(parameter("T"))
 _BASE_COST: Final = 11
@@ -78,12 +80,23 @@ def _estimate_flatten(site: CallSite) -> Interval:
     return _list_cost(float(depth), site[0].size)
 
 
-def _flatten_cost(arguments: Sequence[Value], _result: Value) -> int:
+def _flatten_depth(arguments: Sequence[Value]) -> int:
     depth = arguments[1] if len(arguments) > 1 else 1
     if depth.__class__ is not int:
         raise _panic(f"ref.Val is {go_type_name(depth)}, not types.Int")
-    cost = int(float(size_of(arguments[0])) * float(depth))
-    return (cost if cost >= 0 else 2**63) + _BASE_COST
+    return int(depth)
+
+
+def _flatten_cost(arguments: Sequence[Value], _result: Value) -> int:
+    depth = _flatten_depth(arguments)
+    if depth < 0:
+        depth = 1
+    return int(size_of(arguments[0]) * float(depth)) + _BASE_COST
+
+
+def _legacy_flatten_cost(arguments: Sequence[Value], _result: Value) -> int:
+    cost = int(size_of(arguments[0]) * float(_flatten_depth(arguments))) + _BASE_COST
+    return cost if cost >= 0 else MAX_COST  # cel-go's unsigned cost wraps around.
 
 
 def _panic(string: str) -> Panic:
@@ -95,6 +108,10 @@ def _panic(string: str) -> Panic:
 
 
 _FLATTEN_COST: Final = Cost(_estimate_flatten, _flatten_cost)
+_LEGACY_FLATTEN_COST: Final = Cost(_estimate_flatten, _legacy_flatten_cost)
+LEGACY_SIZES.declare(
+    "flatten", Overload((list_of(DYN), INT), list_of(DYN), member=True, cost=_LEGACY_FLATTEN_COST, size=same_size(0))
+)
 
 
 @LIBRARY.operator(
@@ -127,6 +144,15 @@ def _range_size(site: CallSite) -> Interval:
 @LIBRARY.function("lists.range", (INT,), list_of(INT), cost=_cost_by_result(_range_size), size=_range_size)
 def make_range(size: int) -> list[int]:
     """Return the integers below ``size``: ``lists.range(3) == [0, 1, 2]``."""
+    if size < 0:
+        raise EvaluationError(f"lists.range: size must be non-negative, got {size}")
+    if size > _MAX_RANGE:
+        raise EvaluationError(f"lists.range: size {size} exceeds maximum allowed ({_MAX_RANGE})")
+    return list(range(size))
+
+
+@LEGACY_SIZES.function("lists.range", (INT,), list_of(INT), cost=_cost_by_result(_range_size), size=_range_size)
+def _legacy_make_range(size: int) -> list[int]:
     if size > _MAX_RANGE:
         raise CostLimitExceeded
     return list(range(size))

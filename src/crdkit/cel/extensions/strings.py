@@ -22,6 +22,8 @@ from crdkit.cel.values import StringList, Value, elements_or_errors, size_of
 LIBRARY: Final = Library("cel.lib.ext.strings")
 LEGACY_LAST_INDEX_OF: Final = Library("cel.lib.ext.strings.legacy")
 """Overrides for Kubernetes versions in which ``lastIndexOf`` fails on an empty string."""
+LEGACY_SEARCH_OFFSET: Final = Library("cel.lib.ext.strings.offset")
+"""Overrides for Kubernetes versions in which an empty substring is found at any offset, even outside the string."""
 
 _STRINGS: Final = list_of(STRING)
 _QUOTED: Final = {ord(char): f"\\{escape}" for char, escape in zip('\a\b\f\n\r\t\v\\"', 'abfnrtv\\"', strict=True)}
@@ -46,10 +48,10 @@ def char_at(string: str, index: int) -> str:
 @LIBRARY.member("indexOf", (STRING, STRING, INT), INT, cost=SEARCH_COST)
 def index_of(string: str, part: str, start: int = 0) -> int:
     """Return the first index of a substring at or after ``start``, or -1: ``'hello'.indexOf('l') == 2``."""
-    if not part:
-        return start
     if start < 0:
         raise _out_of_range(start)
+    if not part:
+        return min(start, len(string))
     return string.find(part, start)
 
 
@@ -71,11 +73,21 @@ def legacy_last_index_of(string: str, part: str) -> int:
 @LIBRARY.member("lastIndexOf", (STRING, STRING, INT), INT, cost=SEARCH_COST)
 def last_index_of_from(string: str, part: str, start: int) -> int:
     """Return the last index of a substring at or before ``start``; -1 if ``start`` is past the end."""
-    if not part:
-        return start
     if start < 0:
         raise _out_of_range(start)
+    if not part:
+        return min(start, len(string))
     return -1 if start >= len(string) else last_index_of(string[: start + len(part)], part)
+
+
+@LEGACY_SEARCH_OFFSET.member("indexOf", (STRING, STRING, INT), INT, cost=SEARCH_COST)
+def _legacy_index_of_from(string: str, part: str, start: int) -> int:
+    return index_of(string, part, start) if part else start
+
+
+@LEGACY_SEARCH_OFFSET.member("lastIndexOf", (STRING, STRING, INT), INT, cost=SEARCH_COST)
+def _legacy_last_index_of_from(string: str, part: str, start: int) -> int:
+    return last_index_of_from(string, part, start) if part else start
 
 
 @LIBRARY.member("lowerAscii", (STRING,), STRING, cost=traversal(0), size=same_size(0))

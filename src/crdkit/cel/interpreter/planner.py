@@ -106,16 +106,18 @@ class _Planner:
             if named.name != node.name or named.kind is Kind.OBJECT:  # only the checker knows the provider's types
                 raise ProgramError(f"reference to undefined type: {node.name}")
             return Constant(Type(named.kind, named.name))
-        if node.name not in self.globals:
-            self.globals[node.name] = self.slot_count
+        name = node.name.removeprefix(".")
+        if name not in self.globals:
+            self.globals[name] = self.slot_count
             self.slot_count += 1
-        return variable(self.globals[node.name], node.name)
+        return variable(self.globals[name], name)
 
     def _call(self, node: Call) -> Plan:
         operands = [self._plan(operand) for operand in node.operands()]
-        if special_form := SPECIAL_FORMS.get(node.function):
+        function = self._functions[node.function]
+        if special_form := SPECIAL_FORMS.get(function.special_form or function.name):
             return special_form(*operands)
-        function, overloads = self._functions[node.function], self._checked.overloads[node.id]
+        overloads = self._checked.overloads[node.id]
         if len(overloads) == 1 and overloads[0].id == "in_list" and (membership := set_membership(*operands)):
             return membership
         impl, variadic = dispatcher(function, overloads), function.variadic

@@ -67,16 +67,19 @@ def _index(operand: Plan, key: Plan, *, optional: bool) -> Plan:
     return qualify(operand, Qualifier(None, resolver(key), optional))
 
 
-def _optional_or(target: Plan, alternative: Plan, *, unwrap: bool) -> Plan:
+def _optional_or(target: Plan, alternative: Plan, *, unwrap: bool, lenient: bool = False) -> Plan:
     """Return a function that evaluates CEL's ``target.or(alternative)``, or with ``unwrap``, ``orValue``.
 
-    The alternative is evaluated only if ``target`` is an empty optional.
+    The alternative is evaluated only if ``target`` is an empty optional. A target that is not an optional is an error,
+    or with ``lenient``, the result.
     """
     first, second = evaluator(target), evaluator(alternative)
 
     def evaluate(frame: Frame) -> Value:
         value = first(frame)
         if value.__class__ is not Optional:
+            if lenient:
+                return value
             raise no_such_overload()
         if value is NONE:
             return second(frame)
@@ -95,6 +98,8 @@ SPECIAL_FORMS: Final[dict[str, Callable[..., Plan]]] = {
     "_?._": partial(_index, optional=True),
     "or": partial(_optional_or, unwrap=False),
     "orValue": partial(_optional_or, unwrap=True),
+    "lenient or": partial(_optional_or, unwrap=False, lenient=True),
+    "lenient orValue": partial(_optional_or, unwrap=True, lenient=True),
 }
 """The functions that plan these calls from the plans of their operands, by function name."""
 

@@ -15,7 +15,13 @@ from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, 
 
 LIBRARY: Final = Library("optionals")
 LIBRARY.macros += macros.OPTIONAL
-LIBRARY.types.append(OPTIONAL)
+LIBRARY.types.append(optional_of(DYN))
+
+LEGACY: Final = Library("legacy optionals")
+"""Overrides for Kubernetes versions in which ``dyn(1).orValue(2)`` is 1, and ``optional_type`` has no parameter."""
+LEGACY.types.append(OPTIONAL)
+LEGACY.declare("or").special_form = "lenient or"
+LEGACY.declare("orValue").special_form = "lenient orValue"
 
 _K: Final = parameter("K")
 _V: Final = parameter("V")

@@ -16,8 +16,14 @@ from crdkit.cel.values import Value
 LIBRARY: Final = Library("strings of the base language")
 _MATCH_COST: Final = by_sizes(lambda string, pattern: string_cost(string + 1) * regex_cost(pattern), dynamic=False)
 _CONTAINS_COST: Final = by_sizes(lambda string, substring: string_cost(string) * string_cost(substring), dynamic=False)
-_AFFIX_COST: Final = Cost(traversal(1).estimate, traversal(0).actual, dynamic=False)
-"""cel-go estimates by the length of the affix but charges by the length of the string."""
+_AFFIX_COST: Final = traversal(1, dynamic=False)
+_LEGACY_AFFIX_COST: Final = Cost(traversal(1).estimate, traversal(0).actual, dynamic=False)
+
+LEGACY_COSTS: Final = Library("legacy costs of strings")
+"""Overrides for Kubernetes versions that charge an affix test by the whole string, and ``matches(a, b)`` only 1."""
+LEGACY_COSTS.declare("startsWith", Overload((STRING, STRING), BOOL, member=True, cost=_LEGACY_AFFIX_COST))
+LEGACY_COSTS.declare("endsWith", Overload((STRING, STRING), BOOL, member=True, cost=_LEGACY_AFFIX_COST))
+LEGACY_COSTS.declare("matches", Overload((STRING, STRING), BOOL))
 
 
 def _declare_predicate(name: str, cost: Cost, predicate: Callable[[str, str], bool]) -> None:
@@ -34,7 +40,9 @@ _declare_predicate("endsWith", _AFFIX_COST, str.endswith)
 
 
 @LIBRARY.operator(
-    "matches", Overload((STRING, STRING), BOOL), Overload((STRING, STRING), BOOL, member=True, cost=_MATCH_COST)
+    "matches",
+    Overload((STRING, STRING), BOOL, cost=_MATCH_COST),
+    Overload((STRING, STRING), BOOL, member=True, cost=_MATCH_COST),
 )
 def matches(string: Value, pattern: Value) -> bool:
     """Return whether a regular expression matches anywhere in a string."""

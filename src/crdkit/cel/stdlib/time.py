@@ -27,6 +27,7 @@ from crdkit.cel.types import DURATION, INT, STRING, TIMESTAMP, Type
 from crdkit.cel.values import Duration, Timestamp, Value
 
 LIBRARY: Final = Library("time")
+LEGACY_INT_DURATION: Final = Library("duration of an int")
 _MAX_ZONE_NAME: Final = 64
 """Longer than any time zone name. Truncating bounds the lookup, which recurses on each path segment."""
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
@@ -41,7 +42,7 @@ def string_to_duration(string: str) -> Duration:
         raise conversion_error(string, DURATION) from error
 
 
-@LIBRARY.function("duration", (INT,), DURATION)
+@LEGACY_INT_DURATION.function("duration", (INT,), DURATION)
 def int_to_duration(value: int) -> Duration:
     """Fail the CEL call ``duration(n)`` for an int ``n``, which type-checks but never succeeds in kube-apiserver.
 
