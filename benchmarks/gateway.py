@@ -1,11 +1,9 @@
-"""Validation time of the Gateway API CRDs, if a copy of them is available."""
+"""Validation time of the Gateway API CRDs, which ``make tools`` downloads."""
 
 from __future__ import annotations
 
-import os
 import time
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any, Final
 
 import yaml
@@ -15,9 +13,9 @@ from crdkit.apiextensions.crd import preparing, validation
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.resources.apiextensions.crd_resource import decode_crd
+from tests.support.shared_data import GATEWAY_API
 
-SHARED: Final = Path(os.environ.get("SHARED", Path(__file__).resolve().parents[2] / "shared"))
-CRD_DIRECTORY: Final = SHARED / "crds" / "gateway-api" / "crds"
+CRD_DIRECTORY: Final = GATEWAY_API / "config/crd/standard"
 
 
 def available() -> bool:
@@ -28,12 +26,12 @@ def available() -> bool:
 def measure(seconds: float) -> Iterator[Row]:
     """Measure the time to validate all CRDs, which is mostly CEL compilation. Raises `Skipped`."""
     if not available():
-        raise Skipped("the Gateway API CRDs are not available")
+        raise Skipped("make tools downloads the Gateway API CRDs")
     raw = [
         document
         for file in sorted(CRD_DIRECTORY.glob("*.yaml"))
         for document in yaml.load_all(file.read_bytes(), yaml.CSafeLoader)
-        if document
+        if document and document["kind"] == "CustomResourceDefinition"
     ]
     rules = sum(_count_rules(crd) for crd in raw)
     samples: list[float] = []

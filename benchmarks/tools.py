@@ -12,12 +12,13 @@ from typing import Final
 
 import yaml
 
-from benchmarks import gateway, parcels
+from benchmarks import parcels
 from benchmarks.results import Row, Skipped, microseconds
 from crdkit.checkers.manifests.documents import Input, scan_bytes
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from crdkit.testing import Server
+from tests.support.shared_data import SHARED
 
 OBJECTS: Final = 1000
 PUBLIC_CRDS: Final = 20
@@ -39,9 +40,9 @@ def measure_validate(seconds: float, *, objects: int = OBJECTS) -> Iterator[Row]
 
 def measure_crd_library(_seconds: float) -> Iterator[Row]:
     """Measure the CPU time of `crdkit validate`, including start-up, for two objects and hundreds of public CRDs."""
-    if not gateway.CRD_DIRECTORY.is_dir():
+    library = SHARED / "crds"
+    if not library.is_dir():
         raise Skipped("the public CRDs are not available")
-    library = gateway.CRD_DIRECTORY.parents[1]
     objects = [min((library / project / "objects").iterdir()) for project in ("cert-manager", "flux-source")]
     command = [sys.executable, "-m", "crdkit", "validate", "--fail-on=unchecked", f"--crds={library}"]
     command += map(str, objects)
@@ -69,7 +70,7 @@ def measure_test_server(seconds: float) -> Iterator[Row]:
 
 def measure_reset(seconds: float, *, count: int = PUBLIC_CRDS) -> Iterator[Row]:
     """Compare a reset with the alternative of starting a server and installing public CRDs. Raises `Skipped`."""
-    projects = sorted(gateway.CRD_DIRECTORY.parents[1].glob("*/crds"))
+    projects = sorted(SHARED.glob("crds/*/crds"))
     files = [file for project in projects for file in sorted(project.glob("*.yaml"))[:1]]
     if len(files) < count:
         raise Skipped("the public CRDs are not available")

@@ -1,7 +1,7 @@
 """Compares offline validation with kube-apiserver's recorded responses for public CRDs and objects.
 
-``python -m scripts.public_crds`` prints the differences. The responses were recorded with dryRun=All and
-fieldValidation=Warn.
+``python -m scripts.public_crds`` prints the differences. The responses were recorded from 1.33 and 1.36, with
+dryRun=All and fieldValidation=Warn.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import Any
 
 from crdkit.apiextensions.crd import decoding
 from crdkit.apimachinery.gocompat import yaml
-from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.apimachinery.meta.version import V1_36, KubeVersion
 from crdkit.checkers.dry_run.crd import InternalCRD, validate_crd
 from crdkit.checkers.dry_run.result import ValidationResult
 from tests.support.shared_data import SHARED
@@ -40,7 +40,7 @@ class Tally:
     same_code: int = 0
 
 
-def recorded(kube: KubeVersion = DEFAULT) -> dict[str, Any]:
+def recorded(kube: KubeVersion) -> dict[str, Any]:
     projects: dict[str, Any] = json.loads((DIRECTORY / f"verdicts-{kube}.json").read_text())["projects"]
     return projects
 
@@ -134,7 +134,7 @@ def _without_generated_name(obj: Any) -> Any:
 
 
 def main() -> None:
-    kube = KubeVersion.parse(sys.argv[1]) if len(sys.argv) > 1 else DEFAULT
+    kube = KubeVersion.parse(sys.argv[1]) if len(sys.argv) > 1 else V1_36
     tally = Tally()
     for project, record in recorded(kube).items():
         for difference in compare(project, record, kube, tally):

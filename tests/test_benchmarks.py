@@ -13,6 +13,7 @@ from benchmarks.compare import report
 from benchmarks.compare.__main__ import compare, parse_arguments
 from tests.support.programs import needs_helm, needs_kustomize
 from tests.support.requirements import Requirement
+from tests.support.shared_data import SHARED
 
 pytestmark = pytest.mark.slow
 
@@ -27,12 +28,12 @@ def test_conversion_benchmark():
     assert [row.value > 0 for row in conversion.measure(SECONDS)] == [True] * 8
 
 
-@Requirement.SHARED_DATA.skip_unless(gateway.available())
+@Requirement.MODULE_DATA.skip_unless(gateway.available())
 def test_gateway_api_benchmark():
     assert all(row.value > 0 for row in gateway.measure(SECONDS))
 
 
-@Requirement.SHARED_DATA.skip_unless(gateway.available())
+@Requirement.SHARED_DATA.skip_unless((SHARED / "crds").is_dir())
 def test_reset_benchmark():
     assert [row.value > 0 for row in tools.measure_reset(SECONDS, count=1)] == [True, True]
 
@@ -41,7 +42,7 @@ def test_skipped_benchmark_is_reported(monkeypatch, tmp_path, capsys):
     monkeypatch.setattr(gateway, "CRD_DIRECTORY", tmp_path / "none")
     monkeypatch.setattr("sys.argv", ["benchmarks", "gateway"])
     command.main()
-    assert " ".join(capsys.readouterr().out.split()) == "gateway skipped: the Gateway API CRDs are not available"
+    assert " ".join(capsys.readouterr().out.split()) == "gateway skipped: make tools downloads the Gateway API CRDs"
 
 
 def test_validate_benchmark():

@@ -22,6 +22,7 @@ from scripts.compat.replay import print_mismatch
 from scripts.compat.runner import Target, run_cases
 from scripts.control_plane import modules
 from scripts.control_plane.processes import ADMIN_TOKEN, control_plane
+from scripts.vectors.record import record as record_vectors
 
 
 class Pace(NamedTuple):
@@ -35,6 +36,7 @@ PACES: Final = (Pace(16, 0.5), Pace(10, 1.5), Pace(4, 2), Pace(2, 3))
 """The pace of each attempt. Most cases need only the first."""
 OTHER_PARTS: Final[Mapping[str, Callable[[str], list[str]]]] = {
     "bootstrap-objects": bootstrap_objects.record,
+    "cel-vectors": record_vectors,
 }
 """What is recorded besides the areas. Each function takes a release, and returns a line for each change."""
 

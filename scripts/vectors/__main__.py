@@ -7,7 +7,8 @@ from collections import Counter
 from pathlib import Path
 
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from scripts.vectors.expressions import differences, expected_result, load
+from scripts.vectors.expressions import differences
+from scripts.vectors.files import expected_result, load, recorded_versions
 
 
 def main() -> None:
@@ -18,6 +19,8 @@ def main() -> None:
     parser.add_argument("--only", default="", help="only vectors whose id contains this string")
     parser.add_argument("-v", action="store_true", dest="verbose", help="show every difference")
     options = parser.parse_args()
+    if str(options.kube) not in recorded_versions():
+        parser.error(f"the vectors were recorded only from {', '.join(recorded_versions())}")
     passed = total = 0
     for path in sorted(options.folder.glob("*.jsonl")):
         differing, count = _run(path, options.kube, options.only, verbose=options.verbose)
@@ -31,13 +34,14 @@ def _run(path: Path, kube: KubeVersion, only: str, *, verbose: bool) -> tuple[Co
     differing: Counter[str] = Counter()
     count = 0
     for vector in load(path):
-        if only not in vector["id"]:
+        expected = expected_result(vector, str(kube))
+        if expected is None or only not in vector["id"]:
             continue
         count += 1
         try:
-            found = differences(vector, kube)
+            found = differences(vector, expected, kube)
         except Exception as error:  # noqa: BLE001 (a crash is a difference like any other)
-            found = {"crash": (expected_result(vector, kube), repr(error))}
+            found = {"crash": (expected, repr(error))}
         if found:
             differing["+".join(found)] += 1
             if verbose:

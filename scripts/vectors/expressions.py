@@ -2,42 +2,22 @@
 
 from __future__ import annotations
 
-import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
-from crdkit.apimachinery.meta.version import V1_33, KubeVersion
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.environment import Environment, Expression, environment
 from crdkit.cel.errors import CelError, CompileError, ProgramError
 from crdkit.cel.openapi.adapters import Adapter, value_adapter, with_resource_fields
 from crdkit.cel.openapi.decl_types import DeclTypeProvider, schema_decl_type
 from crdkit.cel.types import Type, TypeProvider, optional_of
 from crdkit.cel.values import NONE, Optional, Value
+from scripts.vectors.files import Result, Vector
 from scripts.vectors.rules import rule_differences
-from scripts.vectors.tagged import parse_type, tag, untag
+from scripts.vectors.tagged import tag
 
-Result = dict[str, Any]
 _NAME = "selfType0"
-
-
-def load(path: Path) -> Iterator[Result]:
-    """Yield the vectors of a file, resolving references to shared schemas and values."""
-    shared = json.loads((path.parent / "shared.json").read_text(encoding="utf-8"))
-    for line in path.read_text(encoding="utf-8").split("\n"):
-        if line:
-            vector = json.loads(line)
-            for part in ("schema", "self", "oldSelf"):
-                if (name := vector.pop(f"{part}Ref", None)) is not None:
-                    vector[part] = shared[name]
-            yield vector
-
-
-def expected_result(vector: Result, kube: KubeVersion) -> Result:
-    """Return the recorded result for a Kubernetes version."""
-    outcome: Result = vector["want"]
-    return vector.get("1.33", outcome) if kube == V1_33 else outcome
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +34,7 @@ class Inputs:
         return self.declarations
 
 
-def inputs_for(vector: Result, kube: KubeVersion) -> Inputs:
+def inputs_for(vector: Vector, kube: KubeVersion) -> Inputs:
     """Return the inputs that a vector specifies."""
     variables: dict[str, Type] = {}
     bindings: dict[str, Value] = {}
@@ -66,22 +46,18 @@ def inputs_for(vector: Result, kube: KubeVersion) -> Inputs:
         declarations = DeclTypeProvider(declared)
         read = value_adapter(with_resource_fields(schema) if root else schema, kube)
         _bind_self(vector, declared.type, read, variables, bindings)
-    for name, inputs in vector.get("vars", {}).items():
-        variables[name] = parse_type(inputs["type"])
-        if "value" in inputs:
-            bindings[name] = untag(inputs["value"])
     return Inputs(variables, bindings, declarations)
 
 
 def _bind_self(
-    vector: Result, type_: Type, read: Adapter, variables: dict[str, Type], bindings: dict[str, Value]
+    vector: Vector, type_: Type, read: Adapter, variables: dict[str, Type], bindings: dict[str, Value]
 ) -> None:
     optional = bool(vector.get("optionalOldSelf"))
     variables["self"] = type_
     variables["oldSelf"] = optional_of(type_) if optional else type_
     if "self" in vector:
         bindings["self"] = _read(read, vector["self"])
-    has_old = vector.get("hasOldSelf", "oldSelf" in vector)
+    has_old = "oldSelf" in vector
     if optional:
         bindings["oldSelf"] = Optional(_read(read, vector["oldSelf"])) if has_old else NONE
     elif has_old:
@@ -95,7 +71,7 @@ def _read(read: Adapter, raw: Any) -> Value:
         return error
 
 
-def outcome(vector: Result, kube: KubeVersion) -> Result:
+def outcome(vector: Vector, kube: KubeVersion) -> Result:
     """Compile, estimate and evaluate the expression of a vector."""
     inputs = inputs_for(vector, kube)
     compiled = _compile(environment(kube), vector["expr"], inputs)
@@ -103,7 +79,7 @@ def outcome(vector: Result, kube: KubeVersion) -> Result:
         return {"compileError": compiled}
     low, high = compiled.estimate(inputs.declarations)
     result: Result = {"type": str(compiled.type), "est": {"min": low, "max": high}}
-    return result if vector.get("hasSelf") is False else result | _evaluate(compiled, inputs)
+    return result | _evaluate(compiled, inputs)
 
 
 def _compile(env: Environment, text: str, inputs: Inputs) -> Expression | str:
@@ -125,7 +101,7 @@ def _evaluate(compiled: Expression, inputs: Inputs) -> Result:
     return {"value": tag(value), "cost": cost}
 
 
-def rule_value(vector: Result, kube: KubeVersion) -> Result:
+def rule_value(vector: Vector, kube: KubeVersion) -> Result:
     """Return the value and cost of a vector's rule, or an empty result if it is not evaluated."""
     inputs = inputs_for(vector, kube)
     compiled = (
@@ -139,23 +115,21 @@ def rule_value(vector: Result, kube: KubeVersion) -> Result:
     return evaluated
 
 
-def differences(vector: Result, kube: KubeVersion) -> dict[str, tuple[Any, Any]]:
+def differences(vector: Vector, want: Result, kube: KubeVersion) -> dict[str, tuple[Any, Any]]:
     """Return the expected and actual value of each part of the result that differs."""
-    want = expected_result(vector, kube)
     if vector["mode"] == "expr":
-        return _differing(want, outcome(vector, kube))
-    found = rule_differences(vector, want, kube)
+        found = _differing(want, outcome(vector, kube))
+    else:
+        found = rule_differences(vector, want, kube)
     if vector["mode"] == "rule" and want.keys() & {"value", "error"}:
         found |= _differing(
             {name: want[name] for name in ("value", "error", "cost") if name in want}, rule_value(vector, kube)
         )
-    return found
+    return {name: pair for name, pair in found.items() if not name.endswith("Varies") and f"{name}Varies" not in want}
 
 
 def _differing(want: Result, got: Result) -> dict[str, tuple[Any, Any]]:
     names = want.keys() | got.keys()
-    if "costVaries" in want:
-        names -= {"cost", "costVaries"}
     if "panic" in want:
         # kube-apiserver panics on these; any result is acceptable.
         names -= {"panic", "programError", "value", "error", "cost"}

@@ -16,8 +16,8 @@ from crdkit.apiextensions.schema.structural import build
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.apimachinery.meta.version import KubeVersion
+from scripts.vectors.files import Result, Vector
 
-Result = dict[str, Any]
 _RULE_FIELDS = ("rule", "message", "messageExpression", "reason", "fieldPath", "optionalOldSelf")
 _PARTS = {
     "compileError", "fieldPath", "maxCardinality", "maxCost", "messageExpressionError", "messageExpressionMaxCost",
@@ -26,7 +26,7 @@ _PARTS = {
 _TYPE_NAME = re.compile(r"selfType\d+")
 
 
-def schema_result(vector: Result, kube: KubeVersion) -> Result:
+def schema_result(vector: Vector, kube: KubeVersion) -> Result:
     """Return the CRD validation errors for a schema and, if it is valid, the result of validating an object."""
     schema = vector["schema"]
     found = check_schema(
@@ -39,7 +39,7 @@ def schema_result(vector: Result, kube: KubeVersion) -> Result:
     return result
 
 
-def rule_result(vector: Result, kube: KubeVersion) -> Result:
+def rule_result(vector: Vector, kube: KubeVersion) -> Result:
     """Return the compilation result of a rule at the schema's root, and its result for a value at ``spec``."""
     rule = {field: vector[field] for field in _RULE_FIELDS if field in vector}
     node = build({**vector["schema"], "x-kubernetes-validations": [rule]})
@@ -64,12 +64,11 @@ def rule_result(vector: Result, kube: KubeVersion) -> Result:
     return result
 
 
-def _validated(vector: Result, rules: SchemaRules | None, path: Any, kube: KubeVersion) -> Result:
+def _validated(vector: Vector, rules: SchemaRules | None, path: Any, kube: KubeVersion) -> Result:
     budget = vector.get("budget", BUDGET)
     if rules is None:
         return {"errors": [], "remaining": budget}
-    old = vector.get("oldSelf") if vector.get("hasOldSelf", "oldSelf" in vector) else None
-    outcome = rules.validate_value(vector["self"], old, path, budget=budget)
+    outcome = rules.validate_value(vector["self"], vector.get("oldSelf"), path, budget=budget)
     return {"errors": _serialize(outcome.errors, kube), "remaining": outcome.budget}
 
 
@@ -88,7 +87,7 @@ def _sorted(errors: list[Result]) -> list[Result]:
     return sorted(errors, key=lambda error: str(error["error"]))
 
 
-def rule_differences(vector: Result, want: Result, kube: KubeVersion) -> dict[str, tuple[Any, Any]]:
+def rule_differences(vector: Vector, want: Result, kube: KubeVersion) -> dict[str, tuple[Any, Any]]:
     """Return the expected and actual value of each part of the result that differs."""
     if vector["mode"] == "tree":
         got, names = schema_result(vector, kube), {"crdErrors", "validate"}

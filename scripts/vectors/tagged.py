@@ -11,33 +11,11 @@ from crdkit.apimachinery.gocompat.fmt import format_float
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.openapi.adapters import UnstructuredObject
 from crdkit.cel.openapi.unstructured import PreservedUnknown
-from crdkit.cel.time_values import format_timestamp, parse_timestamp
-from crdkit.cel.types import (
-    BOOL,
-    BYTES,
-    DOUBLE,
-    DURATION,
-    DYN,
-    INT,
-    NULL,
-    OPTIONAL,
-    STRING,
-    TIMESTAMP,
-    TYPE,
-    UINT,
-    Type,
-    list_of,
-    map_of,
-    optional_of,
-    wrapper_of,
-)  # fmt: skip
-from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value, find, make_map, type_of
+from crdkit.cel.time_values import format_timestamp
+from crdkit.cel.types import Type
+from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value, find, type_of
 
 Tagged = dict[str, Any]
-_NAMED = {
-    type_.name: type_
-    for type_ in (BOOL, BYTES, DOUBLE, DURATION, DYN, INT, NULL, OPTIONAL, STRING, TIMESTAMP, TYPE, UINT)
-} | {"null": NULL, "timestamp": TIMESTAMP, "duration": DURATION}  # fmt: skip
 
 
 def tag(value: Value) -> Tagged:
@@ -95,58 +73,3 @@ def _double(value: float) -> str:
     if math.isnan(value):
         return "NaN"
     return format_float(value, high=6)
-
-
-def untag(tagged: Tagged) -> Value:
-    """Decode a CEL value."""
-    content = tagged.get("v")
-    match tagged["t"]:
-        case "null":
-            return None
-        case "uint":
-            return Uint(content)
-        case "double":
-            return float(content)
-        case "bytes":
-            return base64.b64decode(content)
-        case "list":
-            return [untag(element) for element in content]
-        case "map":
-            return make_map([(untag(key), untag(value)) for key, value in content])
-        case "timestamp":
-            return parse_timestamp(content)
-        case "duration":
-            return Duration(content)
-        case "type":
-            return _NAMED[content]
-        case "optional":
-            return NONE if content is None else Optional(untag(content))
-        case _:
-            return content
-
-
-def parse_type(text: str) -> Type:
-    """Parse a type such as ``map(string, list(int))``."""
-    name, _, rest = text.partition("(")
-    if not rest:
-        return _NAMED[name]
-    parameters = [parse_type(part) for part in _split(rest[:-1])]
-    match name:
-        case "list":
-            return list_of(*parameters)
-        case "map":
-            return map_of(*parameters)
-        case "optional_type":
-            return optional_of(*parameters)
-        case _:
-            return wrapper_of(*parameters)
-
-
-def _split(text: str) -> list[str]:
-    parts, depth, start = [], 0, 0
-    for index, char in enumerate(text):
-        depth += (char == "(") - (char == ")")
-        if char == "," and not depth:
-            parts.append(text[start:index].strip())
-            start = index + 1
-    return [*parts, text[start:].strip()]

@@ -1,8 +1,7 @@
-"""Install the Gateway API CRDs and samples from the shared directory of public CRDs."""
+"""Install the Gateway API CRDs with kubectl, and create that project's valid and invalid examples."""
 
 from __future__ import annotations
 
-import json
 from typing import Any
 
 import pytest
@@ -10,33 +9,31 @@ import yaml
 
 from tests.support.e2e.kubectl import NEWEST, Kubectl
 from tests.support.requirements import Requirement
-from tests.support.shared_data import SHARED
+from tests.support.shared_data import GATEWAY_API
 
-PUBLIC_CRDS = SHARED / "crds"
-GATEWAY_API = PUBLIC_CRDS / "gateway-api"
-RECORDED_RESPONSES = PUBLIC_CRDS / "verdicts-1.36.json"
-
-pytestmark = Requirement.SHARED_DATA.skip_unless(GATEWAY_API.is_dir())
+pytestmark = Requirement.MODULE_DATA.skip_unless(GATEWAY_API.is_dir())
 
 
-def accepted_samples() -> list[dict[str, Any]]:
-    """Return the samples that kube-apiserver accepted."""
-    responses = json.loads(RECORDED_RESPONSES.read_text())["projects"]["gateway-api"]["objects"]
-    return [
-        yaml.safe_load((GATEWAY_API / "objects" / name).read_text())
-        for name, response in responses.items()
-        if response["code"] == 201
-    ]
+def examples(directory: str) -> list[dict[str, Any]]:
+    """Return the custom resources below a directory, without their namespaces."""
+    found = []
+    for path in sorted((GATEWAY_API / directory).rglob("*.yaml")):
+        for document in yaml.load_all(path.read_bytes(), yaml.CSafeLoader):
+            if document and document["apiVersion"].startswith("gateway."):
+                document["metadata"].pop("namespace", None)
+                found.append(document)
+    return found
 
 
 @pytest.mark.parametrize("kubectl", NEWEST, indirect=True)
-def test_crds_and_samples_are_accepted(kubectl: Kubectl) -> None:
-    crds = GATEWAY_API / "crds"
-    assert kubectl("create", "-f", str(crds)).count("created") == len(list(crds.glob("*.yaml")))
-    samples = accepted_samples()
-    assert len(samples) > 10
-    for sample in samples:
-        sample["metadata"].pop("namespace", None)
-    result = kubectl.run("create", "--validate=warn", "--dry-run=server", "-f", "-", stdin=samples)
-    assert [line for line in result.stderr.splitlines() if "error" in line.lower()] == []
-    assert result.stdout.count("created (server dry run)") == len(samples)
+def test_only_the_valid_examples_are_accepted(kubectl: Kubectl) -> None:
+    kubectl("create", "-f", str(GATEWAY_API / "config/crd/standard"))
+
+    valid = examples("examples/standard")
+    result = kubectl.run("create", "--dry-run=server", "-f", "-", stdin=valid)
+    assert result.stdout.count("created (server dry run)") == len(valid) > 50, result.stderr
+
+    invalid = examples("hack/invalid-examples/standard")
+    result = kubectl.run("create", "--dry-run=server", "-f", "-", stdin=invalid)
+    assert result.stdout == ""
+    assert result.stderr.count("Error from server") == len(invalid) > 20, result.stderr

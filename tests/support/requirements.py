@@ -21,6 +21,7 @@ class Requirement(StrEnum):
     KUBECTL = "kubectl"
     LANGUAGE_SERVER = "yaml-language-server"
     MAVEN = "Maven"
+    MODULE_DATA = "the test data that make tools downloads"
     PYRIGHT = "pyright"
     STRACE = "strace"
 
@@ -28,7 +29,7 @@ class Requirement(StrEnum):
     LOOP_DEVICES = "root and loop devices"
     REAL_CLUSTER = "a real cluster"
     ROOT = "root"
-    SHARED_DATA = "the public CRDs"
+    SHARED_DATA = "the maintainers' collection of public CRDs"
     USER_NAMESPACES = "user namespaces"
 
     @property
@@ -57,8 +58,9 @@ INSTALLABLE: Final = frozenset(
         Requirement.KUBECTL,
         Requirement.LANGUAGE_SERVER,
         Requirement.MAVEN,
+        Requirement.MODULE_DATA,
         Requirement.PYRIGHT,
         Requirement.STRACE,
     }
 )
-"""The programs that ``make test-all`` installs."""
+"""The programs and data that ``make test-all`` installs."""

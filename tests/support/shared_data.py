@@ -1,8 +1,4 @@
-"""The directory of public CRDs, install manifests and test vectors that are not part of the repository.
-
-It is named by the variable ``SHARED``, and is ``../shared`` by default. Tests that need it are skipped if it is
-missing.
-"""
+"""The directories of other projects' files, which are not part of the repository. Tests are skipped without them."""
 
 from __future__ import annotations
 
@@ -10,4 +6,12 @@ import os
 from pathlib import Path
 from typing import Final
 
-SHARED: Final = Path(os.environ.get("SHARED", Path(__file__).resolve().parents[3] / "shared"))
+from tests.support import ROOT
+
+_MODULES: Final = Path(os.environ.get("TOOLS", ROOT / ".tools")) / "data"
+"""The Go modules that ``make tools`` downloads for their data."""
+CEL_CONFORMANCE: Final = _MODULES / "cel-spec/tests/simple/testdata"
+GATEWAY_API: Final = _MODULES / "gateway-api"
+
+SHARED: Final = Path(os.environ.get("SHARED", ROOT.parent / "shared"))
+"""The maintainers' collection of CRDs and install manifests from about a hundred projects. See CONTRIBUTING.md."""

@@ -8,13 +8,14 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from crdkit.apimachinery.meta.version import DEFAULT, V1_33, V1_36, KubeVersion
-from scripts.vectors.expressions import differences, load
+from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, V1_33, KubeVersion
+from scripts.vectors import files
+from scripts.vectors.expressions import differences
 from tests.support.requirements import Requirement
-from tests.support.shared_data import SHARED
+from tests.support.shared_data import CEL_CONFORMANCE
 
-DATA = Path(__file__).parent / "data"
-FILES = sorted(DATA.glob("*.jsonl"))
+FILES = sorted(files.DATA.glob("*.jsonl"))
+OTHER_VERSIONS = [kube for kube in SUPPORTED if kube != DEFAULT and str(kube) in files.recorded_versions()]
 HAS_ZONE_HISTORY = bool(datetime(1900, 1, 1, tzinfo=ZoneInfo("Europe/Amsterdam")).utcoffset())
 """Some builds of the time zone database omit most history before 1970. kube-apiserver also depends on its host's."""
 NEEDS_ZONE_HISTORY = {"time/tz-odd/053"}
@@ -22,16 +23,35 @@ BACKPORTED_TO_1_33 = {"cost/size-listeq-ios-max/001", "cost/size-mapv-ios-max/00
 """The build of 1.33 that was recorded used an int-or-string field's maxLength, which no upstream 1.33 release does."""
 
 
-@pytest.mark.parametrize("kube", [pytest.param(V1_33, marks=pytest.mark.slow), V1_36], ids=str)
+def load(path: Path) -> list[files.Vector]:
+    if path == files.CONFORMANCE_RESULTS and not CEL_CONFORMANCE.is_dir():
+        Requirement.MODULE_DATA.skip()
+    return [vector for vector in files.load(path) if HAS_ZONE_HISTORY or vector["id"] not in NEEDS_ZONE_HISTORY]
+
+
+def mismatches(vectors: list[files.Vector], kube: KubeVersion) -> dict[str, object]:
+    found = {}
+    for vector in vectors:
+        expected = files.expected_result(vector, str(kube))
+        if expected is None or (kube == V1_33 and vector["id"] in BACKPORTED_TO_1_33):
+            continue
+        if parts := differences(vector, expected, kube):
+            found[vector["id"]] = parts
+    return found
+
+
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
-def test_results_match_kube_apiserver(path: Path, kube: KubeVersion) -> None:
-    vectors = [vector for vector in load(path) if HAS_ZONE_HISTORY or vector["id"] not in NEEDS_ZONE_HISTORY]
-    vectors = [vector for vector in vectors if kube != V1_33 or vector["id"] not in BACKPORTED_TO_1_33]
-    assert {vector["id"]: found for vector in vectors if (found := differences(vector, kube))} == {}
+def test_results_match_kube_apiserver(path: Path) -> None:
+    vectors = load(path)
+    unrecorded = [vector["id"] for vector in vectors if not files.expected_result(vector, str(DEFAULT))]
+    assert unrecorded == []
+    assert mismatches(vectors, DEFAULT) == {}
 
 
-def test_cel_conformance_suite() -> None:
-    path = SHARED / "compat" / "cel" / "conformance.jsonl"
-    if not path.exists():
-        Requirement.SHARED_DATA.skip()
-    assert [vector["id"] for vector in load(path) if differences(vector, DEFAULT)] == []
+@pytest.mark.slow
+@pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
+def test_results_that_depend_on_the_version(path: Path) -> None:
+    versions = files.recorded_versions()
+    vectors = [vector for vector in load(path) if any(vector.get(version) for version in versions)]
+    for kube in OTHER_VERSIONS:
+        assert mismatches(vectors, kube) == {}, kube

@@ -23,6 +23,7 @@ from tests.support.checkers.widgets import (
     version,
 )
 from tests.support.requirements import Requirement
+from tests.support.shared_data import GATEWAY_API
 
 AB = {"a": integer(), "b": integer()}
 
@@ -111,8 +112,15 @@ def test_search_gives_up(spec):
         sample(load(spec))
 
 
+@Requirement.MODULE_DATA.skip_unless(GATEWAY_API.is_dir())
+@pytest.mark.parametrize("plural", ["gateways", "httproutes"])
+def test_gateway_api(plural):
+    crd = load_crd(GATEWAY_API / f"config/crd/standard/gateway.networking.k8s.io_{plural}.yaml")
+    assert crd.admit(sample(crd, full=True), field_validation="Strict").errors == []
+
+
 @Requirement.SHARED_DATA.skip_unless(public_crds.DIRECTORY.is_dir())
-@pytest.mark.parametrize("project", ["gateway-api-standard", "karpenter-aws", "flux-source"])
+@pytest.mark.parametrize("project", ["karpenter-aws", "flux-source"])
 def test_public_crds(project):
     for file in (public_crds.DIRECTORY / project / "crds").iterdir():
         crd = load_crd(file)
