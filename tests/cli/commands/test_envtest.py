@@ -140,7 +140,7 @@ def test_a_permanent_directory_takes_and_keeps_no_download() -> None:
     assert not versions.stat().st_mode & 0o222
     versions.chmod(0o755)
     (versions / "1.99.0-linux-amd64").mkdir()
-    assert [path.name.partition("-")[0] for path in (assets() / "k8s").iterdir()] == ["1.36.0"]
+    assert [path.name.partition("-")[0] for path in (assets() / "k8s").iterdir()] == ["1.37.0"]
 
 
 def test_only_variables_that_kube_api_test_can_read_are_set() -> None:
