@@ -13,7 +13,6 @@ def main() -> int:
     parser.add_argument("--area", help="comma-separated areas to replay")
     parser.add_argument("--kube", choices=recorded.KUBE_VERSIONS, help="replay only this Kubernetes version")
     parser.add_argument("--only", default="", help="replay only cases whose area/topic/name contains this string")
-    parser.add_argument("-v", action="store_true")
     options = parser.parse_args()
     status = 0
     for run in recorded.runs():
