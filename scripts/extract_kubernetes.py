@@ -258,9 +258,12 @@ def read_gates(tree: Path, version: str) -> list[str]:
 
 def _specs_until(specs: str, version: str) -> Iterator[str]:
     """Yield a gate's specifications, oldest first, without those of later releases."""
+    minor = int(version.split(".")[1])
     for spec in re.findall(r"\{[^{}]*\}", specs):
-        since = re.search(r'Version: version\.MustParse\("1\.(\d+)"', spec)
-        if since is None or int(since[1]) <= int(version.split(".")[1]):
+        minors = dict(re.findall(r'(\w*Version): version\.MustParse\("1\.(\d+)"', spec))
+        # By default, a server stays compatible with the preceding release.
+        is_compatible = int(minors.get("MinCompatibilityVersion", 0)) < minor
+        if is_compatible and int(minors.get("Version", 0)) <= minor:
             yield spec
 
 
