@@ -86,10 +86,12 @@ def test_pod_that_its_node_may_reject(cluster: Server, pod: dict[str, Any], expe
     assert features(cluster) == expected
 
 
-def test_resize_beyond_the_node(cluster: Server) -> None:
+def test_resize_beyond_the_free_resources(cluster: Server) -> None:
+    large = {"resources": {"requests": {"cpu": "40"}}}
+    start(cluster, "Pod/other", {"container": large})
     start(cluster, "Pod/web", {"container": {"resources": {"requests": {"cpu": "1"}}}})
     name = cluster.get("Pod", "web")["spec"]["containers"][0]["name"]
-    cluster.patch("Pod", "web", {"spec": {"containers": [{"name": name} | HUGE]}}, subresource="resize")
+    cluster.patch("Pod", "web", {"spec": {"containers": [{"name": name} | large]}}, subresource="resize")
     cluster.simulation.advance(0)
     assert features(cluster) == ["Rejecting a resize"]
 

@@ -23,6 +23,7 @@ def test_node_exists_from_the_start(cluster: Server) -> None:
     assert node["spec"] == {}
     assert node["status"]["nodeInfo"]["architecture"] == node["metadata"]["labels"]["kubernetes.io/arch"]
     assert node["status"]["daemonEndpoints"] == {"kubeletEndpoint": {"Port": 10250}}
+    assert "InPlacePodVerticalScalingInitContainers" in node["status"]["declaredFeatures"]
     cluster.simulation.advance(0)
     lease = cluster.get("Lease", "crdkit", namespace="kube-node-lease")
     assert lease["metadata"]["ownerReferences"][0]["uid"] == node["metadata"]["uid"]

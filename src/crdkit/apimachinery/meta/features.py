@@ -57,7 +57,7 @@ class Feature(enum.Enum):
     CRD_OBSERVED_GENERATION = "1.36", "The observedGeneration in a CRD's status and conditions is kept."
     NAME_FORMATS = "1.35", "The string formats k8s-short-name and k8s-long-name are validated."
     TYPED_FORMATS = "1.36", "A format applies only to its own type, and numbers must fit their format."
-    SYMMETRIC_INTEGER_TOLERANCE = "1.36", "The tolerance for floats that count as integers applies on both sides."
+    SYMMETRIC_INTEGER_TOLERANCE = "1.37", "The tolerance for floats that count as integers applies on both sides."
     STRUCTURAL_DOCUMENTATION = "1.36", "Structural schemas keep, and OpenAPI publishes, example and externalDocs."
     UNKNOWN_FORMAT_WARNINGS = "1.34", "Writing a CRD with an unrecognized format returns a warning."
     FORMAT_WARNINGS_IGNORE_TYPE = "1.34", "Every format but those of strings causes a warning, even int32.", "1.34.1"
@@ -137,6 +137,8 @@ class Feature(enum.Enum):
     RESTART_ALL_CONTAINERS = "1.36", "A restart rule can restart the whole pod."
     POD_LEVEL_RESIZE = "1.36", "Pod-level resources can be resized."
     INIT_CONTAINER_RESIZE = "1.36", "Init containers other than sidecars can be resized."
+    RESIZE_MUST_FIT_NODE = "1.36", "A bound pod can be resized only on a Linux node that is large enough."
+    NODE_DECLARED_FEATURES = "1.36", "Kubelets declare their features, and some resizes need one of them."
     STRICT_IP_VALIDATION = "1.36", "Ambiguous IP addresses and CIDRs are rejected instead of causing a warning."
     TEMPLATE_IMAGE_VOLUME_REFERENCE = "1.37", "An image volume needs a reference in a pod template too."
     EMPTY_POD_RESOURCES_IGNORED = "1.37", "Empty pod-level resources do not determine the QoS class."
@@ -179,6 +181,7 @@ class Feature(enum.Enum):
     HEADLESS_SERVICE_ALWAYS_WARNS = "1.34", "Even a headless Service's sessionAffinity None causes a warning.", "1.34.2"
     PREFER_CLOSE_DEPRECATED = "1.35", "The traffic distribution PreferClose causes a warning."
     EXTERNAL_IPS_DEPRECATED = "1.36", "A Service's externalIPs cause a warning."
+    SERVICE_CIDR_IGNORES_STATUS = "1.36", "The status of a ServiceCIDR can be written only through /status."
     RELAXED_SERVICE_NAMES = "1.36", "The name of a Service may begin with a digit."
     SERVICE_DELETION_KEEPS_ENDPOINTS = "1.37", "Only a controller deletes the Endpoints of a deleted Service."
     END_PORT_ERROR_VALUE = "1.37", "The error for a NetworkPolicy's endPort shows that value instead of the port."
@@ -197,6 +200,7 @@ class Feature(enum.Enum):
     CLAIM_STATUS_PERMISSIONS = "1.36", "Allocating a claim and reporting on its devices need permissions of their own."
     ALLOCATED_TOLERATIONS_VALIDATED = "1.37", "The tolerations in a claim's allocation are validated."
     CAPACITY_DEFAULT_ERROR_PATH = "1.37", "A default outside a capacity's validRange is not reported at the bound."
+    CAPACITY_RANGE_FITS_INT64 = "1.37", "The integers in a validRange with a step must be non-negative int64 values."
     SLICE_POOL_SELECTOR = "1.37", "ResourceSlices can be selected by spec.pool.name."
 
     # Server-side apply
@@ -248,12 +252,14 @@ GATES: Final = {
     Feature.LIST_FROM_SNAPSHOTS: "ListFromCacheSnapshot",
     Feature.MIGRATION_API_BY_DEFAULT: "StorageVersionMigrator",
     Feature.MUTABLE_CSI_NODE_ALLOCATABLE: "MutableCSINodeAllocatableCount",
+    Feature.NODE_DECLARED_FEATURES: "NodeDeclaredFeatures",
     Feature.POD_LEVEL_RESIZE: "InPlacePodLevelResourcesVerticalScaling",
     Feature.POD_LEVEL_RESOURCES: "PodLevelResources",
     Feature.PREFER_SAME_TRAFFIC_DISTRIBUTION: "PreferSameTrafficDistribution",
     Feature.RELAXED_SERVICE_NAMES: "RelaxedServiceNameValidation",
     Feature.RESTART_ALL_CONTAINERS: "RestartAllContainersOnContainerExits",
     Feature.SELINUX_MOUNT_OPTION: "SELinuxMount",
+    Feature.SERVICE_CIDR_IGNORES_STATUS: "ServiceCIDRStatusFieldWiping",
     Feature.SPREAD_SELECTOR_MERGE: "MatchLabelKeysInPodTopologySpreadSelectorMerge",
     Feature.STRICT_IP_VALIDATION: "StrictIPCIDRValidation",
     Feature.UNSAFE_DELETION: "AllowUnsafeMalformedObjectDeletion",
@@ -267,7 +273,7 @@ IMPLEMENTED_GATES: Final = frozenset((
     "DRAExtendedResource", "DRAPartitionableDevices", "DRAPrioritizedList", "DRAResourceClaimDeviceStatus",
     "DeploymentReplicaSetTerminatingReplicas", "DynamicResourceAllocation", "HPAConfigurableTolerance",
     "HostnameOverride", "MutatingAdmissionPolicy", "OpenAPIEnums", "PodObservedGenerationTracking",
-    "DRADeviceTaintRules", "MaxUnavailableStatefulSet", "VolumeAttributesClass",
+    "DRADeviceTaintRules", "DRAFractionalCapacityRange", "MaxUnavailableStatefulSet", "VolumeAttributesClass",
 ))  # fmt: skip
 """The gates that act as in kube-apiserver. Changing any other only keeps or drops fields, and causes a warning."""
 

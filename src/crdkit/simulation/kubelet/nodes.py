@@ -8,7 +8,9 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apimachinery.scheme.kinds import LEASE
 from crdkit.apiserver.auth.user import AUTHENTICATED, User
 from crdkit.apiserver.controllers.events import reference
@@ -31,6 +33,13 @@ _CAPACITY: Final = {"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti", 
 _NODE_NETWORK: Final = IPv4Network("240.1.0.0/16")
 _KUBELET_PORT: Final = 10250
 _LEASE_SECONDS: Final = 40
+_DECLARED_GATES: Final = (
+    "ExtendWebSocketsToKubelet",
+    "InPlacePodLevelResourcesVerticalScaling",
+    "InPlacePodVerticalScalingInitContainers",
+    "RestartAllContainersOnContainerExits",
+)
+"""The feature gates that a kubelet lists in ``status.declaredFeatures`` if they are on, which must be sorted."""
 _HEALTHY: Final = {
     "MemoryPressure": "KubeletHasSufficientMemory",
     "DiskPressure": "KubeletHasNoDiskPressure",
@@ -93,7 +102,7 @@ class NodeKubelet(Machine):
         await self.update_status(NODE, node, status)
 
     def _described(self, node: JsonObject) -> JsonObject:
-        """Return the status of a Node, with defaults for its capacity, port, addresses and system."""
+        """Return the status of a Node, with defaults for its capacity, port, addresses, features and system."""
         status: JsonObject = dict(node["status"])
         status["capacity"] = _CAPACITY | status.get("capacity", {})
         status["allocatable"] = status["capacity"] | status.get("allocatable", {})
@@ -108,10 +117,14 @@ class NodeKubelet(Machine):
                 {"type": "InternalIP", "address": address},
                 {"type": "Hostname", "address": name_of(node)},
             ]
+        kube = self.registry.kube
+        features = [gate for gate in _DECLARED_GATES if is_enabled(gate, kube)]
+        if features and kube.has(Feature.NODE_DECLARED_FEATURES):
+            status.setdefault("declaredFeatures", features)
         system = {
             "architecture": labels_of(node).get("kubernetes.io/arch", "amd64"),
             "operatingSystem": labels_of(node).get("kubernetes.io/os", "linux"),
-            "kubeletVersion": self.registry.kube.git_version,
+            "kubeletVersion": kube.git_version,
             "containerRuntimeVersion": "crdkit://1",
             "kernelVersion": "6.0.0",
             "osImage": "crdkit",

@@ -9,13 +9,13 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.status import forbidden
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.apiserver.auth.user import MASTERS
 from crdkit.apiserver.registry.admission import AdmissionPlugin
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.resources.builtin.updates import is_garbage_collection
 from crdkit.apiserver.resources.certificates.pem_fields import request_organizations
+from crdkit.apiserver.resources.certificates.signers import has_signer_permission
 
 _CLIENT_SIGNER: Final = "kubernetes.io/kube-apiserver-client"
 
@@ -59,16 +59,10 @@ class CertificateSubjectRestriction(AdmissionPlugin):
 
 
 def _require_signer_permission(authorizer: Authorizer, ctx: WriteContext, obj: JsonObject, verb: str) -> None:
-    """Raise `StatusError` (403) unless the user has the permission ``verb`` on an object's signerName.
-
-    The permission may name the signer itself or its whole domain, as in ``example.com/*``.
-    """
+    """Raise `StatusError` (403) unless the user has the permission ``verb`` on an object's signerName."""
     signer = obj["spec"]["signerName"]
-    for name in (signer, f"{signer.partition('/')[0]}/*"):
-        if authorizer.authorize(
-            ctx.request.user, RequestAttributes(verb, ctx.info.group, "signers", name=name)
-        ).allowed:
-            return
+    if has_signer_permission(authorizer, ctx.request.user, verb, signer):
+        return
     action = "attest for" if verb == "attest" else f"{verb} requests with"
     detail = f"user not permitted to {action} signerName {fmt.quote(signer)}"
     raise forbidden(ctx.info.group_resource, obj["metadata"]["name"], detail)

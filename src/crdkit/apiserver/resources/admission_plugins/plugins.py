@@ -39,6 +39,8 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "certificates:CertificateSubjectRestriction": ("certificatesigningrequests.certificates.k8s.io",),
     "default_classes:DefaultIngressClass": ("ingresses.networking.k8s.io",),
     "nodes:PodTopologyLabels": ("pods", "pods/binding"),
+    "pod_resize:NodeDeclaredFeatureValidator": ("pods/resize",),
+    "pod_resize:PodResizeValidator": ("pods/resize",),
     "resource_quota:ResourceQuota": ("*",),
 }
 """The plugins as ``module:Class`` in calling order, each with the resources it handles, such as ``pods/status``."""
@@ -46,7 +48,7 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
 _UNIMPLEMENTED: Final = """
     AlwaysAdmit AlwaysDeny AlwaysPullImages DenyServiceExternalIPs EventRateLimit
     ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology NamespaceAutoProvision
-    NamespaceExists NodeRestriction PodNodeSelector PodTolerationRestriction NodeDeclaredFeatureValidator
+    NamespaceExists NodeRestriction PodNodeSelector PodTolerationRestriction PodGroupProtection
 """
 """The other plugins of kube-apiserver. Disabling one is accepted and has no effect."""
 _ALWAYS_ON: Final = frozenset(

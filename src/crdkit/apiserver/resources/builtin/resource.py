@@ -108,7 +108,7 @@ class BuiltinResource(Resource):
     def create_endpoints(self) -> Iterator[Endpoint]:
         strategy, actions = self.strategy, self.strategy.actions()
         strategies = {"status": StatusStrategy(strategy), **strategy.subresource_strategies()}
-        codec = self.create_codec("", ("status",) if strategy.has_status else ())
+        codec = self.create_codec("", ("status",) if strategy.ignores_status else ())
         if "" in actions:
             yield ActionEndpoint(self, codec, strategy, "", actions[""])
         elif handler := strategy.virtual_handler():

@@ -48,6 +48,7 @@ STRATEGIES: Final = {
     "PersistentVolume": "volumes.persistent_volume",
     "PersistentVolumeClaim": "volumes.claim",
     "Pod": "pod.strategy",
+    "PodCertificateRequest": "pod_certificate_request",
     "PodDisruptionBudget": "pod_disruption_budget",
     "PodTemplate": "pod_template",
     "PriorityClass": "priority_class",

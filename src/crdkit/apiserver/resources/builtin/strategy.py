@@ -94,7 +94,11 @@ class BuiltinStrategy(Strategy):
         self.kind = kind
         self.scope = Scope(self.kube)
         self.options = info.cluster_options
-        self.has_status = any(subresource.name == "status" for subresource in kind.subresources)
+
+    @cached_property
+    def ignores_status(self) -> bool:
+        """Whether writes to the main resource leave the status unchanged."""
+        return any(subresource.name == "status" for subresource in self.kind.subresources)
 
     # Hooks for the main resource
 
@@ -210,7 +214,7 @@ class BuiltinStrategy(Strategy):
     @override
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if old is None:
-            if self.has_status and not self.keeps_status_on_create:
+            if self.ignores_status and not self.keeps_status_on_create:
                 self.ignore_field(new, {}, "status")
                 new |= deep_copy(self._empty_status)
             if self.tracks_generation:
@@ -218,7 +222,7 @@ class BuiltinStrategy(Strategy):
             drop_disabled_fields(self.kind.type_name, new, None, self.kube)
             self.prepare_for_create(new)
             return
-        if self.has_status:
+        if self.ignores_status:
             self.ignore_field(new, old, "status")
             new["status"] = deep_copy(old.get("status", {}))
         drop_disabled_fields(self.kind.type_name, new, old, self.kube)

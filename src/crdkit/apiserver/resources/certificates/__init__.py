@@ -1,1 +1,1 @@
-"""Implements the certificates.k8s.io API group: CertificateSigningRequest."""
+"""Implements the certificates.k8s.io API group: requests for certificates, and ClusterTrustBundle."""

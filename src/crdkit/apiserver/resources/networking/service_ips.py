@@ -6,6 +6,7 @@ crdkit stores these objects but, unlike Kubernetes, does not use them to allocat
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cached_property
 from typing import Final
 
 from typing_extensions import override
@@ -13,6 +14,7 @@ from typing_extensions import override
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.status import GroupResource
 from crdkit.apimachinery.meta.types import JsonObject
@@ -46,6 +48,11 @@ class ServiceCIDRStrategy(BuiltinStrategy):
         column("CIDRs", "The IP ranges.", lambda obj: ",".join(obj["spec"]["cidrs"])),
         AGE_COLUMN,
     )
+
+    @cached_property
+    @override
+    def ignores_status(self) -> bool:
+        return self.kube.has(Feature.SERVICE_CIDR_IGNORES_STATUS)
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from decimal import Decimal
 from itertools import pairwise
 from typing import Final
 
@@ -11,7 +12,9 @@ from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.quantity import parse_quantity
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apiserver.resources.builtin.checks import (
     DNS_LABEL,
     DNS_SUBDOMAIN,
@@ -24,7 +27,12 @@ from crdkit.apiserver.resources.builtin.checks import (
 )
 from crdkit.apiserver.resources.builtin.declarative import declared
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import NODE_SELECTOR
-from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
+    add_quantities,
+    exact_value,
+    milli_value,
+    whole_value,
+)
 from crdkit.apiserver.resources.builtin.fields import items
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, first_failure, repeated, since, struct
 from crdkit.apiserver.resources.resource.common import (
@@ -45,6 +53,9 @@ _SEMVER: Final = re.compile(
     rf"{_NUMBER}\.{_NUMBER}\.{_NUMBER}(-{_PRERELEASE}(?>\.{_PRERELEASE})*+)?(\+[-0-9A-Za-z]++(?>\.[-0-9A-Za-z]++)*+)?"
 )
 _NODE_FIELDS: Final = ("nodeName", "nodeSelector", "allNodes")
+_FRACTIONS_GATE: Final = "DRAFractionalCapacityRange"
+_RANGE_FIELDS: Final = ("default", "min", "max", "step")
+_MAX_INT64: Final = 2**63 - 1
 _PER_DEVICE: Final = "`perDeviceNodeSelection` is set to true in the ResourceSlice spec"
 
 
@@ -130,17 +141,18 @@ def _validate_capacities(device: JsonObject, path: FieldPath, scope: Scope) -> I
 
 def _validate_values(policy: JsonObject, capacity: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     values = policy["validValues"]
-    amounts = [milli_value(value) for value in values]
+    amounts = [exact_value(value) for value in values]
     yield from max_items(10)(values, path, scope)
     for index, (earlier, later) in enumerate(pairwise(amounts), 1):
         if earlier > later:
             yield errors.invalid(path.index(index), values[index], "values must be sorted in ascending order")
     for index, amount in enumerate(amounts):
-        if amount > milli_value(capacity):
+        if amount > exact_value(capacity):
             yield errors.invalid(path.index(index), values[index], f"option is larger than capacity value: {capacity}")
-    for index, whole in repeated(map(_whole, values)):
-        yield errors.duplicate(path.index(index), str(whole))
-    if milli_value(policy["default"]) not in amounts:
+    is_exact = is_enabled(_FRACTIONS_GATE, scope.kube)
+    for index, text in repeated(_decimal_text(value) if is_exact else str(whole_value(value)) for value in values):
+        yield errors.duplicate(path.index(index), text)
+    if exact_value(policy["default"]) not in amounts:
         yield errors.invalid(path, policy["default"], "default value is not valid according to the requestPolicy")
 
 
@@ -150,7 +162,7 @@ def _validate_range(
     if (low := bounds.get("min")) is None:
         yield errors.required(path / "min", "required when validRange is defined")
         return
-    high, step = bounds.get("max"), bounds.get("step")
+    high = bounds.get("max")
     at_default = scope.kube.has(Feature.CAPACITY_DEFAULT_ERROR_PATH)
     for field, value, smaller, larger, detail in (
         ("min", low, low, capacity, f"min is larger than capacity value: {capacity}"),
@@ -159,23 +171,47 @@ def _validate_range(
         ("max", high, high, capacity, f"max is larger than capacity value: {capacity}"),
         ("default" if at_default else "max", default, default, high, f"default is more than max: {high}"),
     ):
-        if smaller and larger and milli_value(smaller) > milli_value(larger):
+        if smaller and larger and exact_value(smaller) > exact_value(larger):
             yield errors.invalid(path / field, value, detail)
-    if step and _whole(step) <= 0:
+    yield from _validate_steps({"default": default} | bounds, capacity, path, scope)
+
+
+def _validate_steps(bounds: JsonObject, capacity: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    """Validate that the ``default`` and ``max`` in ``bounds`` are a whole number of steps from its ``min``."""
+    amounts = {name: exact_value(bounds[name]) for name in _RANGE_FIELDS if bounds.get(name)}
+    is_fractional = is_enabled(_FRACTIONS_GATE, scope.kube) and any(amount % 1 for amount in amounts.values())
+    if is_fractional and (found := list(_IN_THOUSANDTHS(bounds, path, scope))):
+        yield from found
+        return
+    if "step" not in amounts:
+        return
+    low, step = bounds["min"], bounds["step"]
+    if amounts["step"] <= 0:
         yield errors.invalid(path / "step", step, "must be greater than zero")
-    elif step:
-        if milli_value(low) + milli_value(step) > milli_value(capacity):
-            yield errors.invalid(path / "step", step, f"one step is larger than capacity value: {capacity}")
-        for value in (default, high):
-            if value and (_whole(value) - _whole(low)) % _whole(step):
-                yield errors.invalid(
-                    path / "step", value, f"value is not a multiple of a given step ({step}) from ({low})"
-                )
+        return
+    if amounts["min"] + amounts["step"] > exact_value(capacity):
+        detail = f"one step {add_quantities(low, step)} is larger than capacity value: {capacity}"
+        yield errors.invalid(path / "step", step, detail)
+    if not is_fractional and (found := list(_IN_INT64(bounds, path, scope))):
+        yield from found
+        return
+    rounded = milli_value if is_fractional else whole_value
+    for value in (bounds["default"], bounds.get("max")):
+        if value and (rounded(value) - rounded(low)) % rounded(step):
+            yield errors.invalid(path / "step", value, f"value is not a multiple of a given step ({step}) from ({low})")
 
 
-def _whole(value: str) -> int:
-    """Round a quantity up to an integer."""
-    return -(-milli_value(value) // 1000)
+def _fits_thousandths(value: str) -> bool:
+    thousandths = exact_value(value) * 1000
+    return thousandths.denominator == 1 and abs(thousandths) <= _MAX_INT64
+
+
+def _decimal_text(value: str) -> str:
+    """Format a quantity without a suffix, such as ``0.100`` for ``100m``."""
+    parsed = parse_quantity(value)
+    if parsed.exponent >= 0:
+        return str(whole_value(value))
+    return f"{Decimal(parsed.number).scaleb(parsed.exponent):f}"
 
 
 def _validate_single_value(attribute: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -193,6 +229,15 @@ def _validate_value_union(attribute: JsonObject, path: FieldPath, _scope: Scope)
         yield errors.invalid(path, f"{{{', '.join(attribute)}}}", f"must specify exactly one of: {members}")
 
 
+_THOUSANDTHS: Final = invalid_if(
+    lambda value: not _fits_thousandths(value), "value cannot be represented as a milli value"
+)
+_INT64: Final = all_of(
+    invalid_if(lambda value: exact_value(value) < 0, "must be greater than or equal to 0"),
+    invalid_if(lambda value: exact_value(value) > _MAX_INT64, f"must not be larger than {_MAX_INT64}"),
+)
+_IN_THOUSANDTHS: Final = struct(**dict.fromkeys(_RANGE_FIELDS, _THOUSANDTHS))
+_IN_INT64: Final = since(Feature.CAPACITY_RANGE_FITS_INT64, struct(**dict.fromkeys(_RANGE_FIELDS, _INT64)))
 _ONE_VALUE: Final = declared(_validate_value_union, before=_validate_single_value)
 _TRUE: Final = invalid_if(lambda value: not value, "must be either unset or set to true")
 _VERSION: Final = all_of(

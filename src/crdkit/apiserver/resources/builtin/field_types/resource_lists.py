@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from fractions import Fraction
 from typing import Final
 
 from crdkit.apimachinery.gocompat import fmt
@@ -52,6 +53,17 @@ def milli_value(value: str) -> int:
     return magnitude * parsed.sign()
 
 
+def whole_value(value: str) -> int:
+    """Return a quantity rounded up to an integer."""
+    return -(-milli_value(value) // 1000)
+
+
+def exact_value(value: str) -> Fraction:
+    """Return a quantity without rounding it."""
+    parsed = _bounded(value)
+    return parsed.number * Fraction(10) ** parsed.exponent
+
+
 def round_up(resources: ResourceList | None) -> None:
     """Round each quantity up to a multiple of ``1m`` in place, as Kubernetes does when it defaults a ResourceList."""
     if resources:
@@ -60,10 +72,15 @@ def round_up(resources: ResourceList | None) -> None:
                 resources[name] = str(Quantity(milli_value(value), _MILLI, parsed.format))
 
 
+def add_quantities(first: str, second: str) -> str:
+    """Return the sum of two quantities."""
+    return str(_bounded(first).add(_bounded(second)))
+
+
 def add_lists(total: ResourceList, other: Mapping[str, str]) -> None:
     """Add the quantities of ``other`` to ``total`` in place."""
     for name, value in other.items():
-        total[name] = str(_bounded(total[name]).add(_bounded(value))) if name in total else value
+        total[name] = add_quantities(total[name], value) if name in total else value
 
 
 def max_lists(largest: ResourceList, other: Mapping[str, str]) -> None:

@@ -19,8 +19,15 @@ from crdkit.apiserver.resources.core.pod.validation.common import FILE_PATH
 CERTIFICATE_PATHS: Final = ("credentialBundlePath", "keyPath", "certificateChainPath")
 """The fields of a podCertificate source that name a file."""
 
-_HOUR: Final = 3600
-_DAY: Final = 24 * _HOUR
+SHORTEST_LIFETIME: Final = 3600
+"""The fewest seconds for which a pod's certificate may be valid."""
+_DAY: Final = 24 * 3600
+
+
+def longest_lifetime(signer: str) -> int:
+    """Return the most seconds for which a pod may request a certificate from a signer."""
+    domain = signer.partition("/")[0]
+    return _DAY if f".{domain}".endswith(".kubernetes.io") else 91 * _DAY
 
 
 def _validate_bundle_reference(source: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -49,11 +56,10 @@ def _validate_user_annotation_prefixes(annotations: JsonObject, path: FieldPath,
 
 
 def _validate_lifetime(source: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    seconds = source.get("maxExpirationSeconds", _HOUR)
-    domain = source.get("signerName", "").partition("/")[0]
-    longest = _DAY if f".{domain}".endswith(".kubernetes.io") else 91 * _DAY
-    if not _HOUR <= seconds <= longest:
-        bound = f">= {_HOUR}" if seconds < _HOUR else f"<= {longest}"
+    seconds = source.get("maxExpirationSeconds", SHORTEST_LIFETIME)
+    longest = longest_lifetime(source.get("signerName", ""))
+    if not SHORTEST_LIFETIME <= seconds <= longest:
+        bound = f">= {SHORTEST_LIFETIME}" if seconds < SHORTEST_LIFETIME else f"<= {longest}"
         yield errors.invalid(
             path / "maxExpirationSeconds", seconds, f"if provided, maxExpirationSeconds must be {bound}"
         )
@@ -75,11 +81,12 @@ _BUNDLES_BY_SIGNER: Final = struct(
 )
 
 CLUSTER_TRUST_BUNDLE: Final = struct(_validate_bundle_reference, path=FILE_PATH)
+USER_ANNOTATIONS: Final = first_failure(ANNOTATIONS, _validate_user_annotation_prefixes)
 POD_CERTIFICATE: Final = struct(
     _validate_lifetime,
     _validate_has_file,
     signerName=Required(validate_signer_name),
-    userAnnotations=first_failure(ANNOTATIONS, _validate_user_annotation_prefixes),
+    userAnnotations=USER_ANNOTATIONS,
     keyType=Always(one_of("RSA3072", "RSA4096", "ECDSAP256", "ECDSAP384", "ECDSAP521", "ED25519")),
     **dict.fromkeys(CERTIFICATE_PATHS, FILE_PATH.check),
 )
