@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any, Final
 
 import httpx2
@@ -571,8 +571,17 @@ def test_wait_for_a_misspelled_name(server: Server) -> None:
     )
 
 
+@pytest.mark.parametrize(
+    ("rejected", "retried", "ending"),
+    [(5, (1, 5), f"{CLIENT}, 3 times"), (5, (1, 2, 3, 4), CLIENT), (2, (1, 2, 3), ""), (25, range(1, 27), "")],
+)
 def test_archive_keeps_the_retries_of_creates_with_one_prefix(
-    server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch
+    server: Server,
+    http: httpx2.Client,
+    monkeypatch: pytest.MonkeyPatch,
+    rejected: int,
+    retried: Iterable[int],
+    ending: str,
 ) -> None:
     def create(number: int) -> int:
         body = {"metadata": {"generateName": "a-"}, "data": {"number": str(number)}}
@@ -584,10 +593,11 @@ def test_archive_keeps_the_retries_of_creates_with_one_prefix(
     server.apply("{apiVersion: v1, kind: ResourceQuota, metadata: {name: none}, spec: {hard: {configmaps: 0}}}")
     usage = {"hard": {"configmaps": "0"}, "used": {"configmaps": "0"}}
     http.patch(f"{quotas}/none/status", json={"status": usage}, headers=MERGE)
-    assert [create(number) for number in (1, 2)] == [403, 403]
+    assert {create(number + 1) for number in range(rejected)} == {403}
     http.delete(f"{quotas}/none")
-    assert [create(number) for number in (1, 2, 3)] == [201, 201, 201]
-    assert server.summary() == NOTHING
+    assert {create(number) for number in retried} == {201}
+    expected = [f"403 create configmaps default/a-* by {ending}"] if ending else []
+    assert [line.partition(":")[0] for line in facts(server, "Rejected")] == expected
 
 
 def test_short_names_are_not_removed_from_the_words_of_equal_facts(server: Server, http: httpx2.Client) -> None:

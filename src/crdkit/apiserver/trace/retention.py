@@ -11,6 +11,8 @@ from crdkit.apiserver.trace.entries import AnyEntry, Change, Note, Origin, Reque
 WINDOW_BYTES: Final = 32 * 1024 * 1024
 ARCHIVE_BYTES: Final = 8 * 1024 * 1024
 """The limit for the notable part of an `Archive`, and also that for the rest."""
+_MAX_BODIES: Final = 20
+"""Without this limit, one loop that sends a timestamp would fill the notable part."""
 _ENTRY_BYTES: Final = 1024
 """About the memory that an entry takes apart from its texts."""
 
@@ -119,7 +121,7 @@ class Archive:
 
     def add(self, entry: AnyEntry) -> None:
         """Add an entry that is newer than the similar ones."""
-        key = _series_key(entry)
+        key = self._key(entry)
         has_room = key in self._notable.series or self._notable.size < ARCHIVE_BYTES
         retry_key = self._retry_key(entry)
         if self._ends_rejection(entry) or retry_key or (has_room and _is_notable(entry)):
@@ -131,6 +133,16 @@ class Archive:
         for shelf, limit in ((self._ordinary, ARCHIVE_BYTES), (self._notable, 2 * ARCHIVE_BYTES)):
             while shelf.size > limit:  # The notable series can still grow when their last entries are replaced.
                 self.omitted += shelf.remove_oldest()
+
+    def _key(self, entry: AnyEntry) -> Hashable:
+        """Return the key of an entry's series. The first rejected bodies with one generateName each get their own."""
+        key = _series_key(entry)
+        if isinstance(entry, RequestEntry) and entry.effects.generate_name and entry.code >= 400 and _is_notable(entry):
+            own_key = key, hash(entry.body)
+            keys = self._unnamed.get(_target(entry, _name(entry)), ())
+            if own_key in keys or len(keys) < _MAX_BODIES:
+                return own_key
+        return key
 
     def _await_success(self, rejection: RequestEntry, key: Hashable) -> None:
         target = _target(rejection, _name(rejection))
