@@ -15,13 +15,16 @@ class Block(NamedTuple):
 
 
 def blocks(data: bytes) -> list[Block]:
-    """Parse each ``-----BEGIN X-----`` ... ``-----END X-----`` block in PEM data, skipping unterminated ones."""
+    """Parse each ``-----BEGIN X-----`` ... ``-----END X-----`` block in PEM data, skipping unterminated ones.
+
+    As in Go, each of the two markers must have a line of its own, without indentation.
+    """
     result = []
-    for section in data.split(b"-----BEGIN ")[1:]:
+    for section in (b"\n" + data).split(b"\n-----BEGIN ")[1:]:
         first_line, _, rest = section.partition(b"\n")
         label = first_line.rstrip(b" \t\r")
-        content, end, trailer = rest.partition(b"-----END ")
-        if end and label.endswith(b"-----") and trailer.startswith(label):
+        content, end, trailer = (b"\n" + rest).partition(b"\n-----END ")
+        if end and label.endswith(b"-----") and trailer.partition(b"\n")[0].rstrip(b" \t\r") == label:
             result.append(Block(label[:-5].decode(errors="replace"), b":" in content, _decode_body(content)))
     return result
 

@@ -6,6 +6,7 @@ they make an atomic list count as changed in managedFields.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Mapping
 from typing import Any, TypeAlias
 
@@ -16,6 +17,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 
 SentValues: TypeAlias = Mapping[FieldPath, Json]
 """The values that decoding has dropped or respelled, by path."""
+_Values: TypeAlias = list[tuple[tuple[Any, ...], Json]]
 
 
 class _Struct(dict[str, Any]):
@@ -36,36 +38,33 @@ class _Struct(dict[str, Any]):
 
 def as_sent(obj: JsonObject, sent: SentValues) -> JsonObject:
     """Return a decoded object with the ``sent`` values in it. ``obj`` is not modified."""
-    for path, value in sent.items():
-        obj = _replace(obj, tuple(path), value, _with_value)
-    return obj
+    result: JsonObject = _put_all(obj, [(tuple(path), value) for path, value in sent.items()], _with_values)
+    return result
 
 
 def for_messages(obj: JsonObject, sent: SentValues) -> JsonObject:
     """Return an object that equals ``obj``, but whose errors show ``[]`` or ``{}`` where that was sent."""
-    for path, value in sent.items():
-        if not value:
-            obj = _replace(obj, tuple(path), value, _with_hidden_value)
-    return obj
+    result: JsonObject = _put_all(obj, [(tuple(path), value) for path, value in sent.items() if not value], _Struct)
+    return result
 
 
-def _with_value(struct: JsonObject, name: str, value: Json) -> JsonObject:
-    has_default = not value and name in struct
-    return struct if has_default else struct | {name: value}
+def _with_values(struct: JsonObject, values: JsonObject) -> JsonObject:
+    """Return a copy of a struct with some values in it. An empty one does not replace a default."""
+    return struct | {name: value for name, value in values.items() if value or name not in struct}
 
 
-def _with_hidden_value(struct: JsonObject, name: str, value: Json) -> JsonObject:
-    earlier = struct.empty if isinstance(struct, _Struct) else {}
-    return _Struct(struct, earlier | {name: value})
-
-
-def _replace(node: Json, steps: tuple[Any, ...], value: Json, put: Callable[[JsonObject, str, Json], Json]) -> Json:
-    """Return a copy of ``node`` with ``value`` put at a path, unless defaulting or admission has removed its parent."""
-    step = steps[0]
-    if len(steps) == 1:
-        return put(node, step, value) if isinstance(node, dict) else node
-    if isinstance(node, dict) and step in node:
-        return node | {step: _replace(node[step], steps[1:], value, put)}
-    if isinstance(node, list) and step in range(len(node)):
-        return [*node[:step], _replace(node[step], steps[1:], value, put), *node[step + 1 :]]
-    return node
+def _put_all(node: Json, values: _Values, put: Callable[[JsonObject, JsonObject], JsonObject]) -> Json:
+    """Return ``node`` with each value put at its path, unless defaulting or admission has removed its parent."""
+    if not values or not isinstance(node, dict | list):
+        return node
+    own: JsonObject = {}
+    nested: defaultdict[Any, _Values] = defaultdict(list)
+    for steps, value in values:
+        if len(steps) == 1:
+            own[steps[0]] = value
+        else:
+            nested[steps[0]].append((steps[1:], value))
+    if isinstance(node, list):
+        return [_put_all(item, nested.get(index, []), put) for index, item in enumerate(node)]
+    children = {name: _put_all(node[name], nested[name], put) for name in nested if name in node}
+    return put(node | children, own) if own else node | children

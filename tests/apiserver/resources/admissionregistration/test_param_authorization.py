@@ -177,8 +177,9 @@ async def test_policy_status_is_validated(api: Api) -> None:
     ("allowed", "code"),
     [
         ([], 403),
-        (["create validatingadmissionpolicies a"], 422),
-        (["create validatingadmissionpolicies a", "get configmaps *"], 201),
+        (["create validatingadmissionpolicies a", "get configmaps *"], 403),
+        (["create validatingadmissionpolicies/status a"], 422),
+        (["create validatingadmissionpolicies/status a", "get configmaps *"], 201),
     ],
 )
 async def test_an_apply_to_the_status_creates_a_policy_with_the_same_permissions(

@@ -49,7 +49,7 @@ def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObject) -> 
     """
     info, request = ctx.info, ctx.request
     attributes = RequestAttributes(
-        "create", info.group, info.plural, request.namespace, request.name, version=info.version
+        "create", info.group, info.plural, request.namespace, request.name, request.subresource, version=info.version
     )
     decision = store.cluster.access_control.authorizer.authorize(request.user, attributes)
     if not decision.allowed:

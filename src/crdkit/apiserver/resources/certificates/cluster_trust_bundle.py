@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import warnings
 from collections import defaultdict
 from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
 from cryptography import x509
+from cryptography.utils import CryptographyDeprecationWarning
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt, pem
@@ -38,7 +40,9 @@ def _anchor_problem(block: pem.Block) -> str | None:
     if block.has_headers:
         return "has PEM block headers"
     try:
-        extensions = x509.load_der_x509_certificate(block.body or b"").extensions
+        # Some public roots have the serial number 0, which Go accepts.
+        with warnings.catch_warnings(action="ignore", category=CryptographyDeprecationWarning):
+            extensions = x509.load_der_x509_certificate(block.body or b"").extensions
     except (ValueError, TypeError, x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
         return "does not parse as X.509"
     is_authority = any(isinstance(each.value, x509.BasicConstraints) and each.value.ca for each in extensions)

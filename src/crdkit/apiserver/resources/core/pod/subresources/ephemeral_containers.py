@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
 from typing_extensions import override
 
@@ -15,6 +16,9 @@ from crdkit.apiserver.registry.strategy import copy_field
 from crdkit.apiserver.resources.builtin.updates import describe_changes
 from crdkit.apiserver.resources.core.pod.subresources.spec_update import WHOLE_POD, SpecUpdateStrategy
 from crdkit.apiserver.resources.core.pod.validation.annotations import MIRROR_POD
+
+_MAX_DIFFS: Final = 2
+"""The most containers whose changes an error shows, since a crafted diff can take a second."""
 
 
 class EphemeralContainersStrategy(SpecUpdateStrategy):
@@ -32,10 +36,14 @@ class EphemeralContainersStrategy(SpecUpdateStrategy):
         yield from super().validate_update(new, old)
         path = SPEC / "ephemeralContainers"
         by_name = {container["name"]: container for container in new["spec"].get("ephemeralContainers", ())}
+        changed = 0
         for before in old["spec"].get("ephemeralContainers", ()):
             subject = f'existing ephemeral containers "{before["name"]}"'
             if (after := by_name.get(before["name"])) is None:
                 yield errors.forbidden(path, f"{subject} may not be removed\n")
             elif not semantic_equal("core.v1.EphemeralContainer", after, before, self.kube):
-                changes = describe_changes("core.v1.EphemeralContainer", after, before, self.kube)
+                changed += 1
+                changes = ""
+                if changed <= _MAX_DIFFS:
+                    changes = describe_changes("core.v1.EphemeralContainer", after, before, self.kube)
                 yield errors.forbidden(path, f"{subject} may not be changed\n{changes}")
