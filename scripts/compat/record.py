@@ -55,7 +55,8 @@ def record_area(release: str, area: str, only: str) -> list[str]:
     print(f"{area}: recording {len(cases)} cases")
     results = confirmed_results(cases, kube, lambda pending, pace: _run(release, pending, pace))
     changed = [case for case, steps in results.items() if _print_change(case, kube, steps)]
-    save_recordings({case: results.get(case) for case in cases}, kube)
+    outdated = cases if earlier_release != release else []  # Their old results must not pass for this release's.
+    save_recordings(dict.fromkeys(outdated) | results, kube)
     releases.mark_recorded(release, area)
     print(f"{area}: {len(changed)} of {len(results)} cases differ from {earlier_release or 'the nearest version'}")
     return [case.key for case in cases if case not in results]
@@ -136,7 +137,7 @@ def main(arguments: list[str]) -> int:
     selected = options.area.split(",")
     if unknown := set(selected).difference(parts):
         parser.error(f"unknown area: {', '.join(sorted(unknown))}")
-    if options.only not in OTHER_PARTS and not any(load_cases(CASES, only=options.only)):
+    if options.only not in ("", *selected) and not any(load_cases(CASES, options.area, options.only)):
         parser.error("no case matches --only")
     started = time.monotonic()
     varying = []

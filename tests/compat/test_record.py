@@ -88,3 +88,16 @@ def test_new_version_gets_every_case_that_applies(attempts):
 def test_an_area_never_mixes_patch_releases():
     with pytest.raises(SystemExit, match=r"apply was not recorded from 1\.36\.3"):
         record.main(["1.36.3", "--only=apply/topic/old"])
+
+
+def test_failed_attempts_keep_the_recording_of_the_same_release(attempts):
+    attempts += [401, 402, 403, 404]
+    assert record.main(["1.36.2", "--only=apply/topic/old"]) == 1
+    assert stored() == {"old": {"1.35 1.36": 200}}
+
+
+@pytest.mark.usefixtures("attempts")
+def test_selecting_no_case_is_an_error(capsys):
+    with pytest.raises(SystemExit):
+        record.main(["1.36.2", "--area=rules", "--only=apply/topic/old"])
+    assert "no case matches" in capsys.readouterr().err
