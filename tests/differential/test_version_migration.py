@@ -13,7 +13,12 @@ from typing import Any
 import pytest
 from click.testing import CliRunner, Result
 
+from crdkit.apiextensions.schema import structural
+from crdkit.apiserver.managedfields import type_converter
 from crdkit.checkers.remote.client import Client, Unreachable
+from crdkit.checkers.versions.migration.managed_fields import read_entries
+from crdkit.checkers.versions.migration.object_fields import list_fields
+from crdkit.checkers.versions.migration.probes import Effects, Prober
 from crdkit.cli.main import main
 from scripts.differential.servers import Server
 from tests.support.checkers.migration import (
@@ -529,3 +534,26 @@ def test_similar_objects_share_their_dry_runs(apps: Apps, monkeypatch: pytest.Mo
     dry_runs = Counter(request.partition("?")[0] for request in requests if "dryRun" in request)
     assert [dry_runs[f"PATCH {apps.path('v2', name)}"] for name in "bc"] == [1, 1]  # That one checks the values.
     assert apps.owners("c") == {"deployer": spec_fields("replicas")}
+
+
+def test_failed_conversion_of_the_status_differs_from_no_effect(server: Server, tmp_path: Path) -> None:
+    def convert_status(obj: Json, version: str) -> Json:
+        obj["apiVersion"] = version
+        if "status" not in obj:
+            return obj
+        if obj["status"].get("ready") != 1:
+            raise ValueError("unsupported status")
+        return obj | {"status": {"ready": 1, "derived": 1} if version.endswith("v2") else {"ready": 1}}
+
+    schemas = {"v1": {"status": struct(ready=INTEGER)}, "v2": {"status": struct(ready=INTEGER, derived=INTEGER)}}
+    schema = structural.build(struct(**schemas["v2"]))
+    with installed_apps(server.url, tmp_path, schemas, convert_status) as apps:
+        apps.apply("user", "v1", metadata={"labels": {"app": "a"}})
+        apps.apply("operator", "v1", status={"ready": 1})
+        apps.release("v2", v1=True, v2=True)
+        obj = apps.get()
+        prober = Prober(apps.client, apps.path("v2"), "status", obj, read_entries(obj))
+        fields = list_fields(obj, type_converter.from_structural(schema, server.kube), schema)
+        by_name = {field.path[-1]: field for field in fields}
+        assert prober.effects(by_name["f:ready"]) is None
+        assert prober.effects(by_name["f:derived"]) == Effects()

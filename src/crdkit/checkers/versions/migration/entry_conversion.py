@@ -248,12 +248,12 @@ class EntryConverter:
         }
         fields = {field.path: field for field in self._fields(obj)}
         has_status = value_at(self._versions[self._api_version], "subresources", "status") is not None
-        prober_for = cache(partial(Prober, self._client, obj=obj, old=old))
+        prober_for = cache(partial(Prober, self._client, path, obj=obj, old=old))
         effects = {}
         for field in fields.values():
             if not (field.is_container and field.value):
-                endpoint = f"{path}/status" if has_status and field.path[0] == "f:status" else path
-                effects[field.path] = prober_for(endpoint).effects(field)
+                subresource = "status" if has_status and field.path[0] == "f:status" else ""
+                effects[field.path] = prober_for(subresource).effects(field)
         taken = [entry.fields for entry in read_entries(obj).values() if entry.api_version == self._api_version]
         types = {entry.api_version: self._types[entry.api_version] for entry in old.values()}
         observed = Observations(fields, effects, sets.union_all([EMPTY, *taken]))

@@ -77,12 +77,15 @@ def apply_configuration(obj: JsonObject, content: JsonObject) -> JsonObject:
 class Prober:
     """Sends dry-run requests for the object ``obj`` at the URL path ``path``, and observes the entries in ``old``.
 
+    The requests go to ``subresource``, unless that is empty.
+
     The constructor raises `ApiError` if the server rejects even a request that changes nothing.
     """
 
-    def __init__(self, client: Client, path: str, obj: JsonObject, old: ManagedFields) -> None:
+    def __init__(self, client: Client, path: str, subresource: str, obj: JsonObject, old: ManagedFields) -> None:
         self._client = client
-        self._path = path
+        self._main_path = path
+        self._path = f"{path}/{subresource}" if subresource else path
         self._obj = obj
         self._owned = _owned_fields(old)
         self._by_conflict = {
@@ -91,7 +94,7 @@ class Prober:
             for owned in sets.paths(entry.fields)
         }
         """Each old field, by the ``message`` and the ``field`` with which the server reports a conflict about it."""
-        self._send(apply_configuration(obj, {}), APPLY_PATCH)
+        self._send(self._path, apply_configuration(obj, {}), APPLY_PATCH)
         # Any patch adds the defaults that the stored version lacks, which can take an atomic value from its manager.
         # Those losses are no effect of a removal, and are subtracted from its result.
         self._always_lost = self._patch([]) or Effects()
@@ -140,7 +143,7 @@ class Prober:
         A rejection by validation or admission shows that there was no conflict, and so no effect.
         """
         try:
-            return self._lost_fields(self._send(apply_configuration(self._obj, content), APPLY_PATCH))
+            return self._lost_fields(self._send(self._path, apply_configuration(self._obj, content), APPLY_PATCH))
         except ApiError as error:
             causes = value_at(error.status, "details", "causes")
             if error.code == HTTPStatus.CONFLICT and causes:
@@ -169,18 +172,23 @@ class Prober:
             "fieldsV1": {"f:metadata": {"f:generateName": {}}},
         }
         add_marker = {"op": "add", "path": "/metadata/managedFields/-", "value": marker}
-        response = self._send([*operations, add_marker], JSON_PATCH)
-        has_marker = any(
-            entry.get("manager") == FIELD_MANAGER for entry in response["metadata"].get("managedFields", ())
-        )
-        ignores_marker = self._path.endswith("/status")  # A subresource cannot set managedFields.
-        return self._lost_fields(response) if has_marker or ignores_marker else None
+        patch = [*operations, add_marker]
+        response = self._send(self._path, patch, JSON_PATCH)
+        lost = self._lost_fields(response)
+        if lost is None or lost.removed:
+            return lost
+        if self._path != self._main_path:
+            # A subresource ignores the marker. The main resource makes the same conversions before it resets the
+            # status, so it shows whether they fail.
+            response = self._send(self._main_path, patch, JSON_PATCH)
+        entries = response["metadata"].get("managedFields", ())
+        return lost if any(entry.get("manager") == FIELD_MANAGER for entry in entries) else None
 
     def _lost_fields(self, response: JsonObject) -> Effects | None:
         """Return the old fields that no entry of a response has, or None if it has no managedFields at all."""
         remaining = read_entries(response)
         return Effects(removed=frozenset(self._owned - _owned_fields(remaining))) if remaining else None
 
-    def _send(self, body: Json, patch_type: str) -> JsonObject:
-        path = f"{self._path}?dryRun=All&fieldManager={FIELD_MANAGER}"
-        return self._client.call("PATCH", path, body, content_type=patch_type)
+    def _send(self, path: str, body: Json, patch_type: str) -> JsonObject:
+        url = f"{path}?dryRun=All&fieldManager={FIELD_MANAGER}"
+        return self._client.call("PATCH", url, body, content_type=patch_type)
