@@ -9,6 +9,7 @@ import pytest
 import yaml
 from aiohttp import web
 
+from crdkit.apiserver.registry import cache_health
 from crdkit.testing import AdmissionRequest, Denied, Rejected, Server
 from tests.support.testing.kites import CRD, KITES, kite
 from tests.support.waiting import eventually
@@ -115,3 +116,17 @@ def test_feature_gate_allows_unsafe_deletion_without_admission(version: str, is_
         paths = (f"{KITES}/{unsafe}", f"{unreadable}&dryRun=All", unreadable)
         assert [server.request("DELETE", path).code for path in paths] == codes
         assert len(server.list("Kite")) == (0 if is_enabled else 1)
+
+
+def test_reset_forgets_failed_conversions(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(cache_health, "MAX_STALL_SECONDS", 0)
+    monkeypatch.setattr(cache_health, "MAX_WAIT_SECONDS", 60)
+    cached = f"{KITES.replace('/v1/', '/v1beta1/')}?resourceVersion=0"
+    with Server(controllers=False) as server:
+        server.apply(CRD)
+        server.webhooks.convert("Kite", lambda obj, api_version: obj["tail"])
+        server.checkpoint()
+        for _ in range(2):
+            server.apply(kite())
+            assert [server.request("GET", cached).code for _ in range(2)] == [200, 429]
+            server.reset()

@@ -166,6 +166,8 @@ class Server:
         # The token signing key is generated on first use, so it may be newer than the snapshot.
         keys = [entry for entry in self._cache.list(STORAGE_PREFIX).entries if entry not in snapshot.entries]
         await self._cache.roll_back([*snapshot.entries, *keys])
+        for resource in self.registry.crds.active_resources():
+            resource.reset_watch_cache(self._cache.revision)
         if self._tls is None:  # The front proxy's certificate is then published on first use too.
             await self._front_proxy.publish()
         if snapshot.restore_components:

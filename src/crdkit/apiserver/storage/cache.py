@@ -192,6 +192,19 @@ class Cache:
         remaining = count - len(entries)
         return Page(entries, at, remaining > 0, remaining)
 
+    @property
+    def oldest_revision(self) -> Revision:
+        """The earliest revision that the history of events goes back to."""
+        return self._history.oldest
+
+    def recent_writes(self, prefix: str, *, after: int) -> Sequence[Entry]:
+        """Return the entries written under ``prefix`` after a revision, in order, as far as the history has them."""
+        return [
+            Entry(event.key, event.value, event.revision)
+            for event in self._history.after(Revision(max(after, self.oldest_revision)))
+            if event.kind is EventKind.PUT and event.key.startswith(prefix)
+        ]
+
     async def put(
         self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Revision:

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock, call
 
 import pytest
 
@@ -22,6 +23,7 @@ from tests.support.apiserver.conversion_doubles import FakeWebhook, conversion, 
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln
 from tests.support.waiting import eventually
 
+CACHED = "resourceVersion=0"
 UNSAFE = {IGNORE_READ_ERRORS: True}
 FAILED = "conversion webhook for example.com/v1beta1, Kind=Kiln failed: broken"
 
@@ -70,8 +72,18 @@ async def api(kube: KubeVersion, webhook: FakeWebhook) -> AsyncIterator[Api]:
     await cache.close()
 
 
-async def create(api: Api, name: str) -> None:
-    assert (await api.request("create", body=kiln(name, version="v1beta1"), version="v1beta1")).code == 201
+async def create(api: Api, name: str, namespace: str = "default") -> None:
+    body = kiln(name, version="v1beta1")
+    assert (await api.request("create", body=body, version="v1beta1", namespace=namespace)).code == 201
+
+
+async def rewrite(api: Api, name: str) -> None:
+    patch = {"metadata": {"labels": {"revision": str(api.registry.cache.revision)}}}
+    assert (await api.request("patch", name, patch, version="v1beta1", type=MERGE)).code == 200
+
+
+async def list_names(api: Api, query: str = "") -> list[str]:
+    return [item["metadata"]["name"] for item in (await api.request("list", query=query)).body["items"]]
 
 
 async def change_crd(api: Api) -> None:
@@ -149,3 +161,72 @@ async def test_unsafe_deletion_spares_an_object_that_is_repaired_meanwhile(api, 
     webhook.held["a"].set()
     assert (await deleting).code == 409
     assert (await api.request("get", "a")).code == 200
+
+
+@pytest.mark.parametrize(("recovers", "expected"), [(True, ["before", "after"]), (False, ["before"])])
+async def test_watch_waits_at_an_unreadable_write_in_another_namespace(api, webhook, clock, recovers, expected):
+    webhook.change = lambda review: broken(review) if "'bad'" in str(review) else review
+    query = f"resourceVersion={api.registry.cache.revision}"
+    await create(api, "before")
+    await create(api, "bad", "kube-public")
+    await create(api, "after")
+    watching = asyncio.create_task(api.watch(query, count=2))
+    await eventually(lambda: webhook.converted.count("bad") > 3)
+    assert not watching.done()
+    if recovers:
+        webhook.change = good
+    else:
+        clock.seconds = 30
+    assert [event["object"]["metadata"]["name"] for event in await watching] == expected
+
+
+async def test_open_watch_notices_a_stall_without_listing_all_objects(api, webhook, clock, monkeypatch):
+    webhook.change = lambda review: broken(review) if "'bad'" in str(review) else review
+    watching = asyncio.create_task(api.watch(f"resourceVersion={api.registry.cache.revision}", count=1))
+    resource = api.registry.crds.resource("example.com", "v1", "kilns")
+    await eventually(lambda: resource.watches)
+    listing = Mock(wraps=api.registry.cache.list)
+    monkeypatch.setattr(api.registry.cache, "list", listing)
+    await create(api, "bad", "kube-public")
+    await create(api, "after")
+    await eventually(lambda: webhook.converted.count("bad") > 3)
+    clock.seconds = 30
+    assert await watching == []
+    assert call(resource.info.prefix) not in listing.call_args_list
+
+
+@pytest.mark.parametrize("kube", [V1_36, V1_37])
+async def test_rewriting_an_unreadable_object_does_not_move_the_stall(api, clock):
+    await create(api, "b")
+    for seconds in (0, 11, 22):
+        clock.seconds = seconds
+        await rewrite(api, "b")
+        assert await list_names(api, CACHED) == ["a"]
+    for seconds in (33, 44):
+        clock.seconds = seconds
+        await rewrite(api, "b")
+        assert (await api.request("list", query=CACHED)).code == 429
+
+
+async def test_slow_conversion_makes_only_lists_stale_that_allow_it(api, webhook, clock, monkeypatch):
+    monkeypatch.setattr(cache_health, "MAX_WAIT_SECONDS", 0.01)
+    webhook.change = good
+    webhook.held["b"] = asyncio.Event()
+    cache = api.registry.cache
+    watching = asyncio.create_task(api.watch(f"resourceVersion={cache.revision}", count=1))
+    await create(api, "b")
+    lists = asyncio.gather(list_names(api), list_names(api, f"resourceVersion={cache.revision}"))
+    for seconds in (0, 60, 120):
+        clock.seconds = seconds
+        assert await list_names(api, CACHED) == ["a"]
+    webhook.held["b"].set()
+    assert await lists == [["a", "b"], ["a", "b"]]
+    assert [event["type"] for event in await watching] == ["ADDED"]
+
+
+async def test_cache_is_unavailable_once_the_state_before_its_stall_is_compacted(api):
+    await create(api, "b")
+    assert await list_names(api, CACHED) == ["a"]
+    await api.registry.cache.roll_back(api.registry.cache.list("").entries)
+    await rewrite(api, "b")
+    assert (await api.request("list", query=CACHED)).code == 429

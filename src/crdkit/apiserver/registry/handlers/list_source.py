@@ -45,8 +45,9 @@ async def choose_source(
             return _ETCD
         raise health.unavailable_error()
     await resource_version.wait_for_conversions(cache, health, requested)
-    if health.stalled_at is None or (is_pinned and requested):
+    if is_pinned and requested:
         return _WATCH_CACHE
-    if options.resource_version:
-        return ListSource(stale_revision=health.stalled_at)
-    return _ETCD
+    if not options.resource_version:
+        return _WATCH_CACHE if health.stalled_at is None else _ETCD
+    reached = health.reached_revision(cache)
+    return ListSource(stale_revision=reached) if requested <= reached < cache.revision else _WATCH_CACHE

@@ -10,6 +10,7 @@ import random
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import suppress
+from functools import partial
 from typing import Final, TypeVar
 
 from crdkit.apimachinery.gocompat import json
@@ -18,6 +19,7 @@ from crdkit.apimachinery.meta.selectors.field_selectors import FieldSelector, Te
 from crdkit.apimachinery.meta.status import StatusError, bad_request, unknown
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apiserver.registry import cache_health
+from crdkit.apiserver.registry.cache_health import CacheHealth
 from crdkit.apiserver.registry.handlers import listing, resource_version
 from crdkit.apiserver.registry.handlers.list_options import ListOptions
 from crdkit.apiserver.registry.handlers.resource_version import InvalidResourceVersion
@@ -30,6 +32,7 @@ from crdkit.apiserver.storage.subscription import Subscription
 from crdkit.apiserver.storage.types import Compacted, Entry, Event, EventKind, Page, Revision, WatchOverflow
 
 T = TypeVar("T")
+R = TypeVar("R")
 
 ADDED: Final = "ADDED"
 MODIFIED: Final = "MODIFIED"
@@ -202,6 +205,7 @@ class _Watch:
 
     async def _live_events(self, subscription: Subscription) -> AsyncIterator[bytes]:
         cache, bookmarks = self.store.cache, self.bookmarks
+        health = self.resource.cache_health
         while True:
             try:
                 batch = await subscription.next(deadline=bookmarks.deadline if bookmarks else None)
@@ -209,7 +213,10 @@ class _Watch:
                 yield _error_event(resource_version.expired("the client is reading watch events too slowly"))
                 return
             if batch:
-                if lines := await self._encode_batch(batch):
+                if health is not None and health.converts_writes:
+                    async for lines in self._converted_events(health, batch):
+                        yield lines
+                elif lines := await self._encode_batch(batch):
                     yield self.encoder.add_columns(lines)
                 if not subscription.idle:
                     await asyncio.sleep(0)  # let other tasks run while this watch catches up
@@ -219,6 +226,28 @@ class _Watch:
             if bookmarks is not None and bookmarks.is_due() and subscription.idle:
                 bookmarks.reset()
                 yield self.encoder.bookmark(cache.revision)
+
+    async def _converted_events(self, health: CacheHealth, batch: list[Event]) -> AsyncIterator[bytes]:
+        """Yield the events of a batch as the watch cache reaches them. A write in any namespace can hold it back."""
+        while batch:
+            reached = await self._with_retries(partial(self._wait_for_cache, health), batch[0].revision)
+            ready = [event for event in batch if event.revision <= reached]
+            batch = batch[len(ready) :]
+            if lines := await self._encode_batch(ready):
+                yield self.encoder.add_columns(lines)
+
+    async def _wait_for_cache(self, health: CacheHealth, revision: Revision) -> Revision:
+        """Return the watch cache's revision once it is at least ``revision``. Raises `StatusError` during a stall."""
+        while True:
+            if health.checked_revision < revision:
+                await health.update(self.store.cache)
+            if health.oldest_watchable >= revision:
+                raise _Unconvertible
+            reached = health.reached_revision(self.store.cache)
+            if reached >= revision:
+                return reached
+            if health.stalled_at is not None or self.resource.retired:
+                raise unknown(f"the watch cache has stopped at revision {reached}")
 
     async def _encode_batch(self, batch: list[Event]) -> bytes:
         shared = len(self.resource.watches) > 1 and not self.selection
@@ -249,18 +278,18 @@ class _Watch:
             return await encode(ADDED if old is None else MODIFIED, new, event.revision)
         return b"" if old is None else await encode(DELETED, old, event.revision)
 
-    async def _with_retries(self, encode: Callable[[T], Awaitable[bytes]], items: T) -> bytes:
-        """Call ``encode(items)`` to produce watch events, retrying with backoff while version conversion fails.
+    async def _with_retries(self, step: Callable[[T], Awaitable[R]], argument: T) -> R:
+        """Call ``step(argument)`` for some watch events, retrying with backoff while version conversion fails.
 
         Skipping the events instead would leave informers with stale data. This gives up with `_Unconvertible` when the
         watch cache restarts, or if the CRD has changed, because only a new watch would use the new conversion settings.
         """
         try:
-            return await encode(items)
+            return await step(argument)
         except StatusError:
-            return await self._retry(encode, items)
+            return await self._retry(step, argument)
 
-    async def _retry(self, encode: Callable[[T], Awaitable[bytes]], items: T) -> bytes:
+    async def _retry(self, step: Callable[[T], Awaitable[R]], argument: T) -> R:
         cache, health = self.store.cache, self.resource.cache_health
         failed_at = cache.revision
         deadline = time.monotonic() + cache_health.MAX_STALL_SECONDS
@@ -273,7 +302,7 @@ class _Watch:
             if health.oldest_watchable >= failed_at:  # Another request has restarted the cache.
                 break
             with suppress(StatusError):  # Lists report the error; a watch has no way to do so and continue.
-                return await encode(items)
+                return await step(argument)
         raise _Unconvertible
 
 

@@ -62,6 +62,16 @@ class CustomResource(Resource):
         self.cache_health = CacheHealth(self, served_since)
         self._readable_heads = self._heads_without_conversion()
 
+    def reset_watch_cache(self, revision: Revision) -> None:
+        """Forget the results and failures of conversions, as if the server had started at ``revision``."""
+        if self.cache_health:
+            self.cache_health.close()
+        self.cache_health = CacheHealth(self, revision)
+        if self.uses_webhook:
+            self._calls = ConversionCalls(self._serialize_converted, self.serializations)
+            for key in self.cached_keys():
+                self.forget(key)
+
     def _heads_without_conversion(self) -> tuple[bytes, ...]:
         """Return how the stored JSON begins for those objects that can always be read in this version."""
         if self.uses_webhook:
