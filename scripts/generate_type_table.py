@@ -18,7 +18,7 @@ from difflib import SequenceMatcher
 from pathlib import Path
 
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
-from crdkit.apimachinery.scheme.table_files import DATA_DIRECTORY, parse_entries
+from crdkit.apimachinery.scheme.table_files import DATA_DIRECTORY, has_reached, parse_entries
 from crdkit.apimachinery.scheme.types import PRIMITIVES, type_name_for_kind
 
 Types = dict[str, list[str]]
@@ -33,6 +33,7 @@ META_TYPES = {
 }
 """The types that belong to every API group, with the apiVersion under which the tables list them."""
 
+RESOURCE_VERSIONS = ("v1", "v1beta2", "v1beta1")
 GATE_CORRECTIONS = {
     "apps.v1.DeploymentStatus.terminatingReplicas": "DeploymentReplicaSetTerminatingReplicas",
     "apps.v1.ReplicaSetStatus.terminatingReplicas": "DeploymentReplicaSetTerminatingReplicas",
@@ -42,21 +43,22 @@ GATE_CORRECTIONS = {
     "core.v1.VolumeMountStatus.volumeStatus": "ImageVolumeWithDigest",
     "core.v1.VolumeProjection.podCertificate": "PodCertificateRequest",
     "storage.v1.CSIDriverSpec.preventPodSchedulingIfMissing": "VolumeLimitScaling",
-    **{
-        f"resource.{version}.{field}": ""
-        for version in ("v1", "v1beta2", "v1beta1")
-        for field in (
-            *("DeviceConstraint.distinctAttribute", "DeviceRequest.tolerations", "DeviceSubRequest.tolerations"),
-            *("DeviceRequestAllocationResult.tolerations", "ExactDeviceRequest.tolerations"),
-            *("DeviceRequestAllocationResult.shareID", "DeviceRequestAllocationResult.consumedCapacity"),
-            "AllocatedDeviceStatus.shareID",
-        )
-    },
+    **{f"resource.{version}.DeviceRequestAllocationResult.tolerations": "" for version in RESOURCE_VERSIONS},
     # More than the field is dropped, so the kind's strategy does it.
     "core.v1.TypedObjectReference.namespace": "",
     "core.v1.VolumeSource.image": "",
 }
 """The gates without which kube-apiserver drops a field, where its ``+featureGate`` marker is missing or wrong."""
+DROPPED_SINCE = {
+    f"resource.{version}.{field}": "1.35"
+    for version in RESOURCE_VERSIONS
+    for field in (
+        *("DeviceRequest.tolerations", "DeviceSubRequest.tolerations", "ExactDeviceRequest.tolerations"),
+        *("DeviceRequestAllocationResult.shareID", "DeviceRequestAllocationResult.consumedCapacity"),
+        *("DeviceConstraint.distinctAttribute", "AllocatedDeviceStatus.shareID"),
+    )
+}
+"""The fields that earlier releases keep in spite of their marker, with the first release that drops them."""
 REMOVED_GATES = {"CSIStorageCapacity"}
 """Gates that are still named in markers after their features became permanent."""
 GATES_BEFORE_PATCH = {
@@ -83,10 +85,12 @@ def root_types(kube: KubeVersion) -> Iterator[str]:
                 yield type_name_for_kind(options.get("apiVersion", api_version), options["kind"])
 
 
-def correct_gates(type_name: str, row: str, gates: set[str]) -> str:
+def correct_gates(type_name: str, row: str, gates: set[str], kube: KubeVersion) -> str:
     """Return a row with the gates that really guard its field. ``gates`` holds the names of all that exist."""
     field = f"{type_name}.{row.split(maxsplit=1)[0]}"
     row, _, marked = row.partition(" gates=")
+    if field in DROPPED_SINCE and not has_reached(kube, DROPPED_SINCE[field]):
+        return row
     names = [name for name in GATE_CORRECTIONS.get(field, marked).split(",") if name]
     if unknown := set(names) - gates - REMOVED_GATES:
         raise SystemExit(f"{field} names the unknown gate {min(unknown)}; add to GATE_CORRECTIONS or REMOVED_GATES")
@@ -103,7 +107,7 @@ def used_types(types: Types, gates: set[str], kube: KubeVersion) -> Types:
             continue
         if name not in types:
             raise SystemExit(f"Kubernetes {kube} has no type {name}; correct resources.txt or supplement.txt")
-        used[name] = [correct_gates(name, row, gates) for row in types[name]]
+        used[name] = [correct_gates(name, row, gates, kube) for row in types[name]]
         for row in types[name]:
             words = set(re.findall(r"[\w.]+", row.split()[1])) - {*PRIMITIVES, "byte", "map", "struct"}
             pending += [word if "." in word else f"{name.rpartition('.')[0]}.{word}" for word in words]

@@ -193,7 +193,8 @@ class Feature(enum.Enum):
     STORAGE_CLASS_IMMUTABLE_WORDING = "1.36", 'Changes to a StorageClass fail with "field is immutable".'
 
     # Dynamic resource allocation
-    DEVICE_ERROR_PATHS = "1.35", "Duplicates are reported at the list item, and invalid map keys at the map."
+    DEVICE_ERROR_PATHS = "1.35", "Duplicates are reported at the list item."
+    DEVICE_KEY_ERROR_PATHS = "1.36", "The invalid name of an attribute, capacity or counter is reported at its map."
     DEVICE_ATTRIBUTE_WORDING = "1.35", "The errors for an attribute without a value or a domain are reworded."
     SEPARATE_COUNTER_SLICES = "1.35", "Shared counters have ResourceSlices of their own, with other limits."
     DEVICE_TAINT_EFFECT_NONE = "1.35", "A device can have 16 taints instead of 4, and their effect can be None."

@@ -87,7 +87,7 @@ def map_of(check_key: Check, *checks: Check) -> Check:
 
     def validate(entries: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
         for key, value in entries.items():
-            yield from check_key(key, path if scope.kube.has(Feature.DEVICE_ERROR_PATHS) else path.key(key), scope)
+            yield from check_key(key, path if scope.kube.has(Feature.DEVICE_KEY_ERROR_PATHS) else path.key(key), scope)
             yield from all_of(*checks)(value, path.key(key), scope)
 
     return validate
