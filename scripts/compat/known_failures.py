@@ -32,6 +32,11 @@ KNOWN_FAILURES: Final = (
         ("objects/paging/continue-bad", "values/bodies/bom", "values/numbers/not-a-number-text"),
         "The status code is the same, but crdkit does not copy the wording of these syntax errors of Go's JSON parser.",
     ),
+    KnownFailure(
+        ("1.33",),
+        ("controllers/events/new-immutable",),
+        "The causes are the same, but two of them format a time and a struct differently from Go.",
+    ),
 )
 
 

@@ -160,6 +160,7 @@ class _CaseRun:
         response = _poll(
             lambda: self._client.request(method, path, body, headers),
             lambda response: _satisfies(response, step.get("until")),
+            POLL_TIMEOUT * (1 + self._target.settle),  # A slower attempt must not run into the same timeout.
         )
         for name, field_path in (step.get("save") or {}).items():
             self._variables[name] = value_at(response.body, field_path)
@@ -220,7 +221,7 @@ def _body(step: Step) -> bytes | None:
     return json.dumps(step["body"]).encode() if "body" in step else None
 
 
-def _poll(send: Callable[[], Response], is_done: Callable[[Response], bool], timeout: float = POLL_TIMEOUT) -> Response:
+def _poll(send: Callable[[], Response], is_done: Callable[[Response], bool], timeout: float) -> Response:
     """Repeat a request until ``is_done`` accepts the response or the timeout expires. Return the last response."""
     started = time.monotonic()
     while not is_done(response := send()) and (elapsed := time.monotonic() - started) < timeout:
