@@ -79,8 +79,11 @@ def run_cases(target: Target, cases: Sequence[Case], jobs: int = 4) -> dict[Case
             return case, _CaseRun(target, case, webhooks, local.client).run()
 
         for workers in dict.fromkeys((jobs, jobs * WAITING_PER_JOB, 1)):
-            with ThreadPoolExecutor(workers, initializer=connect) as pool:
+            pool = ThreadPoolExecutor(workers, initializer=connect)
+            try:
                 results.update(pool.map(run, [case for case in cases if concurrency(case) == workers]))
+            finally:  # After Ctrl-C, running cases would wait for a server that is shutting down.
+                pool.shutdown(wait=False, cancel_futures=True)
         if any(case.uses_webhooks for case in cases):
             time.sleep(target.settle * 3)  # CRDs that are still being deleted may need their conversion webhook.
     return results

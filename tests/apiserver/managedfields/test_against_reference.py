@@ -141,7 +141,7 @@ def test_create_equals_an_update_of_an_empty_object(first: Any, second: Any) -> 
 
 @given(SPECS, SPECS, st.sampled_from([{}, {"size": "text"}, {"nested": {"deep": 1}}, {"unknown": 1}]))
 def test_update_drops_managed_fields_only_on_a_schema_mismatch(mine: Any, yours: Any, mismatch: Any) -> None:
-    scenario = Scenario(EVERYTHING)
+    scenario = Scenario(EVERYTHING, kube=V1_36)  # Later releases keep them.
     scenario.update("ann", mine)
     scenario.update("bob", {**yours, **mismatch})
     assert bool(scenario.entries) is not bool(mismatch)

@@ -82,7 +82,7 @@ def test_claimed_system_field_is_released_when_it_changes(scenario: Scenario) ->
 
 def test_last_entry_of_a_manager_wins(scenario: Scenario) -> None:
     scenario.edit([entry("eve", SIZE), entry("eve", {"f:spec": {"f:color": {}}}, version="v0")])
-    assert scenario.ownership == {}, "conversion to the unknown version fails, which drops all entries"
+    assert scenario.ownership == {"ann": {".color", ".size"}}, "the unknown version fails, so the stored entries stay"
     assert scenario.spec == {"size": 1, "color": "red"}
 
 

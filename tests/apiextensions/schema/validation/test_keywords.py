@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.apiextensions.schema.compiled import CompiledSchema
-from crdkit.apimachinery.meta.version import V1_33, V1_36
+from crdkit.apimachinery.meta.version import V1_33, V1_36, V1_37
 from tests.support.apiextensions.schemas import errors_of, schema_of
 
 INT = {"type": "integer"}
@@ -234,7 +234,7 @@ CHECKED = '<nil>: Invalid value: "": Checked value must be of type integer'
     ],
 )
 def test_versions_differ(field: dict[str, Any], value: object, new: list[str], old: list[str]) -> None:
-    assert errors_of(field, value) == new
+    assert errors_of(field, value, kube=V1_37) == new
     assert errors_of(field, value, kube=V1_33) == old
 
 

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_36
 from tests.support.apiserver.field_managers import STRING, TAGS, Conflict, Scenario, obj
 
 ATOMIC: Any = {"type": "array", "items": STRING}
@@ -54,7 +55,7 @@ def test_removed_field_stays_owned_until_the_next_apply() -> None:
 
 def test_updating_a_mismatched_object_drops_managed_fields() -> None:
     for spec in ({"size": "1", "color": "red"}, {"size": 1, "color": "red"}):
-        scenario = Scenario(obj(size=STRING, color=STRING))
+        scenario = Scenario(obj(size=STRING, color=STRING), kube=V1_36)  # Later releases keep them.
         scenario.apply("ann", {"size": "1"})
         scenario.change_schema(obj(size={"type": "integer"}, color=STRING))
         scenario.update("upd", spec)

@@ -226,6 +226,13 @@ class ResourceSliceStrategy(_ResourceStrategy):
                 taint.setdefault("timeAdded", time.now())
 
     @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        driver = new["spec"]["driver"]
+        if driver != driver.lower() and self.kube.has(Feature.DRIVER_CASE_WARNING):
+            detail = f'driver names should be lowercase; "{driver}" contains uppercase characters'
+            yield errors.field_warning(SPEC / "driver", detail)
+
+    @override
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
         fields = dict(super().selectable_fields())
         if self.kube.has(Feature.SLICE_POOL_SELECTOR):
