@@ -28,8 +28,8 @@ class Strategy:
     the object being written. ``old`` is the stored object, which is None on create and must not be modified.
     """
 
-    status_apply_creates = False
-    """Whether an apply to the /status of a missing object creates it."""
+    status_write_creates = False
+    """Whether an apply to the /status of a missing object creates it, and with the next option also a PUT."""
     allow_create_on_update = False
     """Whether a PUT creates a missing object."""
     allow_unconditional_update = False

@@ -25,7 +25,7 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
     patch_type = check_patch_type(request.content_type, endpoint.resource.patch_types)
     options = write_options(request, store.kube, apply=patch_type == APPLY_PATCH)
     metadata.check_path_segment(request.name)
-    may_create = patch_type == APPLY_PATCH and (not endpoint.subresource or endpoint.strategy.status_apply_creates)
+    may_create = patch_type == APPLY_PATCH and (not endpoint.subresource or endpoint.strategy.status_write_creates)
 
     async def build(ctx: WriteContext, old: JsonObject | None) -> JsonObject:
         if patch_type != APPLY_PATCH and store.kube.has(Feature.PATCH_SYNTAX_CHECKED_FIRST):

@@ -27,7 +27,7 @@ async def update(store: Store, endpoint: Endpoint, request: Request) -> Response
 
     async def build(ctx: WriteContext, old: JsonObject | None) -> JsonObject:
         view = unused.pop() if unused else await ctx.run(_decode, endpoint, replace(request, warnings=[]), options)
-        is_not_found = old is None and (endpoint.subresource or not endpoint.strategy.allow_create_on_update)
+        is_not_found = old is None and not _may_create(endpoint)
         if not (is_not_found and store.kube.has(Feature.NOT_FOUND_BEFORE_UID_CHECK)):
             _check_uid(ctx, view, old)
         if is_not_found:
@@ -38,6 +38,12 @@ async def update(store: Store, endpoint: Endpoint, request: Request) -> Response
         return view
 
     return await store.write(endpoint, request, options, build)
+
+
+def _may_create(endpoint: Endpoint) -> bool:
+    if endpoint.subresource and not endpoint.strategy.status_write_creates:
+        return False
+    return endpoint.resource.main.strategy.allow_create_on_update
 
 
 def _decode(endpoint: Endpoint, request: Request, options: WriteOptions) -> JsonObject:

@@ -137,7 +137,7 @@ class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
 
     table_columns = _policy_columns("validations")
     status_resets_metadata = True
-    status_apply_creates = True
+    status_write_creates = True
     status_check = staticmethod(policies.POLICY_STATUS)
 
 

@@ -333,7 +333,7 @@ class StatusStrategy(SubresourceStrategy):
     def __init__(self, parent: BuiltinStrategy) -> None:
         super().__init__(parent)
         self.reset_fields = ("spec", "metadata") if parent.status_resets_metadata else ("spec",)
-        self.status_apply_creates = parent.status_apply_creates
+        self.status_write_creates = parent.status_write_creates
 
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:

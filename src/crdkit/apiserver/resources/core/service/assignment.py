@@ -123,8 +123,10 @@ class Assignment:
     # Cluster IPs
 
     def _assign_cluster_ips(self) -> None:
+        if self._old and uses_cluster_ip(self._old) and "clusterIPs" not in self._old:
+            return  # A Service that was created through /status never gets an address.
         addresses = self._spec.setdefault("clusterIPs", [])
-        for index in range(len(self._old.get("clusterIPs", ())), len(self._spec["ipFamilies"])):
+        for index in range(len(self._old.get("clusterIPs", ())), len(self._spec.get("ipFamilies", ()))):
             family = self._spec["ipFamilies"][index]
             if index >= len(addresses):
                 addresses.append(self._next_ip(family))

@@ -32,16 +32,17 @@ def resolve_ip_families(spec: JsonObject, old: JsonObject, configured: Sequence[
 
     ``old`` is empty on create. ``configured`` lists the cluster's families, the primary one first.
     """
-    unchanged = all(spec.get(name) == old.get(name) for name in ("type", "ipFamilyPolicy", *_LISTS))
+    unchanged = all(spec.get(name) == old.get(name) for name in ("type", *_LISTS))
+    policies = {spec.get("ipFamilyPolicy"), old.get("ipFamilyPolicy", "PreferDualStack")}
     # Reconfiguring the cluster must not change a Service that merely prefers dual-stack.
-    if not uses_cluster_ip(spec) or (unchanged and spec.get("ipFamilyPolicy") == "PreferDualStack"):
+    if not uses_cluster_ip(spec) or (unchanged and policies == {"PreferDualStack"}):
         return []
     unmanaged = spec.get("clusterIP") == HEADLESS and "selector" not in spec
     if unmanaged:
         configured = list(dict.fromkeys([*configured, *_FAMILIES]))
     spec.setdefault("ipFamilyPolicy", old.get("ipFamilyPolicy", "RequireDualStack" if unmanaged else "SingleStack"))
     field_errors = (
-        [*_FIELDS(spec, SPEC, scope), *_validate_addresses(spec, old, scope)]
+        validate_address_fields(spec, old, scope)
         or [*_apply_policy(spec, old), *_infer_families(spec, configured)]
         or [*_validate_configured(spec, configured)]
     )
@@ -51,6 +52,11 @@ def resolve_ip_families(spec: JsonObject, old: JsonObject, configured: Sequence[
     return field_errors
 
 
+def validate_address_fields(spec: JsonObject, old: JsonObject, scope: Scope) -> list[FieldError]:
+    """Validate a Service's cluster IPs and IP families, apart from whether the cluster can provide them."""
+    return [*_FIELDS(spec, SPEC, scope), *_validate_addresses(spec, old, scope)]
+
+
 def validate_unchanged_addresses(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     """Reject a Service update that changes an existing cluster IP or the primary IP family.
 
@@ -58,12 +64,13 @@ def validate_unchanged_addresses(spec: JsonObject, old: JsonObject, kube: KubeVe
     """
     if not uses_cluster_ip(spec):
         return
-    for index, (address, previous) in enumerate(zip(spec["clusterIPs"], old.get("clusterIPs", ()), strict=False)):
+    pairs = zip(spec.get("clusterIPs", ()), old.get("clusterIPs", ()), strict=False)
+    for index, (address, previous) in enumerate(pairs):
         if address != previous:
             yield errors.invalid(_IPS.index(index), fmt.strings(spec["clusterIPs"]), "may not change once set")
-    families = spec["ipFamilies"]
+    families = spec.get("ipFamilies", [])
     old_families = old.get("ipFamilies") or families
-    if not is_headless(spec) and not is_headless(old) and families[0] != old_families[0]:
+    if not is_headless(spec) and not is_headless(old) and families[:1] != old_families[:1]:
         value = error_value("[]core.v1.IPFamily", families, kube)
         yield errors.invalid((SPEC / "ipFamilies").index(0), value, "may not change once set")
 
@@ -73,7 +80,9 @@ def _address_families(spec: JsonObject) -> list[str]:
 
 
 def _validate_primary_ip(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    if (addresses := spec.get("clusterIPs")) and addresses[0] != spec.get("clusterIP"):
+    if "clusterIP" in spec and "clusterIPs" not in spec:
+        yield errors.required(path / "clusterIPs")
+    elif (addresses := spec.get("clusterIPs")) and addresses[0] != spec.get("clusterIP"):
         detail = (
             "first value must match `clusterIP`"
             if "clusterIP" in spec

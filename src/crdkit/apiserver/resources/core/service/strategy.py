@@ -63,6 +63,7 @@ class ServiceStrategy(BuiltinStrategy):
     """Defaults and validates Services, and defines their ``kubectl get`` columns."""
 
     allow_create_on_update = True
+    status_write_creates = True
     return_deleted_object = True
     metadata_rules = MetadataRules(standard_finalizers=True)
     _allocator: Allocator | None = None
@@ -93,6 +94,8 @@ class ServiceStrategy(BuiltinStrategy):
 
     @override
     async def begin_write(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if ctx.request.subresource:  # kube-apiserver allocates nothing for a Service that /status creates.
+            return
         if ctx.cluster is not None and self._allocator is None:
             self._allocator = Allocator(ctx.cluster.cache, self.info.prefix)
         await Assignment(ctx, new, old, self._allocator).run()

@@ -35,7 +35,7 @@ from crdkit.apiserver.resources.core.service.common import (
     validate_ingress_points,
     validate_routable_ip,
 )
-from crdkit.apiserver.resources.core.service.ip_families import validate_unchanged_addresses
+from crdkit.apiserver.resources.core.service.ip_families import validate_address_fields, validate_unchanged_addresses
 from crdkit.apiserver.resources.core.service.spec import (
     HEADLESS,
     is_externally_accessible,
@@ -64,6 +64,8 @@ def validate_service(new: JsonObject, old: JsonObject | None, scope: Scope) -> I
         detail = f"must match annotations[{TOPOLOGY_HINTS}] when both are specified"
         yield errors.invalid(_ANNOTATIONS.key(TOPOLOGY_MODE), mode, detail)
     yield from _SPEC(spec, SPEC, scope)
+    if old is None and uses_cluster_ip(spec):  # A create through /status skips the allocation, which checks these.
+        yield from validate_address_fields(spec, {}, scope)
     external_ips = each(unless_stored(set(old_spec.get("externalIPs", ())), _EXTERNAL_IP))
     yield from external_ips(spec.get("externalIPs", ()), SPEC / "externalIPs", scope)
     yield from _validate_source_ranges(new, old, scope)
@@ -162,7 +164,9 @@ def _validate_external_traffic(spec: JsonObject, path: FieldPath, scope: Scope) 
     elif policy := spec.get("externalTrafficPolicy"):
         detail = "may only be set for externally-accessible services"
         yield errors.invalid(path / "externalTrafficPolicy", policy, detail)
-    if uses_health_check(spec):
+    if uses_health_check(spec) and "healthCheckNodePort" not in spec:
+        yield errors.required(path / "healthCheckNodePort")
+    elif uses_health_check(spec):
         yield from validate_port(spec["healthCheckNodePort"], path / "healthCheckNodePort", scope)
     elif number := spec.get("healthCheckNodePort"):
         detail = "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'"
