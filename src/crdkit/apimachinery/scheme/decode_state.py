@@ -50,6 +50,8 @@ class Decoder(ABC):
         return self.zero_value
 
 
+_MAX_SENT_VALUES: Final = 10_000
+"""A client that sends every list as ``[]`` needs about ten for each container."""
 _MAX_SENT_DEPTH: Final = 20
 """Only the schemas in a CRD are nested more deeply, and their paths could take quadratic memory."""
 
@@ -116,7 +118,7 @@ class DecodeState:
 
     def note_sent(self, value: Json, *steps: PathStep) -> None:
         """Remember a value that decoding drops or respells, at the current path and any further ``steps``."""
-        if not self.as_stored and len(self.path) < _MAX_SENT_DEPTH:
+        if not self.as_stored and len(self.path) < _MAX_SENT_DEPTH and len(self.sent_values) < _MAX_SENT_VALUES:
             self.sent_values[_field_path((*self.path, *steps))] = value
 
     def run_nested(self, decoder: Decoder, value: Json) -> Json:

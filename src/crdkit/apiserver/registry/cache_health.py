@@ -142,7 +142,7 @@ class CacheHealth:
         is_refill = self.oldest_watchable > 0 and not self._converted
         errors = await resource.find_unreadable(pending, refresh=is_refill)
         if errors:
-            failed = await self._first_failed_write(cache, min(error.revision for error in errors))
+            failed = await self._first_failed_write(cache, errors)
             self._on_failure(failed, revision)
         else:
             self._converted = revision
@@ -159,14 +159,16 @@ class CacheHealth:
             return [entry for entry in latest.values() if entry.key not in deleted]
         return [entry for entry in cache.list(prefix).entries if entry.revision > self._converted]
 
-    async def _first_failed_write(self, cache: Cache, failed: Revision) -> Revision:
-        """Return the revision of the first unreadable write up to ``failed``, even if it has been overwritten since."""
+    async def _first_failed_write(self, cache: Cache, current: Sequence[UnreadableObject]) -> Revision:
+        """Return the revision of the first failed write of some unreadable objects, even if it has been overwritten."""
+        failed = min(error.revision for error in current)
         if self.is_unavailable:
             return failed
         if self.stalled_at is not None and self.stalled_at < cache.oldest_revision:
             return Revision(self.stalled_at + 1)
         writes = cache.recent_writes(self._resource.info.prefix, after=self.checked_revision)
-        earlier = [entry for entry in writes if entry.revision < failed]
+        keys = {error.key for error in current}
+        earlier = [entry for entry in writes if entry.revision < failed and entry.key in keys]
         errors = await self._resource.find_unreadable(earlier, refresh=False)
         return errors[0].revision if errors else failed
 

@@ -140,7 +140,7 @@ class Archive:
         if isinstance(entry, RequestEntry) and entry.effects.generate_name and entry.code >= 400 and _is_notable(entry):
             own_key = key, hash(entry.body)
             keys = self._unnamed.get(_target(entry, _name(entry)), ())
-            if own_key in keys or len(keys) < _MAX_BODIES:
+            if own_key in keys or (len(keys) < _MAX_BODIES and self._notable.size < ARCHIVE_BYTES // 2):
                 return own_key
         return key
 

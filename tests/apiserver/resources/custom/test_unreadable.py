@@ -230,3 +230,13 @@ async def test_cache_is_unavailable_once_the_state_before_its_stall_is_compacted
     await api.registry.cache.roll_back(api.registry.cache.list("").entries)
     await rewrite(api, "b")
     assert (await api.request("list", query=CACHED)).code == 429
+
+
+async def test_stall_does_not_begin_at_an_earlier_write_of_a_readable_object(api, webhook):
+    webhook.change = good
+    await create(api, "b")
+    await rewrite(api, "b")
+    assert (await api.request("get", "b")).code == 200
+    webhook.change = broken
+    await create(api, "c")
+    assert await list_names(api, CACHED) == ["a", "b"]

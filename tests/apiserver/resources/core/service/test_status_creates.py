@@ -47,6 +47,7 @@ def test_service_is_validated_without_the_allocation(server: Server, spec: dict[
     assert (code, [cause["field"] for cause in status["details"]["causes"]]) == (422, [field])
 
 
-def test_service_without_families_can_be_updated(server: Server) -> None:
-    body = service(clusterIP="10.0.0.9", clusterIPs=["10.0.0.9"], ipFamilyPolicy="PreferDualStack")
+@pytest.mark.parametrize("families", [[], ["IPv4", "IPv6"]])
+def test_service_whose_families_do_not_match_its_addresses_can_be_updated(server: Server, families: list[str]) -> None:
+    body = service(clusterIP="10.0.0.9", clusterIPs=["10.0.0.9"], ipFamilyPolicy="PreferDualStack", ipFamilies=families)
     assert [server.request("PUT", path, body).code for path in (f"{PATH}/status", PATH)] == [201, 200]

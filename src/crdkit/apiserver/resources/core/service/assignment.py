@@ -124,9 +124,10 @@ class Assignment:
 
     def _assign_cluster_ips(self) -> None:
         if self._old and uses_cluster_ip(self._old) and "clusterIPs" not in self._old:
-            return  # A Service that was created through /status never gets an address.
+            return  # No address is allocated for a Service that /status has created.
         addresses = self._spec.setdefault("clusterIPs", [])
-        for index in range(len(self._old.get("clusterIPs", ())), len(self._spec.get("ipFamilies", ()))):
+        assigned = max(len(self._old.get(name, ())) for name in ("clusterIPs", "ipFamilies"))
+        for index in range(assigned, len(self._spec.get("ipFamilies", ()))):
             family = self._spec["ipFamilies"][index]
             if index >= len(addresses):
                 addresses.append(self._next_ip(family))
