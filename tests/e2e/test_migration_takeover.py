@@ -40,7 +40,7 @@ from tests.support.waiting import eventually
 OBJECTS: Final = 3_000 if LONG_SOAK else 150
 """The number of objects that only the migration writes."""
 OBJECTS_PER_WRITER: Final = 5
-MIGRATIONS: Final = "/apis/storagemigration.k8s.io/v1beta1/storageversionmigrations"
+MIGRATIONS: Final = "/apis/storagemigration.k8s.io/v1/storageversionmigrations"
 KEY_PREFIX: Final = "/registry/example.com/kites/default/"
 
 pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(600)]
@@ -48,7 +48,7 @@ pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(600)]
 
 def migration() -> dict[str, Any]:
     return {
-        "apiVersion": "storagemigration.k8s.io/v1beta1",
+        "apiVersion": "storagemigration.k8s.io/v1",
         "kind": "StorageVersionMigration",
         "metadata": {"name": "m"},
         "spec": {"resource": {"group": "example.com", "resource": "kites"}},

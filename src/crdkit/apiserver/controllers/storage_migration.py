@@ -68,6 +68,8 @@ def mark_finished(migration: JsonObject, now: str, failure: str | None, kube: Ku
 
     ``failure`` is the error message, or None if the migration succeeded.
     """
+    if not kube.has(Feature.MIGRATION_OPTIONAL_VERSION) and not migration["status"].get("resourceVersion"):
+        return migration  # The status would be rejected, so the migration stays pending, as on a cluster.
     if kube.has(Feature.MIGRATION_RUNS_AT_ONCE):
         migration = _with_condition(migration, Condition(RUNNING, "False", "MigrationCompleted", _COMPLETED), now)
     elif is_true(migration, RUNNING):

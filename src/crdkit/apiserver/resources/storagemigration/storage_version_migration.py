@@ -12,6 +12,7 @@ from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC, STATUS
 from crdkit.apimachinery.meta.status import GroupResource
 from crdkit.apimachinery.meta.types import JsonObject
@@ -54,7 +55,8 @@ class StorageVersionMigrationStrategy(BuiltinStrategy):
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         conditions, version = new["status"].get("conditions"), new["status"].get("resourceVersion", "")
-        if version and not _RESOURCE_VERSION.fullmatch(version):
+        is_required = not self.kube.has(Feature.MIGRATION_OPTIONAL_VERSION)
+        if (version or is_required) and not _RESOURCE_VERSION.fullmatch(version):
             yield errors.invalid(STATUS / "resourceVersion", version, f"resource version is not well formed: {version}")
         yield from validate_conditions(conditions or [], _CONDITIONS, self.scope)
         if old["status"].get("resourceVersion", "") not in ("", version):
