@@ -168,6 +168,8 @@ class CacheHealth:
             return Revision(self.stalled_at + 1)
         writes = cache.recent_writes(self._resource.info.prefix, after=self.checked_revision)
         keys = {error.key for error in current}
+        if len(current) >= unreadable.max_reported(self._resource.info.kube):  # The scan gave up before later writes.
+            keys |= {entry.key for entry in writes if entry.revision > failed}
         earlier = [entry for entry in writes if entry.revision < failed and entry.key in keys]
         errors = await self._resource.find_unreadable(earlier, refresh=False)
         return errors[0].revision if errors else failed

@@ -240,3 +240,12 @@ async def test_stall_does_not_begin_at_an_earlier_write_of_a_readable_object(api
     webhook.change = broken
     await create(api, "c")
     assert await list_names(api, CACHED) == ["a", "b"]
+
+
+@pytest.mark.parametrize("kube", [V1_36, V1_37])
+async def test_rewriting_one_of_several_unreadable_objects_does_not_move_the_stall(api):
+    await create(api, "b")
+    assert await list_names(api, CACHED) == ["a"]
+    await create(api, "c")
+    await rewrite(api, "b")
+    assert await list_names(api, CACHED) == ["a"]
