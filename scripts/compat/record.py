@@ -38,7 +38,7 @@ OTHER_PARTS: Final[Mapping[str, Callable[[str], list[str]]]] = {
     "bootstrap-objects": bootstrap_objects.record,
     "cel-vectors": record_vectors,
 }
-"""What is recorded besides the areas. Each function takes a release, and returns a line for each change."""
+"""The recorders of data other than cases. Each function takes a release, and returns a line for each change."""
 
 
 def record_area(release: str, area: str, only: str) -> list[str]:

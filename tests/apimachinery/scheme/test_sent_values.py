@@ -1,4 +1,4 @@
-"""What decoding drops or respells can be put back, however much of it a client sends."""
+"""The empty values and quantities that decoding normalizes can be restored, even in a pod with many containers."""
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apimachinery.scheme.decoding import decode

@@ -73,7 +73,7 @@ class Request:
     annotations: dict[str, str] = field(default_factory=dict)
     """Collects the audit annotations that admission adds."""
     sent_values: SentValues | None = field(default=None, kw_only=True)
-    """What decoding has normalized in the built-in object that the request writes."""
+    """The original values of the fields that decoding has normalized in the request's built-in object."""
     audit_bodies: dict[str, bytes | ChunkedBody] | None = field(default=None, kw_only=True)
     """Collects the decoded object as JSON under ``requestObject``, if the audit log wants it."""
     path: str = field(default="", kw_only=True)

@@ -45,8 +45,10 @@ def _anchor_problem(block: pem.Block) -> str | None:
             extensions = x509.load_der_x509_certificate(block.body or b"").extensions
     except (ValueError, TypeError, x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
         return "does not parse as X.509"
-    is_authority = any(isinstance(each.value, x509.BasicConstraints) and each.value.ca for each in extensions)
-    return None if is_authority else "does not have the CA bit set"
+    for extension in extensions:
+        if isinstance(extension.value, x509.BasicConstraints) and extension.value.ca:
+            return None
+    return "does not have the CA bit set"
 
 
 def _bundle_problems(bundle: str) -> list[str]:

@@ -49,7 +49,7 @@ _REMEDIES: Final = {
     "conversion webhook for ": "repair the conversion webhook",
     "request to convert CR from an invalid group/version": "add the removed version to the CRD again",
 }
-"""What makes objects readable again, by a part of the server's error message."""
+"""The remedy for unreadable objects, keyed by a part of the server's error message."""
 
 
 @record(frozen=False)
