@@ -21,7 +21,9 @@ class Clone:
     """A copy of the files in git's index, with the one virtual environment that all quick starts install into."""
 
     def __init__(self, directory: Path) -> None:
-        subprocess.run(["git", "checkout-index", "--all", f"--prefix={directory}/"], cwd=ROOT, check=True)
+        # Git does not check the owner of a repository that is named explicitly.
+        command = ["git", "--git-dir=.git", "checkout-index", "--all", f"--prefix={directory}/"]
+        subprocess.run(command, cwd=ROOT, check=True)
         self._directory = directory
         self._installed: set[str] = set()
 

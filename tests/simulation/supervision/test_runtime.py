@@ -23,6 +23,7 @@ from crdkit.simulation.supervision.specs import CAPABILITIES, ContainerSpec, Ide
 from tests.support.programs import require_user_namespaces
 
 Shell = Callable[..., Awaitable[str]]
+BUILD = Path(os.environ.get("TEST_BUILD_DIRECTORY") or Path(__file__).parents[3] / "build")
 AS_ANOTHER_USER = (
     "test_writes_to_tmp_are_private_and_its_files_are_readable",
     "test_writes_to_the_machine_are_private",
@@ -60,14 +61,15 @@ def in_tmp() -> Iterator[Path]:
 @pytest.fixture
 def outside_tmp() -> Iterator[Path]:
     """Provide a directory of the machine that is not a temporary one."""
-    build = Path(__file__).parents[3] / "build"
-    build.mkdir(exist_ok=True)
-    with tempfile.TemporaryDirectory(dir=build) as directory:
+    BUILD.mkdir(exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=BUILD) as directory:
         yield Path(directory)
 
 
 def spec_for(script: str, staging: Path, **fields: Any) -> ContainerSpec:
-    return ContainerSpec(["sh", "-c", script], {"PATH": os.defpath}, "/", "pod", str(staging))._replace(**fields)
+    """Return a container that runs a script. Like that of a pod, it names the project among the files that it needs."""
+    spec = ContainerSpec(["sh", "-c", script], {"PATH": os.defpath}, "/", "pod", str(staging), keep=[str(BUILD)])
+    return spec._replace(**fields)
 
 
 @pytest.fixture
@@ -279,12 +281,13 @@ async def test_container_cannot_kill_a_program_without_a_handler(shell: Shell) -
 
 
 @pytest.mark.slow
-def test_as_another_user_than_root(tmp_path: Path) -> None:
+def test_as_another_user_than_root(tmp_path: Path, outside_tmp: Path) -> None:
     require_user_namespaces()
     tests = [f"{__file__}::{name}" for name in AS_ANOTHER_USER]
     command = ["unshare", "-U", "--map-user=1000", "--map-group=1000", sys.executable, "-m", "pytest", *tests]
     result = subprocess.run(
         [*command, f"--basetemp={tmp_path}/inner", "-p", "no:cacheprovider"],
+        env=os.environ | {"TEST_BUILD_DIRECTORY": str(outside_tmp)},  # The checkout may belong to a third user.
         capture_output=True,
         text=True,
         check=False,

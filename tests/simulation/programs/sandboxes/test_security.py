@@ -162,7 +162,10 @@ def test_probes_and_hooks_have_the_identity_of_the_container(cluster: Server) ->
     assert log(cluster).splitlines()[:2] == [f"{name} 101 103 {'0' * 16} 1" for name in ("hook", "probe")]
 
 
-def test_any_user_can_use_the_private_files_of_the_developer(cluster: Server, tmp_path: Path) -> None:
+def test_any_user_can_use_the_private_files_of_the_developer(
+    cluster: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)  # The checkout may belong to another user.
     (tmp_path / "code").write_text("code\n")
     (tmp_path / "code").chmod(0o600)
     container = python(

@@ -12,6 +12,7 @@ import contextlib
 import itertools
 import os
 import re
+import shutil
 import sys
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -21,7 +22,7 @@ from typing import Final, NamedTuple
 assert sys.platform == "linux"
 
 # ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
-from crdkit.simulation.supervision.linux import namespaces
+from crdkit.simulation.supervision.linux import namespaces, unmapped
 from crdkit.simulation.supervision.linux.namespaces import MountFlag
 from crdkit.simulation.supervision.specs import TEMPORARY_DIRECTORIES, Mount
 
@@ -71,6 +72,7 @@ class FileTree:
         self._kept: set[Path] = set()
         """The machine's paths that the program needs."""
         self._without_overlay: set[Path] = set()
+        self._unmapped: set[Path] = set()
 
     def add_container_directories(self) -> None:
         """Add a container's own /dev and /proc, make the kernel's settings read-only, and all other files private."""
@@ -116,6 +118,7 @@ class FileTree:
         if self._is_container:
             self._add_directory(working_directory)
             self._without_overlay = self._find_directories_without_overlay()
+            self._unmapped = unmapped.find_directories(self._directories | self._kept, excluded=self._layers)
         _mount_memory(self._root)
         _mount_memory(self._overlays)
         namespaces.change_mount(self._root, MountFlag.UNBINDABLE)  # Otherwise the tree would contain itself.
@@ -268,6 +271,12 @@ class FileTree:
             for path in self._files:
                 if _is_within(path, directory):
                     (upper / path.relative_to(directory)).touch()
+        for path in self._unmapped - self._directories:
+            if _is_within(path, directory):
+                copy = upper.joinpath(*path.parts[len(directory.parts) :])
+                with contextlib.suppress(OSError):  # It has gone, or a mount point has taken its place.
+                    copy.mkdir(parents=True, exist_ok=True)
+                    shutil.copymode(path, copy)
         paths = {"lowerdir": directory, "upperdir": upper, "workdir": layer / "work"}
         options = [name + "=" + re.sub(r"[\\,:]", r"\\\g<0>", str(path)) for name, path in paths.items()]
         point.mkdir(exist_ok=True)
