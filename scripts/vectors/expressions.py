@@ -6,6 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from crdkit.apiextensions.schema import structural
+from crdkit.apiextensions.schema.rules.cel_schema import to_cel_schema
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.environment import Environment, Expression, environment
 from crdkit.cel.errors import CelError, CompileError, ProgramError
@@ -41,7 +43,7 @@ def inputs_for(vector: Vector, kube: KubeVersion) -> Inputs:
     declarations = None
     if (schema := vector.get("schema")) is not None:
         root = bool(vector.get("isRoot"))
-        declared = schema_decl_type(schema, _NAME, resource=root)
+        declared = schema_decl_type(to_cel_schema(structural.build(schema), kube), _NAME, resource=root)
         assert declared is not None
         declarations = DeclTypeProvider(declared)
         read = value_adapter(with_resource_fields(schema) if root else schema, kube)

@@ -8,7 +8,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, V1_33, KubeVersion
+from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
 from scripts.vectors import files
 from scripts.vectors.expressions import differences
 from tests.support.requirements import Requirement
@@ -19,8 +19,6 @@ OTHER_VERSIONS = [kube for kube in SUPPORTED if kube != DEFAULT and str(kube) in
 HAS_ZONE_HISTORY = bool(datetime(1900, 1, 1, tzinfo=ZoneInfo("Europe/Amsterdam")).utcoffset())
 """Some builds of the time zone database omit most history before 1970. kube-apiserver also depends on its host's."""
 NEEDS_ZONE_HISTORY = {"time/tz-odd/053"}
-BACKPORTED_TO_1_33 = {"cost/size-listeq-ios-max/001", "cost/size-mapv-ios-max/001"}
-"""The build of 1.33 that was recorded used an int-or-string field's maxLength, which no upstream 1.33 release does."""
 
 
 def load(path: Path) -> list[files.Vector]:
@@ -33,7 +31,7 @@ def mismatches(vectors: list[files.Vector], kube: KubeVersion) -> dict[str, obje
     found = {}
     for vector in vectors:
         expected = files.expected_result(vector, str(kube))
-        if expected is None or (kube == V1_33 and vector["id"] in BACKPORTED_TO_1_33):
+        if expected is None:
             continue
         if parts := differences(vector, expected, kube):
             found[vector["id"]] = parts
