@@ -56,6 +56,10 @@ class Player:
             return {"status": status, "message": parts}
         if path.startswith(CRDS):
             return {"status": status, "returned": self._wait_for_crd(returned)}
+        if is_protobuf and "dryRun" in path:
+            # A known difference: only protobuf distinguishes an empty caBundle from none, and crdkit omits both.
+            for webhook in returned.get("webhooks", ()):
+                webhook["clientConfig"].setdefault("caBundle", "")
         stored = self._client.request("GET", target.removesuffix("/scale")).body
         return {"status": status, "returned": self._mask(returned), "stored": self._mask(stored)}
 
