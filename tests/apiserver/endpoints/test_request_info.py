@@ -75,6 +75,33 @@ def test_non_resource_requests_use_the_method_as_verb(path: str) -> None:
     assert info_of(f"POST {path}") == RequestInfo.for_path("post", path)
 
 
+@pytest.mark.parametrize(
+    ("rest", "name"),
+    [
+        ("&limit=x", ""),
+        ("&limit=", ""),
+        ("&limit=9223372036854775808", ""),
+        ("&limit=x&limit=1", ""),
+        ("&timeoutSeconds=x", ""),
+        ("&labelSelector=a>x", ""),
+        ("&labelSelector=a%00(", ""),
+        (",x", ""),
+        pytest.param("&" * 10_000, "", id="too-many-parameters"),
+        pytest.param("&" * 9_999, "mine", id="many-parameters"),
+        (",metadata.name=a", "a"),
+        (",metadata.name=z", "mine"),
+        ("&limit=-1&limit=x", "mine"),
+        ("&limit=%zz", "mine"),
+        ("&watch=fal%C5%BFe", "mine"),
+        ("&resourceVersion=x&resourceVersionMatch=x&continue=x&sendInitialEvents=x&shardSelector=x(", "mine"),
+    ],
+)
+def test_a_selector_gives_a_name_only_if_all_list_options_parse(rest: str, name: str) -> None:
+    """The names are those that kube-apiserver 1.37.2 authorizes."""
+    info = info_of(f"GET {NS}/kites?fieldSelector=metadata.name=mine{rest}")
+    assert (info.verb, info.name) == ("list", name)
+
+
 def test_group_and_version() -> None:
     info = info_of(f"GET {NS}/kites")
     assert (info.group, info.version) == ("example.com", "v1")

@@ -6,10 +6,10 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.apimachinery.meta.records import record
-from crdkit.apimachinery.meta.selectors import field_selectors
-from crdkit.apimachinery.meta.selectors.label_selectors import SelectorError
-from crdkit.apimachinery.meta.status import PlainTextError
+from crdkit.apimachinery.meta.status import PlainTextError, StatusError
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.auth.attributes import RequestAttributes
+from crdkit.apiserver.registry.handlers.list_options import parse_options
 from crdkit.apiserver.registry.options import flag
 from crdkit.apiserver.registry.request import NO_QUERY, Query
 
@@ -27,7 +27,7 @@ class RequestInfo(RequestAttributes):
     """False if there is no name, or if it comes from a field selector."""
 
 
-def parse(method: str, path: str, query: Query = NO_QUERY) -> RequestInfo:
+def parse(method: str, path: str, query: Query = NO_QUERY, kube: KubeVersion = DEFAULT) -> RequestInfo:
     """Return the Kubernetes verb, resource, namespace and name that an HTTP method and URL refer to.
 
     ``path`` must already be percent-decoded. Raises `PlainTextError` (500) for a path such as ``/api/v1/watch``,
@@ -53,22 +53,24 @@ def parse(method: str, path: str, query: Query = NO_QUERY) -> RequestInfo:
     name = segments[1] if len(segments) > 1 else ""
     subresource = segments[2] if len(segments) > 2 and verb != "proxy" else ""
     if verb == "get" and not name:
-        verb, name = "watch" if flag(query, "watch") else "list", _selected_name(query)
+        verb = "watch" if flag(query, "watch") else "list"
+        name = _selected_name(query, kube)
     elif verb == "delete" and not name:
         verb = "deletecollection"
     return RequestInfo(verb, group, segments[0], namespace, name, subresource, version, path, True, len(segments) > 1)
 
 
-def _selected_name(query: Query) -> str:
+def _selected_name(query: Query, kube: KubeVersion) -> str:
     """Return ``web`` for a query like ``fieldSelector=metadata.name=web``, or "" if it does not select one name.
 
-    This lets an RBAC rule with resourceNames authorize such a list or watch.
+    This lets an RBAC rule with resourceNames authorize such a list or watch. There is no name if any list option is
+    malformed, since the server that handles the request might then ignore the selector.
     """
     selector = query.first("fieldSelector")
     if not selector or "metadata.name" not in selector:
         return ""
     try:
-        name = field_selectors.parse(selector).exact("metadata.name")
-    except SelectorError:
+        name = parse_options(query, kube).fields.exact("metadata.name")
+    except StatusError:
         return ""
     return name if name and name not in {".", ".."} and "/" not in name and "%" not in name else ""

@@ -10,6 +10,8 @@ from crdkit.apimachinery.gocompat.lru import cache_short_strings
 from crdkit.apiserver.registry.request import NO_QUERY, Query
 
 _INVALID_ESCAPE: Final = re.compile(r"%(?![0-9A-Fa-f]{2})")
+_MAX_PARAMETERS: Final = 10_000
+"""Go ignores the whole of a query that has more, counting empty ones."""
 
 
 class MalformedPathError(ValueError):
@@ -39,6 +41,8 @@ def parse_query(raw: bytes) -> Query:
 
 @cache_short_strings
 def _parse_query(query: str) -> Query:
+    if query.count("&") >= _MAX_PARAMETERS:
+        return NO_QUERY
     if ";" in query or "%" in query:
         query = "&".join(pair for pair in query.split("&") if ";" not in pair and not _INVALID_ESCAPE.search(pair))
     return Query.parse(query)

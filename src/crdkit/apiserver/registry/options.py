@@ -70,7 +70,7 @@ def validate_dry_run(values: Sequence[str]) -> list[FieldError]:
 def flag(query: Query, name: str) -> bool:
     """Parse a boolean parameter. It is false only if it is absent, ``0`` or ``false``."""
     value = query.first(name)
-    return value is not None and value != "0" and value.lower() != "false"
+    return value is not None and value != "0" and value.casefold() != "false"
 
 
 def integer(query: Query, name: str) -> int | None:

@@ -43,7 +43,7 @@ class FieldSelector:
 def parse(selector: str) -> FieldSelector:
     """Parse a selector, without checking that its fields are selectable. Raises `SelectorError`."""
     terms: list[Term] = []
-    for part in _split(selector):
+    for part in sorted(_split(selector)):  # The order decides which of two names is authorized.
         if not part:
             continue
         field, operator, value = _split_term(part)

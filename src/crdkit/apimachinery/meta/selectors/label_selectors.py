@@ -13,7 +13,9 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.version import KubeVersion
 
-_TOKEN: Final = re.compile(r"[=!]=|[=!(),><]|[^=!(),>< \t\r\n]+")
+_TOKEN: Final = re.compile(r"[=!]=|[=!(),><]|[^=!(),>< \t\r\n\0]+")
+_FINAL_NUL: Final = re.compile(r"(?<![^ \t\r\n\0])\0")
+"""A NUL character ends the selector, unless it directly follows a token, in which case it ends only that."""
 _RESERVED: Final = frozenset((")", ",", "!", "==", "=", ">", "in", "<", "!=", "notin", "("))
 _OPERATORS: Final = ("in", "notin", "=", "==", "!=", "gt", "lt")
 _BINARY: Final = frozenset(("in", "notin", "=", "==", "!=", ">", "<"))
@@ -85,11 +87,11 @@ def _parser_for(kube: KubeVersion) -> Callable[[str], LabelSelector]:
 
 
 def _scan(string: str) -> list[tuple[str, str]]:
-    """Split a label selector into ``(kind, text)`` tokens, stopping at a NUL character as Go does.
+    """Split a label selector into ``(kind, text)`` tokens.
 
     ``a=b`` gives ``[(_NAME, "a"), ("=", "="), (_NAME, "b"), (_END, "")]``.
     """
-    literals = _TOKEN.findall(string.partition("\0")[0])
+    literals = _TOKEN.findall(_FINAL_NUL.split(string, maxsplit=1)[0])
     return [*((literal if literal in _RESERVED else _NAME, literal) for literal in literals), (_END, "")]
 
 

@@ -57,12 +57,8 @@ def has_long_selector(query: Query) -> bool:
     return max(len(query.first("labelSelector") or ""), len(query.first("fieldSelector") or "")) > LONG_SELECTOR
 
 
-def list_options(request: Request, kube: KubeVersion) -> ListOptions:
-    """Parse, default and validate a request's ListOptions. Raises `StatusError` (400 or 422).
-
-    The caller checks that the resource supports the fields in the field selector.
-    """
-    query = request.query
+def parse_options(query: Query, kube: KubeVersion) -> ListOptions:
+    """Parse ListOptions, without defaulting or validating them. Raises `StatusError` (400)."""
     timeout, limit = (integer(query, "timeoutSeconds"), integer(query, "limit")) if query else (None, None)
     try:
         labels = label_selectors.parse(query.first("labelSelector") or "", kube)
@@ -77,6 +73,15 @@ def list_options(request: Request, kube: KubeVersion) -> ListOptions:
         options.match = query.first(_MATCH) or ""
         options.continue_token = query.first("continue") or ""
         options.initial_events = flag(query, _INITIAL) if _INITIAL in query else None
+    return options
+
+
+def list_options(request: Request, kube: KubeVersion) -> ListOptions:
+    """Parse, default and validate a request's ListOptions. Raises `StatusError` (400 or 422).
+
+    The caller checks that the resource supports the fields in the field selector.
+    """
+    options = parse_options(request.query, kube)
     _apply_defaults(options, kube)
     errs = _validate_watch(options, kube) if options.watch else _validate_list(options)
     if errs:
