@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import ssl
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from typing import Any
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.x509.oid import NameOID
 
 REVIEWS = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
@@ -38,7 +40,40 @@ def issue(
     path = directory / ("ca.crt" if ca else "client.pem")
     text = certificate.public_bytes(serialization.Encoding.PEM)
     if not ca:
-        form = serialization.PrivateFormat.PKCS8
-        text += own.private_bytes(serialization.Encoding.PEM, form, serialization.NoEncryption())
+        text += key_pem(own)
     path.write_bytes(text)
     return path
+
+
+def with_serial_number(number: int, key: Any, *, signer: Any = None) -> bytes:
+    """Return a PEM certificate for ``kites.default.svc``, which is a CA unless it has a ``signer``.
+
+    The serial number, which the authority key identifier repeats, may be one that `cryptography` does not accept.
+    """
+    subject = name("kites")
+    now = datetime.now(UTC)
+    builder = x509.CertificateBuilder(subject, subject, key.public_key(), 1, now - timedelta(1), now + timedelta(1))
+    builder = builder.add_extension(x509.BasicConstraints(ca=signer is None, path_length=None), critical=True)
+    builder = builder.add_extension(x509.SubjectAlternativeName([x509.DNSName("kites.default.svc")]), critical=False)
+    builder = builder.add_extension(x509.AuthorityKeyIdentifier(None, [x509.DirectoryName(subject)], 1), critical=False)
+    signer = signer or key
+    is_edwards = isinstance(signer, ed25519.Ed25519PrivateKey)
+    template = builder.sign(signer, None if is_edwards else hashes.SHA256())
+    serial = number.to_bytes(1, signed=True)
+    content = template.tbs_certificate_bytes.replace(b"\x02\x01\x01", b"\x02\x01" + serial, 1)[:-1] + serial
+    arguments = [] if is_edwards else [template.signature_algorithm_parameters]
+    if isinstance(signer, rsa.RSAPrivateKey):
+        arguments.append(hashes.SHA256())
+    signature = b""
+    while len(signature) != len(template.signature):  # The length of an ECDSA signature varies.
+        signature = signer.sign(content, *arguments)
+    der = template.public_bytes(serialization.Encoding.DER)
+    der = der.replace(template.tbs_certificate_bytes, content).replace(template.signature, signature)
+    return ssl.DER_cert_to_PEM_cert(der).encode()
+
+
+def key_pem(key: Any) -> bytes:
+    """Return a private key in PEM."""
+    return key.private_bytes(
+        serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    )

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 
+from crdkit.apimachinery.gocompat.certificate import parse_bundle
 from crdkit.testing import Server
 from tests.support.simulation.cert_manager import SELF_SIGNED, Object, certificate, custom, files, settle
 from tests.support.simulation.cluster import conditions, messages, status
@@ -70,7 +71,7 @@ def test_the_spec_decides_the_secret_and_real_time_its_validity(cluster: Server)
     template = {"labels": {"a": "b"}, "annotations": {"c": "d"}}
     spec = {"commonName": "me", "ipAddresses": ["::1"], "duration": "2h", "usages": ["client auth"]}
     settle(cluster, SELF_SIGNED, certificate(privateKey=FAST, secretTemplate=template, **spec))
-    secret, leaf = cluster.get("Secret", "web"), x509.load_pem_x509_certificate(files(cluster)["tls.crt"])
+    secret, leaf = cluster.get("Secret", "web"), parse_bundle(files(cluster)["tls.crt"])[0].fields
     assert (secret["type"], secret["metadata"]["labels"]) == ("kubernetes.io/tls", {"a": "b"})
     assert secret["metadata"]["annotations"].items() >= {"c": "d", "cert-manager.io/issuer-name": "self"}.items()
     assert leaf.subject.rfc4514_string() == "CN=me"

@@ -7,9 +7,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from cryptography import x509
-from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
-
+from crdkit.apimachinery.gocompat.certificate import parse_bundle, parse_certificate
 from crdkit.apimachinery.gocompat.lru import LRUCache
 from crdkit.apiserver.auth.certificates import user_from_certificate
 from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
@@ -46,25 +44,21 @@ class _Bundle:
 
     def __init__(self, path: Path | None) -> None:
         self._results: LRUCache[bytes, bool] = LRUCache(1 << 20)
-        try:
-            self._certificates = x509.load_pem_x509_certificates(path.read_bytes()) if path else []
-        except ValueError as error:
-            raise OSError(errno.EINVAL, "no PEM certificates found", str(path)) from error
+        self._certificates = parse_bundle(path.read_bytes()) if path else []
+        if path and not self._certificates:
+            raise OSError(errno.EINVAL, "no PEM certificates found", str(path))
 
     def has_signed(self, der: bytes) -> bool:
         """Return whether a certificate of the bundle is the given one, or has signed it."""
         result = self._results.get(der)
         if result is None:
-            result = any(_is_issuer(ca, der) for ca in self._certificates)
+            result = self._verify(der)
             self._results.put(der, result, 2 * len(der))
         return result
 
-
-def _is_issuer(ca: x509.Certificate, der: bytes) -> bool:
-    try:
-        certificate = x509.load_der_x509_certificate(der)
-        if certificate != ca:
-            certificate.verify_directly_issued_by(ca)
-    except (ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm, x509.InvalidVersion):
-        return False
-    return True
+    def _verify(self, der: bytes) -> bool:
+        try:
+            certificate = parse_certificate(der)
+        except ValueError:
+            return False
+        return any(ca.der == der or certificate.is_issued_by(ca) for ca in self._certificates)

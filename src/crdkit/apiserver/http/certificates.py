@@ -17,13 +17,13 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from cryptography import x509
-from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.asymmetric.types import CertificatePublicKeyTypes
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, load_pem_private_key
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
+from crdkit.apimachinery.gocompat.certificate import parse_bundle
 from crdkit.apiserver.directories import (
     ADMIN_CERTIFICATE_FILE,
     ADMIN_NAME,
@@ -114,15 +114,15 @@ def _issue(directory: Path, hosts: Sequence[str]) -> None:
 def _keep_valid(directory: Path, staging: Path, ca_file: str, certificate_file: str) -> None:
     """Copy a valid client certificate and its CA to ``staging``, since a running server may have published that CA."""
     try:
-        ca = x509.load_pem_x509_certificate((directory / ca_file).read_bytes())
+        ca, *_ = parse_bundle((directory / ca_file).read_bytes())
         content = (directory / certificate_file).read_bytes()
-        certificate = x509.load_pem_x509_certificate(content)
+        certificate, *_ = parse_bundle(content)
         key = load_pem_private_key(content, password=None)
-        certificate.verify_directly_issued_by(ca)
-    except (OSError, ValueError, TypeError, InvalidSignature):
+    except (OSError, ValueError, TypeError):
         return
-    is_current = certificate.not_valid_before_utc < dt.datetime.now(dt.UTC) < certificate.not_valid_after_utc
-    if is_current and key.public_key() == certificate.public_key():
+    fields = certificate.fields
+    is_current = fields.not_valid_before_utc < dt.datetime.now(dt.UTC) < fields.not_valid_after_utc
+    if is_current and key.public_key() == fields.public_key() and certificate.is_issued_by(ca):
         for name in (ca_file, certificate_file):
             shutil.copy(directory / name, staging / name)
 

@@ -11,6 +11,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, load_pem_private_key
 
 from crdkit.apimachinery.gocompat import duration
+from crdkit.apimachinery.gocompat.certificate import Certificate, parse_bundle
 from crdkit.apimachinery.meta.types import JsonObject
 
 _Key = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey | ed25519.Ed25519PrivateKey
@@ -22,15 +23,18 @@ _KEY_USAGES: Final = (  # in the order of the arguments of x509.KeyUsage
 )
 
 
-def load_ca(data: JsonObject) -> tuple[_Key, list[x509.Certificate]]:
+def load_ca(data: JsonObject) -> tuple[_Key, list[Certificate]]:
     """Return the key in the data of a CA's Secret, and its chain of certificates. Raises `ValueError`."""
     own, root, pem = (b64decode(data.get(name) or "") for name in ("tls.crt", "ca.crt", "tls.key"))
-    chain = [*dict.fromkeys(x509.load_pem_x509_certificates(own + b"\n" + root))]
+    chain = [*dict.fromkeys(parse_bundle(own + b"\n" + root))]
+    if not chain:
+        raise ValueError("error decoding certificate PEM block")
     key = None if b"ENCRYPTED" in pem else load_pem_private_key(pem, None, unsafe_skip_rsa_key_validation=True)
     is_ca = any(
-        isinstance(extension.value, x509.BasicConstraints) and extension.value.ca for extension in chain[0].extensions
+        isinstance(extension.value, x509.BasicConstraints) and extension.value.ca
+        for extension in chain[0].fields.extensions
     )
-    if not (is_ca and isinstance(key, _Key) and key.public_key() == chain[0].public_key()):
+    if not (is_ca and isinstance(key, _Key) and key.public_key() == chain[0].fields.public_key()):
         raise ValueError("certificate is not a CA, or does not match the private key")
     return key, chain
 
@@ -50,7 +54,7 @@ def issue(spec: JsonObject, ca: JsonObject | None) -> dict[str, str]:
         raise ValueError(f"these usages are invalid or not simulated: {', '.join(sorted(unknown))}")
     now, (key, key_format) = datetime.now(UTC), _generate_key(spec.get("privateKey", {}))
     signer, chain = (key, []) if ca is None else load_ca(ca)
-    issuer, serial = chain[0].subject if chain else subject, x509.random_serial_number()
+    issuer, serial = chain[0].fields.subject if chain else subject, x509.random_serial_number()
     builder = x509.CertificateBuilder(issuer, subject, key.public_key(), serial, now, now + timedelta(seconds=seconds))
     builder = builder.add_extension(x509.BasicConstraints(is_ca, None), critical=True)
     builder = builder.add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
@@ -62,10 +66,11 @@ def issue(spec: JsonObject, ca: JsonObject | None) -> dict[str, str]:
     if names:
         builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=not subject)
     leaf = builder.sign(signer, None if isinstance(signer, ed25519.Ed25519PrivateKey) else hashes.SHA256())
-    served = [leaf, *(member for member in chain if member.issuer != member.subject)]
+    leaf_pem = leaf.public_bytes(Encoding.PEM)
+    served = [leaf_pem, *(member.pem for member in chain if member.fields.issuer != member.fields.subject)]
     files = {"tls.key": key.private_bytes(Encoding.PEM, key_format, NoEncryption())}
-    files["tls.crt"] = b"".join(member.public_bytes(Encoding.PEM) for member in served)
-    files["ca.crt"] = [leaf, *chain][-1].public_bytes(Encoding.PEM)
+    files["tls.crt"] = b"".join(served)
+    files["ca.crt"] = chain[-1].pem if chain else leaf_pem
     return {name: b64encode(content).decode() for name, content in files.items()}
 
 

@@ -62,7 +62,7 @@ def check_ca_bundle(bundle: str, field_path: FieldPath) -> Iterator[FieldError]:
 def _bundle_problem(data: bytes) -> str:
     if not data:
         return ""
-    from cryptography import x509  # noqa: PLC0415 (slow to import)
+    from crdkit.apimachinery.gocompat.certificate import parse_certificate  # noqa: PLC0415 (slow to import)
 
     blocks = pem.blocks(data)
     problem = "no valid certificate authority data seen" if blocks else "unable to parse bytes as PEM block"
@@ -70,9 +70,9 @@ def _bundle_problem(data: bytes) -> str:
         if block.type != "CERTIFICATE" or block.has_headers:
             continue
         try:
-            x509.load_der_x509_certificate(block.body or b"")
-        except ValueError:
-            problem = "failed to parse certificate: x509: malformed certificate"
+            parse_certificate(block.body or b"")
+        except ValueError as error:
+            problem = f"failed to parse certificate: {error}"
         else:
             return ""
     return problem

@@ -8,7 +8,6 @@ from contextlib import suppress
 from typing import Final, TypeAlias
 
 import jwt
-from cryptography import x509
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
@@ -16,6 +15,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PrivateFormat
 from jwt.utils import base64url_encode
 
 from crdkit.apimachinery.gocompat import json, pem
+from crdkit.apimachinery.gocompat.certificate import parse_certificate
 from crdkit.apimachinery.gocompat.lru import LRUCache
 from crdkit.apimachinery.meta.types import JsonObject
 
@@ -97,7 +97,7 @@ def _parse_block(label: str, der: bytes) -> object:
         return serialization.load_der_private_key(der, None, unsafe_skip_rsa_key_validation=True)
     if label.endswith("PUBLIC KEY"):
         return serialization.load_der_public_key(der)
-    return x509.load_der_x509_certificate(der).public_key() if label == "CERTIFICATE" else None
+    return parse_certificate(der).fields.public_key() if label == "CERTIFICATE" else None
 
 
 def _algorithm(key: PublicKey) -> str:

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-import warnings
 from collections import defaultdict
 from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
 from cryptography import x509
-from cryptography.utils import CryptographyDeprecationWarning
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt, pem
+from crdkit.apimachinery.gocompat.certificate import parse_certificate
 from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath
@@ -40,10 +39,8 @@ def _anchor_problem(block: pem.Block) -> str | None:
     if block.has_headers:
         return "has PEM block headers"
     try:
-        # Some public roots have the serial number 0, which Go accepts.
-        with warnings.catch_warnings(action="ignore", category=CryptographyDeprecationWarning):
-            extensions = x509.load_der_x509_certificate(block.body or b"").extensions
-    except (ValueError, TypeError, x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
+        extensions = parse_certificate(block.body or b"").fields.extensions
+    except (ValueError, TypeError, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
         return "does not parse as X.509"
     for extension in extensions:
         if isinstance(extension.value, x509.BasicConstraints) and extension.value.ca:

@@ -8,6 +8,7 @@ from cryptography import x509
 from cryptography.exceptions import UnsupportedAlgorithm
 
 from crdkit.apimachinery.gocompat import fmt, pem
+from crdkit.apimachinery.gocompat.certificate import parse_certificate
 
 
 def request_organizations(encoded: str | None) -> list[str | bytes]:
@@ -38,9 +39,9 @@ def certificate_error(encoded: str) -> str | None:
         if block.has_headers:
             return "no PEM block headers are permitted"
         try:
-            x509.load_der_x509_certificate(block.body or b"")
-        except (ValueError, x509.InvalidVersion):
-            return "x509: malformed certificate"
+            parse_certificate(block.body or b"")
+        except ValueError as error:
+            return str(error)
     return None if blocks else "must contain at least one CERTIFICATE PEM block"
 
 

@@ -12,6 +12,7 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt, pem
+from crdkit.apimachinery.gocompat.certificate import parse_certificate
 from crdkit.apimachinery.meta import errors, time
 from crdkit.apimachinery.meta.errors import OMITTED, FieldError
 from crdkit.apimachinery.meta.paths import SPEC, STATUS
@@ -115,8 +116,8 @@ def _parse_chain(chain: str) -> list[x509.Certificate]:
         if block.type != "CERTIFICATE":
             raise ValueError("issued certificate chain must consist entirely of CERTIFICATE PEM blocks")
         try:
-            certificates.append(x509.load_der_x509_certificate(block.body))
-        except (ValueError, x509.InvalidVersion) as error:
+            certificates.append(parse_certificate(block.body).fields)
+        except ValueError as error:
             role = "intermediate" if certificates else "leaf"
             raise ValueError(f"{role} certificate does not parse as valid X.509") from error
     if not certificates:

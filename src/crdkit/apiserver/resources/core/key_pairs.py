@@ -49,12 +49,17 @@ def _no_key(skipped: list[str]) -> str:
 
 
 def _mismatch(certificate: bytes, key: bytes) -> str | None:
-    from cryptography import x509  # noqa: PLC0415 (slow to import)
     from cryptography.exceptions import UnsupportedAlgorithm  # noqa: PLC0415
     from cryptography.hazmat.primitives import serialization  # noqa: PLC0415
 
+    from crdkit.apimachinery.gocompat.certificate import parse_certificate  # noqa: PLC0415 (slow to import)
+
     try:
-        public = x509.load_der_x509_certificate(certificate).public_key()
+        fields = parse_certificate(certificate).fields
+    except ValueError as error:
+        return str(error)
+    try:
+        public = fields.public_key()
     except (ValueError, UnsupportedAlgorithm):
         return "x509: malformed certificate"
     try:
