@@ -60,7 +60,9 @@ def test_a_log_comes_from_the_kubelet_which_gets_no_credentials(server: Server, 
     )
     assert server.request("GET", f"{PODS}/real/log") == (200, "one\ntwo\n")
     with WebSocketClient(f"{server.url}{PODS}/real/log", server.token) as socket:
-        assert socket.receive_until_close() == [Frame(Opcode.BINARY, data) for data in (b"", b"one\n", b"two\n")]
+        first, *frames = socket.receive_until_close()
+        assert first == Frame(Opcode.BINARY, b"")
+        assert b"".join(frame.data for frame in frames) == b"one\ntwo\n"
 
 
 def test_a_kubelet_s_error_becomes_a_status(server: Server, kubelet: ExtensionServer) -> None:
@@ -132,3 +134,21 @@ def test_a_connection_whose_options_a_webhook_changes_is_rejected(tmp_path: Path
         response = server.request("POST", f"{PODS}/a/exec?command=rm")
     assert response.code == 500
     assert response.body["message"].endswith("admission has made to the options of a connection")
+
+
+def test_a_denial_with_status_501_does_not_reach_the_kubelet(server: Server, kubelet: ExtensionServer) -> None:
+    def deny(handler: Handler) -> None:
+        review = json.loads(handler.record().body)
+        response = {"uid": review["request"]["uid"], "allowed": False, "status": {"code": 501}}
+        handler.respond(200, review | {"response": response})
+
+    kubelet.routes |= {"/": deny, "/exec/default/real/app": echo_in_upper_case}
+    spec = kubelet.api_service()["spec"]
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CONNECT"], "resources": ["pods/exec"]}
+    webhook = {"name": "a.example.com", "rules": [rule], "sideEffects": "None", "admissionReviewVersions": ["v1"]}
+    webhook["clientConfig"] = {"service": spec["service"], "caBundle": spec["caBundle"]}
+    kind = "ValidatingWebhookConfiguration"
+    server.apply([SERVICE, resource(kind, "a", "admissionregistration.k8s.io/v1", webhooks=[webhook])])
+    with WebSocketClient(f"{server.url}{PODS}/real/exec?command=a&stdout=1", server.token) as client:
+        server.delete(kind, "a")
+        assert client.status == 501

@@ -6,10 +6,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 from crdkit.apimachinery.meta.features import Feature
-from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apiserver.auth.authorization import require
 from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse
 from crdkit.apiserver.proxy.forwarding import Forwarder
+from crdkit.apiserver.resources.builtin.streaming import NodeRequired
 from crdkit.apiserver.resources.registry import Registry
 
 
@@ -22,7 +22,7 @@ class ProxyFilter:
         self._has_real_nodes = has_real_nodes
 
     async def __call__(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
-        """Handle a request. For a pod's stream, the API checks it first, and then reports 501 for lack of a Node."""
+        """Handle a request. For a pod's stream, the API checks it first, and then raises `NodeRequired`."""
         remote_apis = self._registry.remote_apis
         if remote_apis.by_name and (api := remote_apis.for_path(request.path)):
             from crdkit.apiserver.proxy.extensions import forward_to_extension
@@ -30,8 +30,8 @@ class ProxyFilter:
             return await forward_to_extension(self._forwarder, self._registry.extensions, api, request)
         try:
             return await call_next(request)
-        except StatusError as error:
-            if error.code != 501 or not self._has_real_nodes:
+        except NodeRequired:
+            if not self._has_real_nodes:
                 raise
             from crdkit.apiserver.proxy.kubelets import forward_to_kubelet, kubelet_request
 

@@ -18,7 +18,7 @@ from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpRespon
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.proxy.forwarding import STREAM_SECONDS, Forwarder
 from crdkit.apiserver.registry.options import flag
-from crdkit.apiserver.resources.builtin.streaming import log_options
+from crdkit.apiserver.resources.builtin.streaming import NodeRequired, log_options
 from crdkit.simulation.kubelet.containers import Container, containers_of
 from crdkit.simulation.kubelet.script import ExecSession
 from crdkit.simulation.objects import POD, SERVICE, integer, name_of, namespace_of, uid_of
@@ -44,14 +44,14 @@ class PodStreams:
             task.cancel()
 
     async def __call__(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
-        """Handle a request. The API checks the pod and the container first, and then reports 501 for lack of a node."""
+        """Handle a request. The API checks the pod and the container first, and then raises `NodeRequired`."""
         info = request.info
         with self._simulation.clock.active():
             try:
                 return await call_next(request)
-            except StatusError as error:
+            except NodeRequired:
                 cluster = self._simulation.running
-                if error.code != 501 or cluster is None or info.group:
+                if cluster is None:
                     raise
                 if info.subresource == "proxy" and info.resource in (POD.plural, SERVICE.plural):
                     from crdkit.simulation.streaming.proxy import proxy

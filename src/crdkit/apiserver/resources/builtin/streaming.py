@@ -58,8 +58,12 @@ def log_options(query: Query, pod: str, kube: KubeVersion) -> LogOptions:
     )
 
 
+class NodeRequired(StatusError):
+    """A request has passed admission and every check, and only a node can serve it. Without one, the status is 501."""
+
+
 async def reject_connection(store: Store, endpoint: Endpoint, request: Request) -> Response:
-    """Reject an attach, exec, log, portforward or proxy request with `StatusError` (501).
+    """Reject an attach, exec, log, portforward or proxy request with `NodeRequired`.
 
     The middleware that can reach a kubelet or a simulated pod takes over from there.
     Cases that kube-apiserver handles without contacting a node get its usual response instead: a denial by
@@ -88,7 +92,7 @@ async def reject_connection(store: Store, endpoint: Endpoint, request: Request) 
                 return Response(204, b"")
             raise bad_request(f"pod {name} does not have a host assigned")
     message = f"{info.plural}/{endpoint.subresource} is not available: crdkit runs no nodes or containers"
-    raise StatusError(failure(501, "NotImplemented", message, {"name": name, "kind": info.plural}))
+    raise NodeRequired(failure(501, "NotImplemented", message, {"name": name, "kind": info.plural}))
 
 
 def _check_container(spec: JsonObject, pod: str, container: str | None) -> None:
