@@ -1,24 +1,29 @@
 """Sends one HTTP/1.1 request over an open connection, for webhooks, probes, hooks and the proxy.
 
-This uses httpcore2, the protocol layer of httpx2. The layers above it cost more CPU time than the rest of a webhook
-call, and cannot use a connection that was opened in a pod's network namespace.
+This uses h11, the protocol layer of httpx2. The layers above it cost more CPU time than the rest of a request, and
+cannot use a connection that was opened in a pod's network namespace.
 """
 
 from __future__ import annotations
 
+# ruff: noqa: PLC0415 (see load)
 import asyncio
-import math
 import ssl
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Sequence
-from contextlib import aclosing
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Sequence
 from importlib import import_module
-from typing import Final, cast
+from typing import Final
 
-_READ_BYTES: Final = 16 * 1024
-"""Small enough that parsing one read does not stall other clients, even if it has thousands of chunks."""
+_READ_BYTES: Final = 96 * 1024
+_EVENTS_PER_TURN: Final = 128
+"""How many chunks are parsed before other tasks run. One read can have thousands."""
 _PROTOCOL_NAME: Final = b"HTTP/"
 _BEGINNING_BYTES: Final = 200
+_MAX_HEADER_BYTES: Final = 100 * 1024
 _MAX_OVERHEAD_BYTES: Final = 1024 * 1024
+"""The limit on informational responses, headers, trailers and chunk extensions together."""
+_FRAMING_BYTES: Final = 32
+"""The bytes around each chunk that do not count as overhead, so that a stream may have any number of chunks."""
+_SWITCHING_PROTOCOLS: Final = 101
 _CLOSE_SECONDS: Final = 2.0
 
 _is_loaded = False
@@ -43,75 +48,14 @@ async def load() -> None:
     """
     global _is_loaded  # noqa: PLW0603
     if not _is_loaded:
-        await asyncio.to_thread(import_module, "httpcore2")
+        await asyncio.to_thread(import_module, "h11")
         _is_loaded = True
 
 
-class _Stream:
-    """Adapts asyncio's streams to ``httpcore2.AsyncNetworkStream``, for one request. It sets no timeouts."""
-
-    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, allowed_bytes: float) -> None:
-        self.allowed_bytes = allowed_bytes
-        self.received_bytes = 0
-        self.beginning = b""
-        self.is_at_eof = False
-        self.is_closed = False
-        self._reader = reader
-        self._writer = writer
-        self._unsent: list[bytes] = []
-
-    async def start_tls(self, context: ssl.SSLContext, server_name: str | None) -> None:
-        tcp_transport = self._writer.transport
-        await self._writer.start_tls(context, server_hostname=server_name)
-        # A full reader must pause TCP. Newer Pythons pause TLS instead, which loses its buffer if the server closes.
-        self._reader._transport = tcp_transport  # type: ignore[attr-defined]  # noqa: SLF001
-
-    async def write(self, buffer: bytes, timeout: float | None = None) -> None:  # noqa: ASYNC109
-        self._unsent.append(buffer)  # The headers and the body are sent together.
-
-    async def flush(self) -> None:
-        """Send what has been written, and wait while the server is slow to read. Raises `ConnectionError`."""
-        self._send()
-        await self._writer.drain()
-
-    async def read(self, max_bytes: int, timeout: float | None = None) -> bytes:  # noqa: ASYNC109
-        if self._unsent:
-            self._send()
-        else:
-            await asyncio.sleep(0)  # Nothing else waits while the server keeps sending.
-        if self.received_bytes > self.allowed_bytes:
-            raise ConnectionAbortedError("the response has too many headers")
-        data = await self._reader.read(min(max_bytes, _READ_BYTES))
-        self.received_bytes += len(data)
-        self.is_at_eof = not data
-        self.beginning += data[: _BEGINNING_BYTES - len(self.beginning)]
-        # The parser would wait for an empty line, which another protocol may never send.
-        if not _PROTOCOL_NAME.startswith(self.beginning[: len(_PROTOCOL_NAME)]):
-            raise MalformedResponse(self.beginning.splitlines()[0].decode(errors="replace"))
-        return data
-
-    def _send(self) -> None:
-        data = b"".join(self._unsent)
-        self._unsent.clear()
-        if self._writer.is_closing():
-            raise ConnectionError("EOF")
-        self._writer.write(data)
-
-    async def aclose(self) -> None:
-        self.is_closed = True
-
-    def get_extra_info(self, info: str) -> None:
-        return None
-
-    def explain(self, error: Exception) -> ConnectionError:
-        """Return the error to raise for a response that the parser has rejected."""
-        return ConnectionError("EOF") if self.is_at_eof else MalformedResponse(str(error))
-
-
 class Exchange:
-    """One request and its response. The caller closes the connection or reuses it. The methods raise `OSError`.
+    """One request and its response. The methods raise `OSError`, and set no timeouts.
 
-    ``max_overhead_bytes`` limits the bytes of the response other than its body, such as informational responses.
+    ``release`` takes the connection back when the exchange is closed. Without it, the connection is closed too.
     """
 
     status: int
@@ -119,26 +63,33 @@ class Exchange:
     """The headers of the response, with names in lower case."""
 
     def __init__(
-        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, max_overhead_bytes: float = math.inf
+        self,
+        reader: asyncio.StreamReader,
+        writer: asyncio.StreamWriter,
+        release: Callable[[Exchange], None] | None = None,
     ) -> None:
-        self._writer = writer
-        self._stream = _Stream(reader, writer, max_overhead_bytes)
-        self.is_reusable = False
-        """Whether the response has been read in full, and the server accepts another request on the connection."""
-
-    @property
-    def received_bytes(self) -> int:
-        """The number of bytes that have been read from the connection."""
-        return self._stream.received_bytes
-
-    @property
-    def beginning(self) -> bytes:
+        self.received_bytes = 0
+        self.beginning = b""
         """The first bytes that the server has sent, even if they are malformed."""
-        return self._stream.beginning
+        self.is_complete = False
+        """Whether the end of the response has arrived."""
+        self.is_closed = False
+        self._reader = reader
+        self._writer = writer
+        self._release = release
+        self._allowed_bytes = _MAX_OVERHEAD_BYTES
+        self._is_upgrade = False
+        self._needs_data = True
+        self._has_headers = False
+        self._chunks: list[bytes] = []
+        self._error: ConnectionError | None = None
 
     async def start_tls(self, context: ssl.SSLContext | None = None, server_name: str | None = None) -> None:
         """Encrypt the connection. Without a ``context``, the certificate is not verified, like that of a pod."""
-        await self._stream.start_tls(context or unverified_tls_context(), server_name)
+        tcp_transport = self._writer.transport
+        await self._writer.start_tls(context or unverified_tls_context(), server_hostname=server_name)
+        # A full reader must pause TCP. Newer Pythons pause TLS instead, which loses its buffer if the server closes.
+        self._reader._transport = tcp_transport  # type: ignore[attr-defined]  # noqa: SLF001
 
     async def send(
         self,
@@ -155,89 +106,164 @@ class Exchange:
         or Transfer-Encoding.
         """
         await load()
-        import httpcore2  # noqa: PLC0415 (see load)
+        import h11
 
         fields = list(headers)
         if not keep_alive:
             fields.append(("Connection", "close"))
-        if not isinstance(body, bytes):
-            body = self._flushed(body)
-        elif body or method in ("POST", "PUT", "PATCH"):
+        if isinstance(body, bytes) and (body or method in ("POST", "PUT", "PATCH")):
             fields.append(("Content-Length", str(len(body))))
         encoded = [(name.encode(errors="replace"), value.encode(errors="surrogateescape")) for name, value in fields]
-        # The connection is already open, so the host does not matter.
-        url = httpcore2.URL(scheme=b"http", host=b"", target=target.encode())
-        connection = httpcore2.AsyncHTTP11Connection(url.origin, cast("httpcore2.AsyncNetworkStream", self._stream))
-        request = httpcore2.Request(method.encode(), url, headers=encoded, content=body)
+        self._protocol = h11.Connection(h11.CLIENT, _MAX_HEADER_BYTES)
+        self._is_upgrade = ("Connection", "Upgrade") in fields
         try:
-            self._response = await connection.handle_async_request(request)
-        except httpcore2.LocalProtocolError as error:
+            head = self._protocol.send(h11.Request(method=method.encode(), target=target.encode(), headers=encoded))
+            await self._send_body(head, body)
+        except h11.LocalProtocolError as error:
             raise ConnectionError(f"cannot send the request: {error}") from error
-        except httpcore2.RemoteProtocolError as error:
-            raise self._stream.explain(error) from error
-        self.status = self._response.status
-        self.headers = [
-            (name.decode().lower(), value.decode(errors="replace")) for name, value in self._response.headers
-        ]
+        while not self._has_headers:
+            await self._receive()
 
-    async def _flushed(self, chunks: AsyncIterator[bytes]) -> AsyncIterator[bytes]:
-        """Yield the chunks of a request's body, and send each before the next one is read."""
-        import httpcore2  # noqa: PLC0415 (see load)
+    async def _send_body(self, unsent: bytes, body: bytes | AsyncIterator[bytes]) -> None:
+        """Send the body of the request, whose first part shares one write with the ``unsent`` headers."""
+        import h11
 
-        async for chunk in chunks:
-            yield chunk
-            try:
-                await self._stream.flush()
-            except ConnectionError as error:  # The library then reads the response, which may say why.
-                raise httpcore2.WriteError from error
+        if not isinstance(body, bytes):
+            async for chunk in body:
+                try:
+                    await self.send_raw(unsent + self._protocol.send(h11.Data(chunk)))
+                except ConnectionError:
+                    return  # The server has stopped reading, and its response may say why.
+                unsent = b""
+        elif body:
+            unsent += self._protocol.send(h11.Data(body))
+        unsent += self._protocol.send(h11.EndOfMessage())
+        if unsent:
+            self._write(unsent)
+
+    def _write(self, data: bytes) -> None:
+        if self.is_closed or self._writer.is_closing():
+            raise ConnectionError("EOF")
+        self._writer.write(data)
+
+    async def _receive(self) -> None:
+        """Parse the next part of the response. An error in it is raised only after what precedes it has been used."""
+        import h11
+
+        if self._error:
+            raise self._error
+        if self.received_bytes:
+            await asyncio.sleep(0)  # Nothing else waits while the server keeps sending.
+        if self._needs_data:
+            self._protocol.receive_data(await self._read())
+        try:
+            self._parse()
+        except h11.RemoteProtocolError as error:
+            _, is_at_eof = self._protocol.trailing_data
+            self._error = ConnectionError("EOF") if is_at_eof else MalformedResponse(str(error))
+
+    async def _read(self) -> bytes:
+        if self.received_bytes > self._allowed_bytes:
+            raise ConnectionAbortedError("the response has too many headers")
+        data = await self._reader.read(_READ_BYTES)
+        self.received_bytes += len(data)
+        self.beginning += data[: _BEGINNING_BYTES - len(self.beginning)]
+        # The parser would wait for an empty line, which another protocol may never send.
+        if not _PROTOCOL_NAME.startswith(self.beginning[: len(_PROTOCOL_NAME)]):
+            raise MalformedResponse(self.beginning.splitlines()[0].decode(errors="replace"))
+        return data
+
+    def _parse(self) -> None:
+        """Take the headers and the chunks from the bytes that have been read."""
+        import h11
+
+        self._needs_data = False
+        for _ in range(_EVENTS_PER_TURN):
+            event = self._protocol.next_event()
+            if event is h11.NEED_DATA:
+                self._needs_data = True
+                return
+            if type(event) is h11.Data:
+                self._chunks.append(event.data)
+                self._allowed_bytes += len(event.data) + _FRAMING_BYTES
+            elif type(event) is h11.Response or type(event) is h11.InformationalResponse:
+                self.status = event.status_code
+                self.headers = [(name.decode(), value.decode(errors="replace")) for name, value in event.headers]
+                self._has_headers = self.status >= 200 or self.status == _SWITCHING_PROTOCOLS
+            else:
+                self.is_complete = True
+                return
+
+    @property
+    def is_reusable(self) -> bool:
+        """Whether the response has arrived with nothing after it, and the connection can take another request."""
+        # After a rejected upgrade or a response with two lengths, the server may disagree about what comes next.
+        if not self.is_complete or self._is_upgrade:
+            return False
+        if self.header("transfer-encoding") and self.header("content-length"):
+            return False
+        import h11
+
+        is_done = self._protocol.our_state is h11.DONE and self._protocol.their_state is h11.DONE
+        return is_done and not any(self._protocol.trailing_data)
 
     def header(self, name: str) -> str:
         """Return the first header of the response with a name in lower case, or an empty string."""
         return next((value for key, value in self.headers if key == name), "")
 
+    async def read(self) -> bytes:
+        """Return the next part of the response's body, or empty bytes at its end."""
+        while not self._chunks and not self.is_complete:
+            await self._receive()
+        data = b"".join(self._chunks)
+        self._chunks.clear()
+        return data
+
     async def body(self) -> AsyncGenerator[bytes]:
         """Yield the body of the response as it arrives."""
-        import httpcore2  # noqa: PLC0415 (see load)
-
-        try:
-            async with aclosing(self._response.aiter_stream()) as chunks:
-                async for chunk in chunks:
-                    self._stream.allowed_bytes += len(chunk)
-                    yield chunk
-        except httpcore2.RemoteProtocolError as error:
-            raise self._stream.explain(error) from error
-        await self._response.aclose()
-        self.is_reusable = not self._stream.is_closed
+        while data := await self.read():
+            yield data
 
     async def read_all(self, max_bytes: int) -> bytes:
         """Return the whole body of the response. Raises `UnusableResponse` if it has more than ``max_bytes``."""
         content = bytearray()
-        async with aclosing(self.body()) as chunks:
-            async for chunk in chunks:
-                content += chunk
-                if len(content) > max_bytes:
-                    raise UnusableResponse(f"the response is larger than {max_bytes} bytes")
+        while data := await self.read():
+            content += data
+            if len(content) > max_bytes:
+                raise UnusableResponse(f"the response is larger than {max_bytes} bytes")
         return bytes(content)
 
     async def upgraded_data(self) -> AsyncGenerator[bytes]:
         """Yield the bytes that the server sends after a 101 response, until it closes the connection."""
-        self._stream.allowed_bytes = math.inf
-        while data := await self._response.extensions["network_stream"].read(_READ_BYTES):
+        data, _ = self._protocol.trailing_data
+        if data:
+            yield data
+        while data := await self._reader.read(_READ_BYTES):
             yield data
 
-    async def send_upgraded(self, data: bytes) -> None:
-        """Send bytes to a server that has responded with 101."""
-        await self._stream.write(data)
-        await self._stream.flush()
+    async def send_raw(self, data: bytes) -> None:
+        """Send bytes as they are, such as after a 101 response, and wait while the server is slow to read."""
+        self._write(data)
+        await self._writer.drain()
 
     def close(self) -> None:
-        """Close the connection, and drop it if the server does not take what is buffered soon."""
-        transport = self._writer.transport
-        if transport.get_write_buffer_size():
-            transport.close()
-            asyncio.get_running_loop().call_later(_CLOSE_SECONDS, transport.abort)
+        """Release or close the connection. Further calls do nothing, since another request may have it by then."""
+        if self.is_closed:
+            return
+        self.is_closed = True
+        if self._release:
+            self._release(self)
         else:
-            transport.abort()  # An orderly close of TLS would wait for the server.
+            close_transport(self._writer.transport)
+
+
+def close_transport(transport: asyncio.WriteTransport) -> None:
+    """Close a connection, and drop it if the server does not take what is buffered soon."""
+    if not transport.is_closing() and transport.get_write_buffer_size():
+        transport.close()
+        asyncio.get_running_loop().call_later(_CLOSE_SECONDS, transport.abort)
+    else:
+        transport.abort()  # An orderly close of TLS would wait for the server.
 
 
 async def open_exchange(
@@ -247,7 +273,7 @@ async def open_exchange(
 ) -> Exchange:
     """Return an exchange on a new connection, which is encrypted if there is a ``tls`` context. Raises `OSError`."""
     reader, writer = await connection
-    exchange = Exchange(reader, writer, _MAX_OVERHEAD_BYTES)
+    exchange = Exchange(reader, writer)
     if tls is not None:
         try:
             await exchange.start_tls(tls, server_name)

@@ -238,7 +238,9 @@ class Server:
         # A failed call of ours would make an APIService unavailable for the whole of a real cluster.
         if self._settings.shares_real_cluster:
             return None
-        return ExtensionClient(self._settings.services, self._resolve, self._front_proxy.certificate)
+        client = ExtensionClient(self._settings.services, self._resolve, self._front_proxy.certificate)
+        self._backend.push_async_callback(client.close)
+        return client
 
     async def _publish_authentication_config(self, client_ca_file: Path | None, config: RequestHeaderConfig) -> None:
         await publish_authentication_config(self._cache, self.registry.resource_of(CONFIG_MAP), client_ca_file, config)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import http.client
 import itertools
 import json
@@ -15,11 +16,13 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric import ec
 
 from crdkit.apiserver.aggregation import client as extension_client
 from crdkit.apiserver.proxy import extensions
 from crdkit.testing import Rejected, Server
 from scripts.compat.client import Client
+from tests.support.apiserver.aggregation import NAME, register, send
 from tests.support.apiserver.extension_server import (
     AGGREGATED,
     API,
@@ -32,13 +35,13 @@ from tests.support.apiserver.extension_server import (
     extension_server,
 )
 from tests.support.apiserver.webhook_servers import CertificateAuthority
+from tests.support.certificates import key_pem, with_serial_number
 from tests.support.checkers.repository import stream
 from tests.support.cli.commands import crdkit
 from tests.support.server_process import server_process
 from tests.support.simulation.programs import resource, service, workload
 from tests.support.waiting import TIMEOUT, wait_until
 
-NAME = f"v1.{GROUP}"
 AUTHENTICATION = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
 
 
@@ -54,11 +57,6 @@ def extension(tmp_path: Path) -> Iterator[ExtensionServer]:
         yield extension
 
 
-def register(server: Server, extension: ExtensionServer, **spec: Any) -> None:
-    server.apply([SERVICE, extension.api_service(**spec)])
-    server.wait_for("APIService", NAME, "Available")
-
-
 def condition(server: Server) -> dict[str, str]:
     return wait_until(lambda: server.get("APIService", NAME)["status"].get("conditions"))[0]
 
@@ -67,14 +65,6 @@ def versions(server: Server) -> Any:
     with closing(Client(server.url, server.token)) as client:
         items = client.request("GET", "/apis", headers={"Accept": AGGREGATED}).body["items"]
     return next((item["versions"] for item in items if item["metadata"]["name"] == GROUP), None)
-
-
-def send(server: Server, path: str, body: bytes | None = None, **headers: str) -> closing[http.client.HTTPSConnection]:
-    """Send a GET request, and return its connection without reading the response."""
-    context = ssl.create_default_context(cafile=server.certificate_authority)
-    connection = http.client.HTTPSConnection(urlsplit(server.url).netloc, context=context, timeout=TIMEOUT)
-    connection.request("GET", path, body, {"Authorization": f"Bearer {server.token}", **headers})
-    return closing(connection)
 
 
 def test_the_published_ca_verifies_the_generated_certificate(server: Server, extension: ExtensionServer) -> None:
@@ -104,8 +94,8 @@ def test_a_server_without_generated_certificates_publishes_one_for_the_first_api
         client.request("POST", API_SERVICES, json.dumps(extension.api_service()).encode())  # There is no Service.
         wait_until(lambda: client.request("GET", API).status == 200)
         extension.trust(client.request("GET", AUTHENTICATION).body["data"]["requestheader-client-ca-file"])
-        assert client.request("GET", API).status == 200
-        assert extension.last_request(API).peer == "front-proxy-client"
+        assert client.request("GET", f"{API}/new", b"{}").status == 404  # With a body, it has a new connection.
+        assert extension.last_request(f"{API}/new").peer == "front-proxy-client"
 
 
 def test_a_server_without_tls_still_publishes_its_certificate_after_a_reset(extension: ExtensionServer) -> None:
@@ -241,12 +231,44 @@ def test_aggregated_discovery_is_taken_only_for_the_own_api(server: Server, exte
         b'{"resources": [{"name": 1}]}',
         b'{"resources": [{"verbs": {}}]}',
         pytest.param(b'{"resources": [{}%b]}' % (100_000 * b",{}"), id="too-many"),
+        pytest.param(b'{"resources": [null%b]}' % (100_000 * b",null"), id="nulls"),
+        pytest.param(b'{"resources": [{"verbs": [""%b]}]}' % (1_000_000 * b',""'), id="verbs"),
+        pytest.param(b'{"unknown": %b}' % (5000 * b"[" + 5000 * b"]"), id="deep"),
     ],
 )
 def test_a_malformed_discovery_document_is_stale(server: Server, extension: ExtensionServer, body: bytes) -> None:
     extension.routes[API] = lambda handler: handler.respond(200, body)
     register(server, extension)
     assert versions(server) == [{"version": "v1", "freshness": "Stale"}]
+
+
+def test_a_metrics_adapter_may_list_many_resources(server: Server, extension: ExtensionServer) -> None:
+    resources = [RESOURCES[2] | {"name": f"pods/metric-{number}"} for number in range(50_000)]
+    extension.routes[API] = lambda handler: handler.respond(200, {"resources": resources})
+    register(server, extension)
+    assert len(versions(server)[0]["resources"][0]["subresources"]) == 50_000
+
+
+@pytest.mark.parametrize(("suffix_length", "nulls"), [(3000, 0), (0, 200_000)])
+def test_an_oversized_openapi_index_is_ignored(
+    server: Server, extension: ExtensionServer, suffix_length: int, nulls: int
+) -> None:
+    entry = {"serverRelativeURL": f"/openapi/v3{API}?hash=" + "a" * suffix_length, "other": [None] * nulls}
+    extension.routes["/openapi/v3"] = lambda handler: handler.respond(200, {"paths": {API[1:]: entry}})
+    register(server, extension)
+    assert API[1:] not in json.loads(server.request("GET", "/openapi/v3").body)["paths"]
+
+
+def test_certificates_may_have_the_serial_number_zero(
+    server: Server, extension: ExtensionServer, tmp_path: Path
+) -> None:
+    ca_key = ec.generate_private_key(ec.SECP256R1())
+    key = ec.generate_private_key(ec.SECP256R1())
+    (tmp_path / "zero.pem").write_bytes(with_serial_number(0, key, signer=ca_key) + key_pem(key))
+    extension.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    extension.tls.load_cert_chain(tmp_path / "zero.pem")
+    register(server, extension, caBundle=base64.b64encode(with_serial_number(0, ca_key)).decode())
+    assert server.request("GET", API).code == 200
 
 
 def test_an_endless_discovery_document_is_cut_off(server: Server, extension: ExtensionServer) -> None:
@@ -276,25 +298,6 @@ def test_a_server_that_hangs_holds_up_nobody(
         server.patch("Service", "kites", {"metadata": {"labels": {"check": "again"}}})
         wait_until(lambda: condition(server)["message"].endswith("context deadline exceeded"))
         extension.stopping.set()
-
-
-@pytest.mark.parametrize("body", [None, b"{}"])
-def test_a_request_is_cancelled_when_its_client_leaves(
-    server: Server, extension: ExtensionServer, body: bytes | None
-) -> None:
-    register(server, extension)
-
-    def hang(handler: Handler) -> None:
-        extension.finished.put(handler.record().body)
-        try:
-            handler.rfile.read()
-        finally:
-            extension.finished.put("closed")
-
-    extension.routes[f"{API}/kites"] = hang
-    with send(server, f"{API}/kites", body=body):
-        assert extension.finished.get(timeout=TIMEOUT) == (body or b"")
-    assert extension.finished.get(timeout=TIMEOUT) == "closed"
 
 
 def test_a_second_location_does_not_hide_a_redirect(server: Server, extension: ExtensionServer) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import field
 from typing import Any, Final, Protocol
@@ -36,6 +37,9 @@ class Headers:
     def __init__(self, fields: Sequence[tuple[bytes, bytes]]) -> None:
         self._fields = fields
         self._first = dict(reversed(fields))
+
+    def __contains__(self, name: bytes) -> bool:
+        return name in self._first
 
     def get(self, name: bytes) -> str:
         """Return the first value of a header, or an empty string."""
@@ -86,6 +90,8 @@ class HttpRequest:
     kube: KubeVersion = DEFAULT
     """The Kubernetes version that the server emulates."""
     info: RequestInfo = _UNRESOLVED
+    deadline: float = math.inf
+    """The value of `time.perf_counter` at which the request times out."""
     authenticated_user: User | None = None
     user: User = ANONYMOUS
     """The effective user: the authenticated one, or the one being impersonated."""

@@ -3,19 +3,25 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
+from time import perf_counter
 from typing import Final
 from urllib.parse import urlencode
 
 from crdkit.apimachinery.meta.status import PlainTextError, StatusError, failure
 from crdkit.apiserver.aggregation.client import DEADLINE_EXCEEDED, DISCOVERY_SECONDS, ExtensionClient, ExtensionError
-from crdkit.apiserver.aggregation.remote_apis import RemoteAPI
+from crdkit.apiserver.aggregation.remote_apis import RemoteAPI, Target
 from crdkit.apiserver.auth.front_proxy import identity_headers
 from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
+from crdkit.apiserver.http_client import Exchange
 from crdkit.apiserver.proxy.forwarding import Forwarder, Header, quote_path
 from crdkit.apiserver.webhooks.network_errors import describe_read_error
 
 _UNAVAILABLE: Final = "service unavailable\n"
+_STREAMING_SUBRESOURCES: Final = ("attach", "exec", "log", "portforward", "proxy")
+_SAFE_METHODS: Final = ("GET", "HEAD", "OPTIONS")
+_WRITE_METHODS: Final = ("POST", "PUT", "PATCH", "DELETE")
 
 
 async def forward_to_extension(
@@ -36,17 +42,42 @@ async def forward_to_extension(
     is_discovery = not request.info.is_resource and request.path.startswith("/apis/")
     try:
         async with asyncio.timeout(DISCOVERY_SECONDS if is_discovery else None):
-            exchange = await client.connect(api.target, address)
-            response = await forwarder.forward(request, exchange, _target(request), _headers(request, address))
+            exchange = await _send(forwarder, client, api.target, address, request)
+            response = await forwarder.response(request, exchange)
     except ExtensionError as error:
         raise _unreachable(request, str(error)) from error
     except TimeoutError as error:
         raise _unreachable(request, DEADLINE_EXCEEDED) from error
     except OSError as error:
         raise _unreachable(request, describe_read_error(error)) from error
-    if isinstance(response.body, WatchStream) and is_discovery:
-        response.body.end_after(DISCOVERY_SECONDS)
+    if isinstance(response.body, WatchStream) and not _is_long_running(request, response):
+        seconds = request.deadline - perf_counter()
+        response.body.end_after(min(seconds, DISCOVERY_SECONDS) if is_discovery else seconds)
     return await _without_redirect(response)
+
+
+async def _send(
+    forwarder: Forwarder, client: ExtensionClient, target: Target, address: str, request: HttpRequest
+) -> Exchange:
+    """Send a request, on a connection that other users' requests share only if it is an ordinary read or write."""
+    is_read = request.method in _SAFE_METHODS and not _has_body(request)
+    # A server that does not expect a body would take it for the next request, which could name any user.
+    is_shared = (is_read or request.method in _WRITE_METHODS) and not request.upgrade_protocol
+    send = partial(forwarder.send, request, _target(request), _headers(request, address), keep_alive=is_shared)
+    return await client.exchange(target, address, send, is_repeatable=is_read, reuse=is_shared)
+
+
+def _is_long_running(request: HttpRequest, response: HttpResponse) -> bool:
+    info = request.info
+    return (
+        response.upgrade is not None or info.verb in ("watch", "proxy") or info.subresource in _STREAMING_SUBRESOURCES
+    )
+
+
+def _has_body(request: HttpRequest) -> bool:
+    if isinstance(request.body, bytes):
+        return bool(request.body)
+    return bool(request.headers.get(b"transfer-encoding") or request.headers.get(b"content-length"))
 
 
 def _target(request: HttpRequest) -> str:

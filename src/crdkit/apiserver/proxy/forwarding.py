@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import AsyncIterator, Callable, Iterable, Sequence
-from contextlib import ExitStack, closing, suppress
+from contextlib import ExitStack, suppress
 from functools import partial
 from typing import Final
 from urllib.parse import quote
@@ -33,6 +33,7 @@ _SET_ANEW: Final = frozenset(("content-length", "expect", "host", "sec-websocket
 _PATH_CHARACTERS: Final = "/:@!$&'()*+,;="
 _CONTROL_CHARACTER: Final = re.compile(r"[\x00-\x08\x0a-\x1f\x7f]")
 _SWITCHING_PROTOCOLS: Final = 101
+_WITHOUT_BODY: Final = (204, 304)
 
 
 def quote_path(path: str) -> str:
@@ -63,37 +64,58 @@ class Forwarder:
         The ``added`` headers replace those of the client, and must include Host. The exchange is closed when the
         response has been sent. `StatusError` is raised if the client disconnects before the end of its body.
         """
-        with ExitStack() as cleanup:
-            cleanup.enter_context(closing(exchange))
-            headers = self._request_headers(request, added)
-            if request.upgrade_protocol:
-                headers += [("Connection", "Upgrade"), ("Upgrade", request.headers.get(b"upgrade"))]
-            await _send(request, exchange, target, headers)
-            response = await self.response(request, exchange)
-            if isinstance(response.body, WatchStream):
-                cleanup.pop_all()
-            return response
+        try:
+            await self.send(request, target, added, exchange)
+        except BaseException:
+            exchange.close()
+            raise
+        return await self.response(request, exchange)
+
+    async def send(
+        self,
+        request: HttpRequest,
+        target: str,
+        added: Sequence[Header],
+        exchange: Exchange,
+        *,
+        keep_alive: bool = False,
+    ) -> None:
+        """Send a client's request as `forward` does, and receive only the headers of the response."""
+        headers = self._request_headers(request, added)
+        if request.upgrade_protocol:
+            headers += [("Connection", "Upgrade"), ("Upgrade", request.headers.get(b"upgrade"))]
+            keep_alive = True
+        await _send(request, exchange, target, headers, keep_alive=keep_alive)
 
     async def response(self, request: HttpRequest, exchange: Exchange) -> HttpResponse:
-        """Return the response that an exchange has begun to receive. Raises `OSError`.
+        """Return the response that an exchange has begun to receive, and close the exchange. Raises `OSError`.
 
-        If the result's body is a stream, closing that closes the exchange.
+        If the result's body is a stream, the exchange stays open until that is closed.
         """
-        _check_response(request, exchange)
-        content_type = exchange.header("content-type")
-        response = HttpResponse(b"", exchange.status, content_type, headers=_response_headers(exchange), encoded=True)
-        if exchange.status == _SWITCHING_PROTOCOLS:
-            response.body = WatchStream(exchange.upgraded_data(), STREAM_SECONDS, self.streams)
-            response.upgrade = partial(_relay, exchange, response.body)
-        elif request.abort_connection is not None and request.method != "HEAD":
-            response.body = _Body(exchange, self.streams, request.abort_connection)
-        elif request.info.verb == "watch" or request.method == "HEAD":
-            response.body = WatchStream(exchange.body(), STREAM_SECONDS, self.streams)
-        else:
-            response.body = await exchange.read_all(_MAX_BUFFERED_BYTES)
+        with ExitStack() as cleanup:
+            cleanup.callback(exchange.close)
+            _check_response(request, exchange)
+            body = await self._body(request, exchange)
+            headers = _response_headers(exchange, is_streamed=isinstance(body, WatchStream))
+            response = HttpResponse(
+                body, exchange.status, exchange.header("content-type"), headers=headers, encoded=True
+            )
+            if isinstance(body, WatchStream):
+                body.on_close.append(cleanup.pop_all().close)
+                if exchange.status == _SWITCHING_PROTOCOLS:
+                    response.upgrade = partial(_relay, exchange, body)
             return response
-        response.body.on_close.append(exchange.close)
-        return response
+
+    async def _body(self, request: HttpRequest, exchange: Exchange) -> bytes | WatchStream:
+        if exchange.status == _SWITCHING_PROTOCOLS:
+            return WatchStream(exchange.upgraded_data(), STREAM_SECONDS, self.streams)
+        is_watch = request.info.verb == "watch" and exchange.status == 200
+        if request.method == "HEAD" or (is_watch and request.in_process):
+            return WatchStream(exchange.body(), STREAM_SECONDS, self.streams)
+        has_arrived = exchange.is_complete and not is_watch and exchange.status not in _WITHOUT_BODY
+        if has_arrived or request.abort_connection is None:
+            return await exchange.read_all(_MAX_BUFFERED_BYTES)
+        return _Body(exchange, self.streams, request.abort_connection)
 
     def _request_headers(self, request: HttpRequest, added: Sequence[Header]) -> list[Header]:
         """Return the headers for the other server, which must get neither the client's credentials nor its claims."""
@@ -120,11 +142,12 @@ def _end_to_end(headers: Sequence[Header]) -> list[Header]:
     return [(name, value) for name, value in headers if name not in _HOP_BY_HOP and name not in named]
 
 
-async def _send(request: HttpRequest, exchange: Exchange, target: str, headers: list[Header]) -> None:
+async def _send(
+    request: HttpRequest, exchange: Exchange, target: str, headers: list[Header], *, keep_alive: bool
+) -> None:
     """Send a request and receive the headers of its response. The exchange is closed if the client leaves meanwhile."""
-    is_upgrade = bool(request.upgrade_protocol)
     if isinstance(request.body, bytes):
-        await exchange.send(request.method, target, headers, request.body, keep_alive=is_upgrade)
+        await exchange.send(request.method, target, headers, request.body, keep_alive=keep_alive)
         return
     has_sent_body = asyncio.Event()
     body: bytes | AsyncIterator[bytes] = b""
@@ -138,7 +161,7 @@ async def _send(request: HttpRequest, exchange: Exchange, target: str, headers: 
         has_sent_body.set()
     monitor = asyncio.create_task(_close_on_disconnect(request, exchange, has_sent_body))
     try:
-        await exchange.send(request.method, target, headers, body, keep_alive=is_upgrade)
+        await exchange.send(request.method, target, headers, body, keep_alive=keep_alive)
     finally:
         monitor.cancel()
 
@@ -169,9 +192,9 @@ def _check_response(request: HttpRequest, exchange: Exchange) -> None:
             raise MalformedResponse(f"control character in the header {name}")
 
 
-def _response_headers(exchange: Exchange) -> list[Header]:
+def _response_headers(exchange: Exchange, *, is_streamed: bool) -> list[Header]:
     dropped = {"content-type", "date"}
-    if exchange.status in (204, 304) or exchange.header("transfer-encoding"):
+    if not is_streamed or exchange.status in _WITHOUT_BODY or exchange.header("transfer-encoding"):
         dropped.add("content-length")
     # With its CORS headers, the other server could let a web page read from this one.
     return [
@@ -225,7 +248,7 @@ def _upgrade_head(headers: Iterable[Header]) -> bytes:
 async def _upload(tunnel: Tunnel, exchange: Exchange, stream: WatchStream) -> None:
     try:
         while data := await tunnel.read():
-            await exchange.send_upgraded(data)
+            await exchange.send_raw(data)
     except OSError:
         return  # The server has stopped reading, but the client must still get what it has sent.
     stream.end()

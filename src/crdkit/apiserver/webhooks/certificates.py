@@ -11,13 +11,13 @@ from datetime import UTC, datetime
 from typing import Final
 
 from cryptography import x509
-from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
-from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.x509.oid import NameOID
 
-from crdkit.apimachinery.gocompat import pem
+from crdkit.apimachinery.gocompat.certificate import Certificate, parse_bundle, parse_certificate
 from crdkit.apiserver.http_client import unverified_tls_context
+from crdkit.apiserver.http_pool import Destination
+from crdkit.apiserver.webhooks.network_errors import describe_connect_error
 
 _UNKNOWN_AUTHORITY: Final = "x509: certificate signed by unknown authority"
 _TIMEOUT_SECONDS: Final = 5.0
@@ -32,10 +32,9 @@ def create_tls_context(ca_bundle: bytes) -> ssl.SSLContext:
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if not ca_bundle:
         context.load_default_certs()
-    for block in pem.blocks(ca_bundle):
-        if block.type == "CERTIFICATE" and block.body:
-            with suppress(ssl.SSLError):  # Go skips certificates that it cannot parse
-                context.load_verify_locations(cadata=block.body)
+    for ca in parse_bundle(ca_bundle):
+        with suppress(ssl.SSLError):  # Go skips certificates that it cannot parse
+            context.load_verify_locations(cadata=ca.der)
     return context
 
 
@@ -65,6 +64,14 @@ async def _shake_hands(host: str, port: int, name: str, ca_bundle: bytes) -> Non
     writer.transport.abort()
 
 
+async def describe_dial_error(error: OSError, destination: Destination, ca_bundle: bytes) -> str:
+    """Describe a failure to connect in the words of kube-apiserver's Go HTTP client."""
+    host, port, _, name = destination
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return f"tls: failed to verify certificate: {await explain_certificate_error(host, port, name, ca_bundle)}"
+    return describe_connect_error(error, host, port)
+
+
 async def explain_certificate_error(host: str, port: int, name: str, ca_bundle: bytes) -> str:
     """Return why the certificate at ``host:port`` is not valid for ``name``.
 
@@ -72,10 +79,9 @@ async def explain_certificate_error(host: str, port: int, name: str, ca_bundle: 
     """
     try:
         certificate = await asyncio.wait_for(_fetch_certificate(host, port, name), _TIMEOUT_SECONDS)
-        return (
-            _validity_error(certificate) or _hostname_error(certificate, name) or _issuer_error(certificate, ca_bundle)
-        )
-    except (OSError, ValueError, x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
+        fields = certificate.fields
+        return _validity_error(fields) or _hostname_error(fields, name) or _issuer_error(fields, ca_bundle)
+    except (OSError, ValueError, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
         return _UNKNOWN_AUTHORITY
 
 
@@ -84,21 +90,21 @@ async def namesake_of_ca(host: str, port: int, name: str, ca_bundle: bytes) -> b
 
     OpenSSL takes such a certificate for a self-signed one. Go accepts it, and Pepr's operators rely on that.
     """
-    with suppress(OSError, ValueError, x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
+    with suppress(OSError, ValueError, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
         certificate = await asyncio.wait_for(_fetch_certificate(host, port, name), _TIMEOUT_SECONDS)
-        for ca in x509.load_pem_x509_certificates(ca_bundle):
-            with suppress(ValueError, TypeError, InvalidSignature, x509.ExtensionNotFound):
-                certificate.verify_directly_issued_by(ca)
-                is_ca = ca.extensions.get_extension_for_class(x509.BasicConstraints).value.ca
-                if is_ca and ca.subject == certificate.subject and not _validity_error(ca):
-                    return certificate.public_bytes(Encoding.PEM)
+        for ca in parse_bundle(ca_bundle):
+            with suppress(ValueError, TypeError, x509.ExtensionNotFound):
+                is_ca = ca.fields.extensions.get_extension_for_class(x509.BasicConstraints).value.ca
+                is_namesake = ca.fields.subject == certificate.fields.subject
+                if is_ca and is_namesake and certificate.is_issued_by(ca) and not _validity_error(ca.fields):
+                    return certificate.pem
     return b""
 
 
-async def _fetch_certificate(host: str, port: int, name: str) -> x509.Certificate:
+async def _fetch_certificate(host: str, port: int, name: str) -> Certificate:
     _, writer = await asyncio.open_connection(host, port, ssl=unverified_tls_context(), server_hostname=name)
     try:
-        return x509.load_der_x509_certificate(writer.get_extra_info("ssl_object").getpeercert(binary_form=True))
+        return parse_certificate(writer.get_extra_info("ssl_object").getpeercert(binary_form=True))
     finally:
         writer.transport.abort()
 
@@ -163,13 +169,11 @@ def _issuer_error(certificate: x509.Certificate, ca_bundle: bytes) -> str:
 
     If the bundle has a CA with the issuer's name, usually because the CA was regenerated, the message mentions it.
     """
-    if not ca_bundle:
-        return _UNKNOWN_AUTHORITY
-    for ca in x509.load_pem_x509_certificates(ca_bundle):
-        if ca.subject == certificate.issuer:
-            ca_name = _common_name(ca.subject) or f"serial:{ca.serial_number}"
+    for ca in parse_bundle(ca_bundle):
+        if ca.fields.subject == certificate.issuer:
+            ca_name = _common_name(ca.fields.subject) or f"serial:{ca.serial_number}"
             return (
-                f'{_UNKNOWN_AUTHORITY} (possibly because of "{_signature_error(ca)}" '
+                f'{_UNKNOWN_AUTHORITY} (possibly because of "{_signature_error(ca.fields)}" '
                 f'while trying to verify candidate authority certificate "{ca_name}")'
             )
     return _UNKNOWN_AUTHORITY

@@ -4,22 +4,27 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from contextlib import aclosing
+from collections.abc import AsyncIterator
+from contextlib import aclosing, asynccontextmanager, closing
 from dataclasses import replace
 from io import BytesIO
 from typing import Final
 from urllib.parse import urlsplit
+from weakref import WeakValueDictionary
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.lru import LRUCache
 from crdkit.apiserver.http_client import Exchange, MalformedResponse, unverified_tls_context
+from crdkit.apiserver.http_pool import Destination, DialError, Pool
 from crdkit.apiserver.webhooks.caller import JSON, CallFailed, ConnectFailed, WebhookResponse
-from crdkit.apiserver.webhooks.certificates import create_tls_context, explain_certificate_error, namesake_of_ca
+from crdkit.apiserver.webhooks.certificates import create_tls_context, describe_dial_error, namesake_of_ca
 from crdkit.apiserver.webhooks.client_config import ClientConfig
-from crdkit.apiserver.webhooks.network_errors import describe_connect_error, describe_read_error, post_failed
-from crdkit.apiserver.webhooks.pool import MAX_RESPONSE_BYTES, Destination, DialError, Pool
+from crdkit.apiserver.webhooks.network_errors import describe_read_error, post_failed
 from crdkit.apiserver.webhooks.services import ServiceResolver
 
+MAX_CONNECTIONS_PER_WEBHOOK: Final = 256
+"""There is no overall limit, so that a hanging webhook cannot starve the others."""
+MAX_RESPONSE_BYTES: Final = 64 * 1024 * 1024
 _TLS_CACHE_BYTES: Final = 16 * 1024 * 1024
 _DEFAULT_PORTS: Final = {"http": 80, "https": 443}
 
@@ -33,6 +38,7 @@ class Transport:
         self._tls_lock = asyncio.Lock()
         self._unverified = unverified_tls_context()
         self._pool = Pool()
+        self._slots: WeakValueDictionary[Destination, asyncio.Semaphore] = WeakValueDictionary()
 
     async def close(self) -> None:
         """Close all connections."""
@@ -53,7 +59,7 @@ class Transport:
                 destination = await self._destination(replace(config, ca_bundle=certificate), url)
                 return await self._send(destination, url, body, referer)
         except DialError as failure:
-            reason = await _describe_dial_error(failure.error, destination, config.ca_bundle)
+            reason = await describe_dial_error(failure.error, destination, config.ca_bundle)
             raise post_failed(url, reason, ConnectFailed) from failure
         except TimeoutError as error:
             raise post_failed(url, "net/http: TLS handshake timeout") from error
@@ -87,13 +93,23 @@ class Transport:
             self._tls_contexts.put(ca_bundle, context, 32_000 + 5 * len(ca_bundle) if ca_bundle else 1_000_000)
             return context
 
+    @asynccontextmanager
+    async def _exchange(self, destination: Destination) -> AsyncIterator[Exchange]:
+        """Lend an idle or new connection for one request, and wait first if the webhook has too many."""
+        slots = self._slots.get(destination)
+        if slots is None:
+            slots = self._slots[destination] = asyncio.Semaphore(MAX_CONNECTIONS_PER_WEBHOOK)
+        async with slots:
+            with closing(self._pool.reuse(destination) or await self._pool.connect(destination)) as exchange:
+                yield exchange
+
     async def _send(self, destination: Destination, url: str, body: bytes | None, referer: str) -> WebhookResponse:
         """Send a request. A GET is sent once more if the server closes the connection without sending anything."""
         may_repeat = body is None
         while True:
             if self._pool.is_closed:
                 raise post_failed(url, "context canceled")
-            async with self._pool.exchange(destination) as exchange:
+            async with self._exchange(destination) as exchange:
                 try:
                     await _send_request(exchange, url, body, referer)
                 except OSError as error:
@@ -134,11 +150,3 @@ async def _read_response(exchange: Exchange, url: str) -> WebhookResponse:
         raise CallFailed(message) from error
     headers = (exchange.header(name) for name in ("content-type", "location", "retry-after"))
     return WebhookResponse(body.getvalue(), exchange.status, *headers)
-
-
-async def _describe_dial_error(error: OSError, destination: Destination, ca_bundle: bytes) -> str:
-    """Describe a failure to connect in the words of kube-apiserver's Go HTTP client."""
-    host, port, _, name = destination
-    if isinstance(error, ssl.SSLCertVerificationError):
-        return f"tls: failed to verify certificate: {await explain_certificate_error(host, port, name, ca_bundle)}"
-    return describe_connect_error(error, host, port)

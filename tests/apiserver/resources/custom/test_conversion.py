@@ -16,7 +16,7 @@ from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
-from crdkit.apiserver.webhooks import pool
+from crdkit.apiserver.webhooks import transport
 from crdkit.apiserver.webhooks.client import HttpCaller
 from tests.support.apiserver.conversion_doubles import FakeWebhook, conversion, review_response
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, kiln_crd
@@ -387,7 +387,7 @@ async def test_objects_stored_in_a_removed_version_cannot_be_read(api):
 
 async def test_hung_https_webhook_does_not_delay_other_requests(tmp_path, monkeypatch):
     """The waiting readers outnumber the webhook's connection limit."""
-    monkeypatch.setattr(pool, "MAX_CONNECTIONS_PER_WEBHOOK", 20)
+    monkeypatch.setattr(transport, "MAX_CONNECTIONS_PER_WEBHOOK", 20)
     authority, held = CertificateAuthority(), asyncio.Event()
 
     async def hang(_: ReceivedRequest) -> bytes:

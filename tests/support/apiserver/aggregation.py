@@ -1,0 +1,33 @@
+"""Registers an extension API server with crdkit, and sends requests through the proxy."""
+
+from __future__ import annotations
+
+import http.client
+import ssl
+from contextlib import closing
+from typing import Any
+from urllib.parse import urlsplit
+
+from crdkit.testing import Server
+from tests.support.apiserver.extension_server import (
+    GROUP,
+    SERVICE,
+    ExtensionServer,
+)
+from tests.support.waiting import TIMEOUT
+
+NAME = f"v1.{GROUP}"
+
+
+def register(server: Server, extension: ExtensionServer, **spec: Any) -> None:
+    """Create the APIService of an extension server, and wait until it is available."""
+    server.apply([SERVICE, extension.api_service(**spec)])
+    server.wait_for("APIService", NAME, "Available")
+
+
+def send(server: Server, path: str, body: bytes | None = None, **headers: str) -> closing[http.client.HTTPSConnection]:
+    """Send a GET request, and return its connection without reading the response."""
+    context = ssl.create_default_context(cafile=server.certificate_authority)
+    connection = http.client.HTTPSConnection(urlsplit(server.url).netloc, context=context, timeout=TIMEOUT)
+    connection.request("GET", path, body, {"Authorization": f"Bearer {server.token}", **headers})
+    return closing(connection)
