@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from functools import partial
 from time import perf_counter
 
+from crdkit.apimachinery.meta.offload import run_in_thread
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.timeouts import SharedTimer, Timeout
 from crdkit.apimachinery.meta.uids import new_uid
@@ -14,12 +15,15 @@ from crdkit.apiserver import filters
 from crdkit.apiserver.auth.authentication import Authenticator
 from crdkit.apiserver.auth.authorization import Authorizer, forbidden_error
 from crdkit.apiserver.auth.impersonation import impersonate
+from crdkit.apiserver.auth.user import ANONYMOUS
 from crdkit.apiserver.discovery.root import RootHandler
 from crdkit.apiserver.endpoints import asgi, request_info
 from crdkit.apiserver.endpoints.dispatch import Dispatcher
 from crdkit.apiserver.endpoints.messages import Filter, Handler, HttpRequest, HttpResponse, PathHandler
 from crdkit.apiserver.endpoints.responses import NOSNIFF, error_response
+from crdkit.apiserver.endpoints.web_pages import reject_web_page
 from crdkit.apiserver.observability.health import HealthHandler
+from crdkit.apiserver.registry.handlers.list_options import has_long_selector
 from crdkit.apiserver.resources.registry import Registry
 
 
@@ -61,8 +65,13 @@ class Application:
         request.audit_id = request.headers.get(b"audit-id")[: filters.MAX_AUDIT_ID_LENGTH] or new_uid()
         timeout = None
         try:
-            request.info = request_info.parse(request.method, request.path, request.query)
+            arguments = request.method, request.path, request.query, self._kube
+            if request.query and has_long_selector(request.query):
+                request.info = await run_in_thread(request_info.parse, *arguments)
+            else:
+                request.info = request_info.parse(*arguments)
             seconds = filters.timeout_seconds(request)
+            request.deadline = started + seconds
             with Timeout(self._timer, seconds) as timeout:
                 if seconds < 0.001:  # below the resolution of timers, but it must still expire
                     await asyncio.sleep(1)
@@ -79,7 +88,7 @@ class Application:
     async def _check_access(self, request: HttpRequest) -> HttpResponse | None:
         """Authenticate and authorize a request, without reading its body. Return the 403 response if it is denied.
 
-        Raises `StatusError` for invalid credentials or forbidden impersonation.
+        Raises `StatusError` for invalid credentials, forbidden impersonation, and a web page without credentials.
         """
         try:
             filters.authenticate(self._authenticator, request)
@@ -94,6 +103,8 @@ class Application:
             request.user = impersonate(request.user, headers, request.info, self._authorizer, self._kube)
         decision = request.decision = self._authorizer.authorize(request.user, request.info)
         if decision.allowed:
+            if request.authenticated_user is ANONYMOUS:
+                reject_web_page(request)
             return None
         return await error_response(request, forbidden_error(request.user, request.info, decision), NOSNIFF)
 

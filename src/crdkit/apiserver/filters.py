@@ -57,13 +57,11 @@ def timeout_seconds(request: HttpRequest) -> float:
 def authenticate(authenticator: Authenticator, request: HttpRequest) -> None:
     """Set the request's user from a front proxy's headers, its client certificate or its bearer token, if any.
 
-    Raises `StatusError`: 401 for invalid credentials, and 403 for a web page's WebSocket without any.
+    Raises `StatusError` (401) for invalid credentials.
     """
     user = _certificate_user(authenticator, request) or _bearer_user(authenticator, request)
     if user is ANONYMOUS and request.client_certificate and authenticator.front_proxy:
         raise unauthorized()  # The certificate is neither that of a client nor that of a proxy which names a user.
-    if user is ANONYMOUS and request.wants_websocket and _is_from_web_page(request):
-        raise StatusError(failure(403, "Forbidden", "a WebSocket from a web page needs credentials"))
     request.user = request.authenticated_user = user
 
 
@@ -79,19 +77,6 @@ def _certificate_user(authenticator: Authenticator, request: HttpRequest) -> Use
     if authenticator.front_proxy is None:
         return certificates.user_from_certificate(certificate, der)
     return authenticator.front_proxy.user(certificate, der, request.headers.with_prefix(b""))
-
-
-def _is_from_web_page(request: HttpRequest) -> bool:
-    """Return whether a WebSocket handshake may come from a browser, which lets any page connect to loopback.
-
-    Other clients send no Origin, or that of the server. So does a page whose name has been rebound to the server's
-    address, but a page cannot change the User-Agent of a handshake.
-    """
-    origin = request.headers.get(b"origin")
-    if not origin:
-        return False
-    is_own = origin.partition("://")[2].rstrip("/") == request.headers.get(b"host")
-    return not is_own or request.headers.get(b"user-agent").startswith("Mozilla/")
 
 
 def _bearer_user(authenticator: Authenticator, request: HttpRequest) -> User:

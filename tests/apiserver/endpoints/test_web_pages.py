@@ -1,15 +1,19 @@
-"""A web page cannot open a WebSocket to a server that asks for no credentials."""
+"""A web page cannot use a server that asks for no credentials."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
+import httpx2
 import pytest
 
 from tests.support.server_process import ServerProcess, server_process
 from tests.support.websocket import WebSocketClient
 
 BROWSER = "Mozilla/5.0 (X11; Linux x86_64)"
+CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
+PROXY = "/api/v1/namespaces/default/services/a/proxy/quit"
+REBOUND = {"Host": "evil.example:6443", "User-Agent": "kubectl"}
 
 
 @pytest.fixture(scope="module")
@@ -39,3 +43,41 @@ def test_a_web_page_needs_credentials(
         f"{server.url}/api/v1/secrets?watch=1", server.token if has_token else None, headers
     ) as client:
         assert client.status == status
+
+
+@pytest.mark.parametrize("method", ["GET", "POST", "PUT", "PATCH", "DELETE"])
+@pytest.mark.parametrize(
+    "headers",
+    [
+        {"Origin": "https://evil.example"},
+        {"Origin": "null", "Content-Type": "text/plain"},
+        {"Origin": "null", "Authorization": "Basic YTpi"},
+        {"Origin": "null", "Impersonate-User": "a", "Impersonate-Group": "system:masters"},
+        {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Mode": "no-cors"},
+        REBOUND | {"Origin": "http://evil.example:6443"},
+        REBOUND | {"Accept-Language": ""},
+    ],
+)
+def test_a_web_page_can_neither_write_nor_read(server: ServerProcess, method: str, headers: dict[str, str]) -> None:
+    response = httpx2.request(method, server.url + CONFIG_MAPS, headers=headers, content='{"metadata": {"name": "a"}}')
+    assert (response.status_code, response.json()["message"]) == (403, "a request from a web page needs credentials")
+
+
+@pytest.mark.parametrize(
+    ("path", "headers", "status"),
+    [
+        (CONFIG_MAPS, {"Host": "crdkit.example:6443"}, 200),
+        (CONFIG_MAPS, {"Accept-Language": "*", "Sec-Fetch-Mode": "cors"}, 200),  # Node's fetch
+        (CONFIG_MAPS, {"User-Agent": "Mozilla/5.0 (Linux) PowerShell/7.4"}, 200),
+        (CONFIG_MAPS, {"Sec-Fetch-Site": "none"}, 200),
+        (PROXY, {"Sec-Fetch-Site": "none"}, 403),
+        ("/healthz", {"Sec-Fetch-Site": "cross-site"}, 200),
+        (
+            "/crdkit/requests",
+            {"Accept-Language": "en", "Impersonate-User": "a", "Impersonate-Group": "system:masters"},
+            403,
+        ),
+    ],
+)
+def test_reads_without_credentials(server: ServerProcess, path: str, headers: dict[str, str], status: int) -> None:
+    assert httpx2.get(server.url + path, headers=headers).status_code == status
