@@ -176,6 +176,9 @@ class Snapshot:
                 return status_fields(item) | {"revisionsDiffer": differ} | stale(item)
             case "DaemonSet" | "PodDisruptionBudget":
                 return status_fields(item) | stale(item)
+            case "HorizontalPodAutoscaler":  # The rest of the status depends on metrics.
+                replicas = {"currentReplicas": status.get("currentReplicas")}
+                return replicas | {"AbleToScale": conditions(item).get("AbleToScale")}
             case "ControllerRevision":
                 return self.revision_fields(item)
             case "Job":

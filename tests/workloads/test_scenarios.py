@@ -88,4 +88,5 @@ def test_scenario(scenario: Scenario, cluster: tuple[Server, InProcessClient]) -
     revision = server.request("GET", "/api/v1/pods").body["metadata"]["resourceVersion"]
     server.simulation.advance(SETTLING_SECONDS)
     assert server.request("GET", "/api/v1/pods").body["metadata"]["resourceVersion"] == revision, "it has not settled"
-    assert [gap for gap in server.simulation.gaps() if COMPLETION.feature not in gap] == []
+    unavoidable = (COMPLETION.feature, "Scaling by metrics")  # The recorded cluster had no programs or metrics either.
+    assert [gap for gap in server.simulation.gaps() if not any(feature in gap for feature in unavoidable)] == []

@@ -178,8 +178,8 @@ GAPS: Final = (
     SHARED_READ_ONLY_ROOT,
     SHARED_IDENTITY,
     Gap(
-        "Autoscaling",
-        "the target is never scaled",
+        "Scaling by metrics",
+        "the target is only kept between minReplicas and maxReplicas",
         (find_kind("autoscaling/v2", "HorizontalPodAutoscaler"),),
         category=Category.BLOCKED,
     ),

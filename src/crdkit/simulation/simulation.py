@@ -18,6 +18,7 @@ from crdkit.apiserver.trace.entries import Category, Note
 from crdkit.simulation.cert_manager.controllers import cert_manager
 from crdkit.simulation.clock import Clock
 from crdkit.simulation.controllers import (
+    autoscalers,
     cron_jobs,
     daemon_sets,
     deployments,
@@ -70,6 +71,8 @@ _CONTROL_PLANE: Final = (
     volumes.EphemeralVolumeController,
     nodes.NodeLifecycleController,
     nodes.PodEvictionController,
+    nodes.UnscheduledPodController,
+    autoscalers.AutoscalerController,
     Scheduler,
 )
 

@@ -60,6 +60,22 @@ class Client:
         name = metadata["name"] if subresource or verb == "update" else ""
         request = self._request(verb, resource, metadata.get("namespace", ""), name, obj, user)
         request.subresource = subresource
+        return await self._send(request)
+
+    async def read_scale(self, resource: Resource, namespace: str, name: str, user: User) -> JsonObject:
+        """Return the Scale of an object. Raises `PlainTextError` if a built-in kind has no such subresource."""
+        request = self._request("get", resource, namespace, name, {}, user)
+        request.subresource = "scale"
+        return await self._send(request)
+
+    async def write_scale(self, resource: Resource, scale: JsonObject, user: User) -> None:
+        """Update the Scale of an object."""
+        metadata = scale["metadata"]
+        request = self._request("update", resource, metadata.get("namespace", ""), metadata["name"], scale, user)
+        request.subresource = "scale"
+        await self._send(request)
+
+    async def _send(self, request: Request) -> JsonObject:
         response = await self._registry.handle(request)
         assert isinstance(response, Response)
         assert isinstance(response.body, bytes)

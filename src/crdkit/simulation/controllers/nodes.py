@@ -1,4 +1,4 @@
-"""The controllers that taint Nodes by their conditions, and remove pods from Nodes that are tainted or gone.
+"""The controllers that taint Nodes by their conditions, and remove pods whose Node is tainted, gone or unset.
 
 See https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/#taint-based-evictions.
 """
@@ -21,6 +21,7 @@ from crdkit.simulation.objects import (
     is_ready,
     name_of,
     namespace_of,
+    seconds_of,
     timestamp_of,
     uid_of,
     with_condition,
@@ -40,6 +41,8 @@ _CONDITION_TAINTS: Final = {
 }
 _MISSING_NODE_SECONDS: Final = 40
 """How long a pod outlives its Node, in case the Node is registered again."""
+_POD_COLLECTION_SECONDS: Final = 10
+"""The average wait for the real collector of pods, which runs every 20 seconds."""
 
 
 def taints_of(node: JsonObject, now: float) -> list[JsonObject]:
@@ -82,6 +85,26 @@ class NodeLifecycleController(Reconciler):
             for pod in filter(is_ready, self.informers[POD].indexed("node", name_of(obj))):
                 await self.update_status(POD, pod, with_condition(pod["status"], "Ready", False, self.clock.now()))
                 self.warn(pod, "NodeNotReady", "Node is not ready")
+
+
+class UnscheduledPodController(Reconciler):
+    """Fails the deleted pods that a finalizer holds, and that no kubelet will stop because they have no Node."""
+
+    kind = POD
+    component = "pod-garbage-collector"
+
+    @override
+    def is_relevant(self, obj: JsonObject) -> bool:
+        return is_deleted(obj) and "nodeName" not in obj["spec"] and not is_finished(obj)
+
+    @override
+    async def sync_object(self, obj: JsonObject) -> None:
+        due = seconds_of(obj["metadata"]["deletionTimestamp"]) + _POD_COLLECTION_SECONDS
+        if due > self.clock.now():
+            self.wake_at(obj, due)
+            return
+        fields = {"phase": "Failed", "observedGeneration": obj["metadata"].get("generation")}
+        await self.update_status(POD, obj, obj["status"] | fields)
 
 
 class PodEvictionController(Reconciler):
