@@ -8,7 +8,7 @@ TOPIC.expect.json, by Kubernetes version. There are four types of step:
     type: application/json                 # the Content-Type header
     accept: application/json               # the Accept header
     headers: {Name: value}
-    until: {path: status.phase, equals: Active}  # or {status: 404}: repeat the request for up to 10 seconds
+    until: {path: status.phase, equals: Active}  # or {status: 404}: repeat the request for `seconds`, or 10
     save: {rv: metadata.resourceVersion}   # define ${rv} for later steps
     mask: {ip: spec.clusterIP}             # like save, and replace this random value with ${ip} in responses
     show: [spec, metadata.name]            # the fields to compare, or `all` (the default) or `none`

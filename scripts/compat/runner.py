@@ -163,7 +163,8 @@ class _CaseRun:
         response = _poll(
             lambda: self._client.request(method, path, body, headers),
             lambda response: _satisfies(response, step.get("until")),
-            POLL_TIMEOUT * (1 + self._target.settle),  # A slower attempt must not run into the same timeout.
+            # A slower attempt must not run into the same timeout.
+            step.get("until", {}).get("seconds", POLL_TIMEOUT) * (1 + self._target.settle),
         )
         for name, field_path in (step.get("save") or {}).items():
             self._variables[name] = value_at(response.body, field_path)

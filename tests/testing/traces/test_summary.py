@@ -399,7 +399,10 @@ def test_assumptions_of_the_simulation_name_their_rules(cluster: Server) -> None
     cluster.delete("Pod", name)
     cluster.wait_for_deletion("Pod", name)
     autoscaling, probe, command, image, shutdown = facts(cluster, "Not simulated")
-    assert autoscaling == "HorizontalPodAutoscaler default/a: Autoscaling is not simulated: the target is never scaled"
+    assert autoscaling == (
+        "HorizontalPodAutoscaler default/a: Scaling by metrics is not simulated: "
+        "the target is only kept between minReplicas and maxReplicas"
+    )
     assert probe.startswith("Deployment default/web: probes pass without running; ")
     assert "The command of a container that always restarts is not simulated" in command
     assert "pending,reason=ImagePullBackOff" in image
@@ -621,3 +624,16 @@ def test_failed_conversion_is_the_cause_of_a_429(server: Server, http: httpx2.Cl
     server.reset()
     server.apply(CRD)
     assert http.get(old_kites).json()["items"] == []
+
+
+def test_dependent_with_a_wrong_api_version_is_stuck(server: Server) -> None:
+    server.apply(kite())
+    owner = {"apiVersion": "v1", "kind": "Kite", "name": "a", "uid": server.get("Kite", "a")["metadata"]["uid"]}
+    server.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "b", "ownerReferences": [owner]}})
+    assert facts(server, "Stuck") == []
+    server.delete("Kite", "a")
+    (line,) = wait_until(lambda: facts(server, "Stuck"))
+    assert line == (
+        "Secret default/b: not garbage collected after its owner was deleted, since its ownerReference has "
+        'the kind "Kite" and the apiVersion "v1", which are not served together'
+    )

@@ -81,6 +81,8 @@ class RemoteAPIs:
     def __init__(self) -> None:
         self.by_name: dict[str, RemoteAPI] = {}
         self.generation = 0
+        self.listeners: set[Callable[[str], None]] = set()
+        """Functions that are called with the group of each API that has changed."""
         self.stop: Callable[[], None] = lambda: None
 
     def start(self, cache: Cache) -> None:
@@ -118,9 +120,20 @@ class RemoteAPIs:
         if (changed := current._replace(discovered=discovered, has_address=has_address)) != current:
             self.by_name[api.name] = changed
             self.generation += 1
+            self._notify(api.group)
+
+    def _notify(self, group: str) -> None:
+        for listener in self.listeners:
+            listener(group)
 
     def _on_event(self, event: Event) -> None:
         name = event.key.removeprefix(API_SERVICE.prefix)
+        old = self.by_name.get(name)
+        self._index(name, event)
+        if api := old or self.by_name.get(name):
+            self._notify(api.group)
+
+    def _index(self, name: str, event: Event) -> None:
         old = self.by_name.pop(name, None)
         self.generation += 1
         obj = json.decode(event.value) if event.kind is EventKind.PUT and b'"service"' in event.value else {}

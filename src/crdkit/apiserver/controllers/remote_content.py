@@ -1,4 +1,4 @@
-"""Deletes the objects of a terminating namespace that extension API servers store."""
+"""Lists the resources of extension API servers, and deletes their objects in a terminating namespace."""
 
 from __future__ import annotations
 
@@ -14,32 +14,55 @@ from crdkit.apiserver.aggregation.remote_apis import RemoteAPI
 from crdkit.apiserver.auth.user import User
 
 _DELETE_OPTIONS: Final = {"kind": "DeleteOptions", "apiVersion": "v1", "propagationPolicy": "Background"}
-_ACCEPT_METADATA: Final = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
-_PAGE_SIZE: Final = 250
-_REQUEST_SECONDS: Final = 60.0
+ACCEPT_METADATA_LIST: Final = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
+PAGE_SIZE: Final = 250
+REQUEST_SECONDS: Final = 60.0
 _NOT_SERVED: Final = (404, 405)
 
 
 class RemoteResource(NamedTuple):
-    """A namespaced resource of an extension API server whose objects can be deleted."""
+    """One version of a resource that an extension API server has."""
 
     api: RemoteAPI
     plural: str
+    kind: str
+    namespaced: bool
     verbs: list[str]
 
+    def path(self, namespace: str = "", name: str = "") -> str:
+        """Return the URL path of an object, or without a name that of a collection."""
+        segments = ["namespaces", namespace] if self.namespaced and namespace else []
+        segments.append(self.plural)
+        if name:
+            segments.append(name)
+        return f"/apis/{self.api.api_version}/" + "/".join(quote(segment, safe="") for segment in segments)
 
-def deletable_resources(apis: Iterable[RemoteAPI]) -> Iterator[RemoteResource]:
-    """Yield each namespaced resource that supports deletion once, in the first of the ``apis`` that has it."""
-    seen = set()
+    def has_same_endpoint(self, other: RemoteResource) -> bool:
+        """Return whether requests for two resources go to the same server and path."""
+        return self.api.target == other.api.target and self.path() == other.path()
+
+
+def remote_resources(apis: Iterable[RemoteAPI]) -> Iterator[RemoteResource]:
+    """Yield the resources of those ``apis`` whose discovery has succeeded."""
     for api in apis:
-        if api.discovered is None:
-            continue
-        for resource in api.discovered.resources:
-            key = api.group, resource["resource"]
-            verbs = resource["verbs"] or []
-            if resource["scope"] == "Namespaced" and "delete" in verbs and key not in seen:
-                seen.add(key)
-                yield RemoteResource(api, resource["resource"], verbs)
+        for resource in api.discovered.resources if api.discovered else ():
+            plural = resource["resource"]
+            namespaced = resource["scope"] == "Namespaced"
+            if "/" not in plural:
+                yield RemoteResource(api, plural, resource["responseKind"]["kind"], namespaced, resource["verbs"] or [])
+
+
+def preferred_resources(apis: Iterable[RemoteAPI]) -> list[RemoteResource]:
+    """Return each resource once, in the first of the ``apis`` that has it."""
+    found: dict[tuple[str, str], RemoteResource] = {}
+    for resource in remote_resources(apis):
+        found.setdefault((resource.api.group, resource.plural), resource)
+    return list(found.values())
+
+
+def deletable_resources(apis: Iterable[RemoteAPI]) -> list[RemoteResource]:
+    """Return the namespaced resources whose objects can be deleted."""
+    return [resource for resource in preferred_resources(apis) if resource.namespaced and "delete" in resource.verbs]
 
 
 class RemoteCollection:
@@ -52,7 +75,7 @@ class RemoteCollection:
         self._resource = resource
         self._user = user
         self._kube = kube
-        self._path = f"/apis/{resource.api.api_version}/namespaces/{namespace}/{quote(resource.plural, safe='')}"
+        self._path = resource.path(namespace)
 
     async def delete(self) -> list[JsonObject]:
         """Delete the objects, and return the metadata of the first few hundred that remain."""
@@ -65,7 +88,7 @@ class RemoteCollection:
         """Send a DELETE request, and return False if the server has no such path or does not allow the method."""
         target = self._resource.api.target
         response = await self._client.request(
-            target, "DELETE", path, self._user, body=_DELETE_OPTIONS, seconds=_REQUEST_SECONDS
+            target, "DELETE", path, self._user, body=_DELETE_OPTIONS, seconds=REQUEST_SECONDS
         )
         if response.status >= 300 and response.status not in _NOT_SERVED:
             raise ExtensionError(f"the server responded with the status {response.status}")
@@ -74,9 +97,9 @@ class RemoteCollection:
     async def _list(self) -> list[JsonObject]:
         if "list" not in self._resource.verbs:
             return []
-        path = f"{self._path}?limit={_PAGE_SIZE}"
+        path = f"{self._path}?limit={PAGE_SIZE}"
         response = await self._client.request(
-            self._resource.api.target, "GET", path, self._user, accept=_ACCEPT_METADATA, seconds=_REQUEST_SECONDS
+            self._resource.api.target, "GET", path, self._user, accept=ACCEPT_METADATA_LIST, seconds=REQUEST_SECONDS
         )
         if response.status in _NOT_SERVED:
             return []

@@ -177,6 +177,8 @@ class Category(enum.StrEnum):
 
     NO_OWNER = "noOwner"
     """The garbage collector has deleted an object, although it has not seen the deletion of an owner."""
+    UNKNOWN_OWNER = "unknownOwner"
+    """The garbage collector has kept an object after its owner, since it cannot follow the ownerReference."""
     BLOCKED = "blocked"
     """Something will not happen, so that a test may wait in vain."""
     NO_SERVER = "noServer"

@@ -46,6 +46,11 @@ def collected(sections: Sequence[Section]) -> list[Fact]:
     return result
 
 
+def uncollected(sections: Sequence[Section]) -> list[Fact]:
+    """Return the facts about objects that the garbage collector kept although their owner was deleted."""
+    return _from_notes(notes(sections, Category.UNKNOWN_OWNER))
+
+
 def _deleted_uids(section: Section) -> set[str]:
     gone = (change for change in section.of_type(Change) if change.operation == "delete")
     return {string_at(change.previous, "metadata", "uid") for change in gone}

@@ -51,7 +51,7 @@ def summarize(sections: Sequence[Section]) -> Summary:
         Topic("Rejected, and never succeeded later", "rejected", rejected.facts),
         Topic("Dropped or ignored", "dropped or ignored", writes.without_effect(sections)),
         Topic("Garbage collected, although no owner was deleted", "collected", controllers.collected(sections)),
-        Topic("Stuck", "stuck", stuck.find(sections)),
+        Topic("Stuck", "stuck", [*controllers.uncollected(sections), *stuck.find(sections)]),
         Topic("Written without end", "written without end", writes.loops(sections)),
         Topic(_NOT_SIMULATED, "not simulated", controllers.not_simulated(sections)),
         Topic("Warning Events from clients", "Events", events.warnings(sections)),

@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.apiserver.controllers.garbage_collection.decision import Dependents
 from crdkit.apiserver.controllers.garbage_collection.index import DependencyIndex
-from crdkit.apiserver.controllers.garbage_collection.waitlist import CRDWaitlist
+from crdkit.apiserver.controllers.garbage_collection.waitlist import Waitlist
 
 
 @pytest.fixture
@@ -123,7 +123,7 @@ def test_random_writes_match_a_recount_and_do_not_leak(index: DependencyIndex) -
 
 
 def test_keys_waiting_for_a_crd_are_released_once() -> None:
-    waitlist = CRDWaitlist()
+    waitlist = Waitlist()
     waitlist.add("example.com", "/a")
     waitlist.add("example.com", "/b")
     waitlist.add("example.org", "/a")

@@ -14,10 +14,11 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt, json
-from crdkit.apimachinery.meta.status import PlainTextError, StatusError
+from crdkit.apimachinery.meta.status import PlainTextError, StatusError, internal_error
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, EVENT
+from crdkit.apiserver.aggregation.client import ExtensionError
 from crdkit.apiserver.controllers.client import controller_user
 from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.controllers.events import new_event
@@ -29,35 +30,33 @@ from crdkit.apiserver.controllers.garbage_collection.decision import (
     RemoveOwners,
     decide,
     default_policy,
+    orphans_dependents,
 )
 from crdkit.apiserver.controllers.garbage_collection.index import DependencyIndex
-from crdkit.apiserver.controllers.garbage_collection.kinds import KindMapper, group_of
+from crdkit.apiserver.controllers.garbage_collection.kinds import KindMapper
+from crdkit.apiserver.controllers.garbage_collection.objects import NotServed, Objects, is_remote
 from crdkit.apiserver.controllers.garbage_collection.owners import OwnerResolver
-from crdkit.apiserver.controllers.garbage_collection.waitlist import CRDWaitlist
+from crdkit.apiserver.controllers.garbage_collection.remote import RemoteObjects
+from crdkit.apiserver.controllers.garbage_collection.waitlist import Waitlist
+from crdkit.apiserver.controllers.work_queue import WorkQueue
 from crdkit.apiserver.registry.encoding.serialization import decode_metadata
-from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Entry, Event, EventKind
 from crdkit.apiserver.trace.decisions import because
-from crdkit.apiserver.trace.entries import Category, Note, Subject
+from crdkit.apiserver.trace.entries import Category, Note, Subject, subject_of
 
 logger = logging.getLogger(__name__)
 
 _COMPONENT: Final = "garbage-collector-controller"
 USER: Final = controller_user("generic-garbage-collector")
 _MAX_DESCRIBED_OWNERS: Final = 10
+POLL_SECONDS: Final = 5.0
+"""How often an extension API server is asked for an owner that no watch has reported."""
 REACTION_SECONDS: Final = 0.12
 """About how much longer kube-controller-manager takes to remove a dependent than this collector would.
 
 Tests that were written for a cluster rely on that time. Tekton's delete a PipelineRun, and then read its claim.
 """
-
-
-class _NotServed(Exception):
-    """Raised when an object cannot be changed because its CRD, in the API group ``group``, is not being served."""
-
-    def __init__(self, group: str) -> None:
-        self.group = group
 
 
 class GarbageCollector(Controller):
@@ -76,11 +75,33 @@ class GarbageCollector(Controller):
         self._due: dict[str, float] = {}
         """For each queued key that is delayed, the monotonic time at which to check it."""
         self._index = DependencyIndex()
-        self._waitlist = CRDWaitlist()
+        self._waitlist = Waitlist()
         self._kinds = KindMapper(registry)
-        self._owners = OwnerResolver(self.cache, self._kinds, self._index)
+        self._remote = RemoteObjects(registry, USER, self.on_event)
+        self._remote_queue = WorkQueue(self._reconcile_remote, name="GarbageCollector", workers=self.workers)
+        """The keys that may need an extension API server. One that hangs must not keep other objects waiting."""
+        self._objects = Objects(self.cache, self.client, self._kinds, self._remote, USER)
+        self._owners = OwnerResolver(self.cache, self._objects, self._remote, self._kinds, self._index)
         self._reported: dict[str, set[str]] = {}
-        """For each key, the UIDs of the cross-namespace owners already reported in an Event."""
+        """For each key, the UIDs in the faulty ownerReferences that have already been reported."""
+
+    @override
+    async def start(self) -> None:
+        await super().start()
+        self._remote_queue.start()
+        self._remote.follow_discovery()
+        self.registry.remote_apis.listeners.add(self._on_api_change)
+
+    @override
+    async def stop(self) -> None:
+        self.registry.remote_apis.listeners.discard(self._on_api_change)
+        await self._remote.stop()
+        await super().stop()
+        await self._remote_queue.stop()
+
+    def _on_api_change(self, group: str) -> None:
+        self._remote.follow_discovery()
+        self.queue.add(*self._waitlist.take(group))
 
     @override
     def on_event(self, event: Event) -> None:
@@ -92,7 +113,9 @@ class GarbageCollector(Controller):
             self.queue.add(*self._waitlist.take(group))
         if event.kind is EventKind.DELETE:
             if event.previous is not None and len(self._index):
-                self._queue_affected(key, self._index.remove(key, decode_metadata(event.previous.value).get("uid", "")))
+                uid = decode_metadata(event.previous.value).get("uid", "")
+                types = self._kinds.types_at(key) if self._index.summary(uid).some else frozenset()
+                self._queue_affected(key, self._index.remove(key, uid, types))
         elif b'"ownerReferences"' in event.value or b'"deletionTimestamp"' in event.value or self._index.tracks(key):
             self._queue_affected(key, self._index.put(key, decode_metadata(event.value)))
         if not self._index.tracks(key):
@@ -111,10 +134,32 @@ class GarbageCollector(Controller):
         if key in self._due:
             await asyncio.sleep(self._due[key] - time.monotonic())  # `sync` would not wait for a timer of the queue.
             del self._due[key]
-        entry = self.cache.get(key)
+        entry = self._objects.get(key)
         if entry is None:
             return
         metadata = decode_metadata(entry.value)
+        if self.registry.remote_apis.by_name and self._needs_extension(key, metadata):
+            self._remote_queue.add(key)
+        else:
+            await self._check(entry, metadata)
+
+    def _needs_extension(self, key: str, metadata: JsonObject) -> bool:
+        """Return whether an extension API server has an object, one of its owners, or a dependent that it orphans."""
+        if orphans_dependents(metadata) and any(map(is_remote, self._index.dependents(metadata["uid"]))):
+            return True
+        locations = map(self._kinds.locate, metadata.get("ownerReferences") or ())
+        return is_remote(key) or any(location and location.remote for location in locations)
+
+    async def _reconcile_remote(self, key: str) -> None:
+        if entry := self._objects.get(key):
+            try:
+                await self._check(entry, decode_metadata(entry.value))
+            except ExtensionError as error:
+                raise internal_error(str(error)) from error
+
+    async def _check(self, entry: Entry, metadata: JsonObject) -> None:
+        """Decide what to do with an object, and do it."""
+        key = entry.key
         owners = await self._classify_owners(entry, metadata)
         decision = decide(metadata, owners, self._index.summary(metadata.get("uid", "")))
         try:
@@ -127,8 +172,8 @@ class GarbageCollector(Controller):
                 case RemoveFinalizer():
                     with because(f"{metadata['name']} was deleted with the finalizer {decision.finalizer}"):
                         await self._remove_finalizer(entry, metadata, decision)
-        except _NotServed as error:
-            self._wait_for_crd(error.group, key)
+        except NotServed as error:
+            self._wait_for_group(error.group, key)
         except PlainTextError:  # the CRD stopped being served during the request
             self.queue.add_after(key, 1.0)
         except StatusError as error:
@@ -137,8 +182,8 @@ class GarbageCollector(Controller):
             elif error.status.get("reason") != "NotFound":
                 raise
 
-    def _wait_for_crd(self, group: str, key: str) -> None:
-        if self.cache.get(key) is not None:
+    def _wait_for_group(self, group: str, key: str) -> None:
+        if self._objects.get(key) is not None:
             self._waitlist.add(group, key)
 
     async def _classify_owners(self, entry: Entry, metadata: JsonObject) -> list[Owner]:
@@ -146,21 +191,41 @@ class GarbageCollector(Controller):
 
         If an owner turns out to be in another namespace, which is not allowed, this also creates a Warning Event.
         """
-        namespace, owners = metadata.get("namespace", ""), []
+        namespace = metadata.get("namespace", "")
+        owners = []
         async for reference in time_sliced(metadata.get("ownerReferences") or ()):
-            state = self._owners.state(reference, namespace)
-            if state is None:
-                self._wait_for_crd(reference.get("apiVersion", "").rpartition("/")[0], entry.key)
+            state = await self._owners.state(reference, namespace)
+            if state is OwnerState.UNKNOWN:
+                self._wait_for_group(reference.get("apiVersion", "").rpartition("/")[0], entry.key)
+                self._note_unknown_owner(entry, reference)
+            elif state is OwnerState.PRESENT and not self._owners.is_watched(reference, namespace):
+                self._remote_queue.add_after(entry.key, POLL_SECONDS)
             elif state in (OwnerState.ABSENT, OwnerState.INVALID) and self._owners.is_elsewhere(reference, namespace):
-                await self._report_once(entry, reference)
-            owners.append(Owner(reference.get("uid", ""), state or OwnerState.PRESENT))
+                await self._report_namespace(entry, reference)
+            owners.append(Owner(reference.get("uid", ""), state))
         return owners
 
-    async def _report_once(self, entry: Entry, reference: JsonObject) -> None:
-        key = entry.key
+    def _is_first_report(self, key: str, reference: JsonObject) -> bool:
+        """Mark an object's ownerReference as reported, and return whether it had not been."""
         if not self._index.tracks(key) or reference["uid"] in self._reported.setdefault(key, set()):
-            return
+            return False
         self._reported[key].add(reference["uid"])
+        return True
+
+    def _note_unknown_owner(self, entry: Entry, reference: JsonObject) -> None:
+        """Record in the trace that an object outlives its owner because of a kind that is not served."""
+        trace = self.registry.trace
+        if trace is not None and self._owners.was_deleted(reference) and self._is_first_report(entry.key, reference):
+            message = (
+                "not garbage collected after its owner was deleted, since its ownerReference has the kind "
+                f'"{reference["kind"]}" and the apiVersion "{reference["apiVersion"]}", which are not served together'
+            )
+            trace.add(Note(Category.UNKNOWN_OWNER, message, subject_of(json.decode(entry.value))))
+
+    async def _report_namespace(self, entry: Entry, reference: JsonObject) -> None:
+        key = entry.key
+        if not self._is_first_report(key, reference):
+            return
         event = _invalid_namespace_event(json.decode(entry.value), reference)
         try:
             await self.client.write("create", EVENT, event, USER)
@@ -175,8 +240,8 @@ class GarbageCollector(Controller):
         namespace = metadata.get("namespace", "")
         references = metadata["ownerReferences"][:_MAX_DESCRIBED_OWNERS]
         reason = ", and ".join(self._owners.describe_absence(reference, namespace) for reference in references)
-        is_expected = any(self._owners.was_deleted(reference, namespace) for reference in references)
-        subject = Subject(self._resource(entry.key).info.kind, namespace, metadata["name"])
+        is_expected = any(self._owners.was_deleted(reference) for reference in references)
+        subject = Subject(self._objects.kind(entry.key), namespace, metadata["name"])
         with because(reason):
             await self._delete(entry, metadata, decision)
         if not is_expected:
@@ -184,31 +249,29 @@ class GarbageCollector(Controller):
             self.registry.trace.add(Note(Category.NO_OWNER, reason, subject, uids))
 
     async def _delete(self, entry: Entry, metadata: JsonObject, decision: Delete) -> None:
-        resource, references = self._resource(entry.key), metadata["ownerReferences"]
+        references = metadata["ownerReferences"]
         preconditions = {"uid": metadata.get("uid")}
         if decision.unblock and any(reference.get("blockOwnerDeletion") for reference in references):
             unblocked = [{**reference, "blockOwnerDeletion": False} for reference in references]
-            await self.client.patch_metadata(resource, entry, {"ownerReferences": unblocked}, USER)
+            await self._objects.patch_metadata(entry, {"ownerReferences": unblocked})
         else:
-            preconditions["resourceVersion"] = str(entry.revision)
+            preconditions["resourceVersion"] = self._objects.resource_version(entry)
         options = {
             "preconditions": preconditions,
             "propagationPolicy": decision.propagation or default_policy(metadata),
         }
-        await self.client.delete(resource, entry.key, options, USER)
+        await self._objects.delete(entry, options)
 
     async def _remove_owners(self, key: str, uids: frozenset[str]) -> None:
         """Remove owner references from an object, retrying if it changes concurrently."""
-        while (entry := self.cache.get(key)) is not None:
+        while (entry := self._objects.get(key)) is not None:
             references = decode_metadata(entry.value).get("ownerReferences") or []
             kept = [reference for reference in references if reference.get("uid") not in uids]
             try:
                 if len(kept) < len(references):
-                    await self.client.patch_metadata(
-                        self._resource(key), entry, {"ownerReferences": kept or None}, USER
-                    )
+                    await self._objects.patch_metadata(entry, {"ownerReferences": kept or None})
             except StatusError:
-                if self.cache.get(key) is entry:
+                if self._objects.get(key) is entry:
                     raise
             else:
                 return
@@ -220,13 +283,7 @@ class GarbageCollector(Controller):
                 batch = dependents[start : start + self.workers]
                 await asyncio.gather(*(self._remove_owners(key, uids) for key in batch))
         kept = [name for name in metadata["finalizers"] if name != decision.finalizer]
-        await self.client.patch_metadata(self._resource(entry.key), entry, {"finalizers": kept or None}, USER)
-
-    def _resource(self, key: str) -> Resource:
-        resource = self._kinds.resource(key)
-        if resource is None:
-            raise _NotServed(group_of(key))
-        return resource
+        await self._objects.patch_metadata(entry, {"finalizers": kept or None})
 
 
 def _invalid_namespace_event(obj: JsonObject, reference: JsonObject) -> JsonObject:

@@ -16,12 +16,13 @@ class OwnerState(Enum):
     """The result of looking up the owner that an ownerReference names."""
 
     PRESENT = "present"
-    """It exists, or is assumed to because its kind is not served."""
     WAITING = "waiting"
     """It is in foreground deletion, waiting for its dependents."""
     ABSENT = "absent"
     INVALID = "invalid"
     """It is namespaced but the dependent is cluster-scoped. Such a dependent is never collected."""
+    UNKNOWN = "unknown"
+    """Its kind is not served in that API version. The dependent stays as it is, whatever its other owners."""
 
 
 class Owner(NamedTuple):
@@ -105,7 +106,7 @@ def decide(metadata: JsonObject, owners: Sequence[Owner], dependents: Dependents
     if metadata.get("deletionTimestamp") is not None:
         return _decide_terminating(metadata, dependents)
     states = [owner.state for owner in owners]
-    if not owners or OwnerState.INVALID in states:
+    if not owners or OwnerState.INVALID in states or OwnerState.UNKNOWN in states:
         return KEEP
     if OwnerState.PRESENT in states:
         dangling = frozenset(owner.uid for owner in owners if owner.state is not OwnerState.PRESENT)

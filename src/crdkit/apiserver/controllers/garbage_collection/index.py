@@ -21,6 +21,8 @@ class _Owner:
     blocking: int = 0
     deleted: bool = False
     """Whether the owner's deletion has been observed."""
+    types: frozenset[tuple[str, str]] = frozenset()
+    """Each apiVersion and kind with which the owner was served when it was deleted."""
     waiting_key: str = ""
     """The owner's storage key while it is in foreground deletion."""
 
@@ -48,6 +50,16 @@ class DependencyIndex:
         """Return whether the owner with this UID was deleted. Deletions are remembered only while dependents remain."""
         owner = self._owners.get(uid)
         return owner is not None and owner.deleted
+
+    def saw_deletion_as(self, uid: str, owner_type: tuple[str, str]) -> bool:
+        """Return whether the owner with this UID was deleted while it was served with an apiVersion and kind."""
+        owner = self._owners.get(uid)
+        return owner is not None and owner_type in owner.types
+
+    def is_waiting(self, uid: str) -> bool:
+        """Return whether the owner with this UID is in foreground deletion."""
+        owner = self._owners.get(uid)
+        return owner is not None and bool(owner.waiting_key)
 
     def dependents(self, uid: str) -> list[str]:
         """Return the storage keys of an owner's dependents."""
@@ -88,17 +100,20 @@ class DependencyIndex:
             affected[key] = None
         return affected
 
-    def remove(self, key: str, uid: str) -> Iterable[str]:
+    def remove(self, key: str, uid: str, types: frozenset[tuple[str, str]] = frozenset()) -> Iterable[str]:
         """Forget a deleted object, and return the storage keys that the garbage collector must now check.
 
-        These are the keys of its dependents, and of any owner whose foreground deletion can now finish.
+        These are the keys of its dependents, and of any owner whose foreground deletion can now finish. ``types`` has
+        each apiVersion and kind with which the object is served.
         """
         affected: dict[str, None] = {}
         for owner_uid in self._references.pop(key, ()):
             self._unlink(owner_uid, key, affected)
         self._waiting.pop(key, None)
         if (owner := self._owners.get(uid)) is not None:
-            owner.deleted, owner.waiting_key = True, ""
+            owner.deleted = True
+            owner.types = types
+            owner.waiting_key = ""
             affected |= dict.fromkeys(owner.dependents)
             self._drop_if_unused(uid, owner)
         return affected

@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from collections.abc import Iterator
+from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.controllers.garbage_collection.remote import prefix_of
+from crdkit.apiserver.controllers.remote_content import RemoteResource, remote_resources
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.registry import Registry
+
+_EMPTY_PREFIX: Final = "/nowhere/"
 
 
 class Location(NamedTuple):
@@ -13,6 +19,8 @@ class Location(NamedTuple):
 
     prefix: str
     namespaced: bool
+    remote: RemoteResource | None = None
+    """The resource, if an extension API server has the kind."""
 
     def key(self, namespace: str, name: str) -> str:
         """Return an object's storage key. The namespace is ignored for a cluster-scoped kind."""
@@ -25,21 +33,41 @@ class KindMapper:
     def __init__(self, registry: Registry) -> None:
         self._crds = registry.crds
         self._builtin = [resource for resource in registry.builtin() if resource.info.prefix]
-        self._generation = -1
+        self._apis = registry.remote_apis
+        self._generations = (-1, -1)
         self._locations: dict[tuple[str, str], Location] = {}
 
-    def locate(self, api_version: str, kind: str) -> Location | None:
-        """Return where the objects of a kind are stored, or None if the kind is not served in that API version."""
-        if self._generation != self._crds.generation:
-            self._generation = self._crds.generation
+    def locate(self, reference: JsonObject) -> Location | None:
+        """Return where an ownerReference points, or None if its kind is not served in its API version."""
+        return self._current_locations().get(type_of(reference))
+
+    def types_at(self, key: str) -> frozenset[tuple[str, str]]:
+        """Return each apiVersion and kind with which an ownerReference can point to the object at ``key``."""
+        locations = self._current_locations().items()
+        return frozenset(owner_type for owner_type, location in locations if key.startswith(location.prefix))
+
+    def _current_locations(self) -> dict[tuple[str, str], Location]:
+        generations = (self._crds.generation, self._apis.generation)
+        if self._generations != generations:
+            self._generations = generations
             self._locations = {}
-            for crd in self._crds.served():
-                location = Location(f"/registry/{crd.group}/{crd.spec_names.plural}/", crd.namespaced)
-                for version in crd.served_versions:
-                    self._locations[f"{crd.group}/{version.name}", crd.names.kind] = location
-            for info in (resource.info for resource in self._builtin):
-                self._locations[info.api_version, info.kind] = Location(info.prefix, info.namespaced)
-        return self._locations.get((api_version, kind))
+            for api_version, kind, location in self._served():
+                # client-go's REST mapper also knows each kind in lower case, and maps its list to a missing resource.
+                self._locations[api_version, kind] = location
+                self._locations.setdefault((api_version, kind.lower()), location)
+                self._locations.setdefault((api_version, f"{kind}List"), Location(_EMPTY_PREFIX, location.namespaced))
+        return self._locations
+
+    def _served(self) -> Iterator[tuple[str, str, Location]]:
+        """Yield the apiVersion, kind and location of each resource in discovery."""
+        for crd in self._crds.served():
+            location = Location(f"/registry/{crd.group}/{crd.spec_names.plural}/", crd.namespaced)
+            for version in crd.served_versions:
+                yield f"{crd.group}/{version.name}", crd.names.kind, location
+        for info in (resource.info for resource in self._builtin):
+            yield info.api_version, info.kind, Location(info.prefix, info.namespaced)
+        for remote in remote_resources(self._apis.listed()):
+            yield remote.api.api_version, remote.kind, Location(prefix_of(remote), remote.namespaced, remote)
 
     def resource(self, key: str) -> Resource | None:
         """Return the API resource through which to modify the object stored at ``key``, or None if none is served.
@@ -54,6 +82,6 @@ class KindMapper:
         return self._crds.resource(group, crd.served_versions[0].name, plural)
 
 
-def group_of(key: str) -> str:
-    """Return the API group in a custom resource's storage key, ``/registry/<group>/<plural>/...``."""
-    return key.split("/", 3)[2]
+def type_of(reference: JsonObject) -> tuple[str, str]:
+    """Return the apiVersion and the kind in an ownerReference. The core group may also be written as ``/v1``."""
+    return reference.get("apiVersion", "").removeprefix("/"), reference.get("kind", "")

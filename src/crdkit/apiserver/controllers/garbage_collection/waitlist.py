@@ -1,12 +1,12 @@
-"""Tracks objects whose garbage collection must wait for a CRD, because their kind or an owner's is not served."""
+"""Tracks objects whose garbage collection must wait, because their kind or an owner's is not served."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
 
-class CRDWaitlist:
-    """The objects, by storage key, that the garbage collector will check again when a CRD in some API group changes."""
+class Waitlist:
+    """The objects, by storage key, that the garbage collector will check again when an API group changes."""
 
     def __init__(self) -> None:
         self._keys: dict[str, dict[str, None]] = {}
@@ -16,12 +16,12 @@ class CRDWaitlist:
         return len(self._groups)
 
     def add(self, group: str, key: str) -> None:
-        """Record that the garbage collector must recheck the object at ``key`` when a CRD in ``group`` changes."""
+        """Record that the garbage collector must recheck the object at ``key`` when ``group`` changes."""
         self._keys.setdefault(group, {})[key] = None
         self._groups.setdefault(key, set()).add(group)
 
     def take(self, group: str) -> Iterable[str]:
-        """Remove and return the storage keys of the objects that were waiting for a CRD in this API group."""
+        """Remove and return the storage keys of the objects that were waiting for a CRD or APIService of this group."""
         keys = self._keys.pop(group, {})
         for key in keys:
             self._forget(group, key)
