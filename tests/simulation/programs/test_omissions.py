@@ -30,6 +30,8 @@ MOUNT = {"volumeMounts": [{"name": "a", "mountPath": "/a"}]}
         (MOUNT, {"volumes": [{"name": "a", "emptyDir": {"sizeLimit": "1Mi"}}]}, gaps.PROGRAM_LIMITS),
         (MOUNT, {"volumes": [{"name": "a", "hostPath": {"path": "/"}}]}, gaps.PROGRAM_VOLUME),
         ({}, {"volumes": [{"name": "a", "hostPath": {"path": "/"}}]}, None),
+        ({"targetContainerName": "simulated"}, {}, gaps.PROGRAM_NAMESPACES),
+        ({"targetContainerName": "main"}, {}, None),
         ({}, {"hostNetwork": True}, gaps.PROGRAM_NAMESPACES),
         ({"ports": [{"containerPort": 1, "hostPort": 1}]}, {}, gaps.PROGRAM_NAMESPACES),
         ({"ports": [{"containerPort": 1}]}, {"hostNetwork": False}, None),

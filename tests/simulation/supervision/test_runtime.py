@@ -16,11 +16,14 @@ from typing import Any
 import psutil
 import pytest
 
+from crdkit.simulation.programs.sandboxes.mounts import mounts_of
+from crdkit.simulation.programs.sandboxes.volumes import Volume
 from crdkit.simulation.supervision import messages, pipes
 from crdkit.simulation.supervision.isolation import helper_command
 from crdkit.simulation.supervision.runtime import KILLED, PrivateNetwork, Runtime
 from crdkit.simulation.supervision.specs import CAPABILITIES, ContainerSpec, Identity, Mount
 from tests.support.programs import require_user_namespaces
+from tests.support.requirements import Requirement
 
 Shell = Callable[..., Awaitable[str]]
 BUILD = Path(os.environ.get("TEST_BUILD_DIRECTORY") or Path(__file__).parents[3] / "build")
@@ -134,10 +137,8 @@ async def test_shared_directory_stays_shared_above_a_mount_point_that_it_has(
 
 
 async def test_devices_can_be_written_but_not_changed(shell: Shell) -> None:
-    mode = f"{Path('/dev/zero').stat().st_mode & 0o777:o}"  # Should the protection fail, nothing changes.
-    assert await shell(f"echo > /dev/zero && echo written; chmod {mode} /dev/zero 2> /dev/null || echo rejected") == (
-        "written\nrejected\n"
-    )
+    script = "echo > /dev/zero && echo written; grep -c ' /dev/zero ro,' /proc/self/mountinfo"
+    assert await shell(script) == "written\n1\n"
 
 
 async def test_privileged_program_cannot_uncover_the_machine(shell: Shell, outside_tmp: Path) -> None:
@@ -225,6 +226,42 @@ async def test_no_mount_writes_to_the_machine(shell: Shell, tmp_path: Path, outs
     mounts = [Mount(str(volume), str(outside_tmp)), inner]
     assert await shell(f"{script}; rm main.py", mounts=mounts, keep=[str(project)]) == "code\nmounted\n"
     assert sorted(outside_tmp.rglob("*")) == [project, project / "main.py"]
+
+
+async def test_sub_path_cannot_become_a_link_after_its_check(shell: Shell, tmp_path: Path, in_tmp: Path) -> None:
+    (volume := tmp_path / "volume").mkdir()
+    container = {"volumeMounts": [{"name": "a", "mountPath": "/data", "subPath": "part"}]}
+    mounts = mounts_of(container, {"a": Volume(volume, is_read_only=False)}, {})
+    (volume / "part").rmdir()
+    (volume / "part").symlink_to(in_tmp)
+    with pytest.raises(OSError, match="leads out of its volume"):
+        await shell("touch /data/file", mounts=mounts)
+    assert list(in_tmp.iterdir()) == []
+
+
+async def test_supervisor_keeps_no_file_of_the_machine(
+    runtime: Runtime, network: PrivateNetwork, tmp_path: Path
+) -> None:
+    reader, writer = os.pipe()
+    container = await runtime.run(spec_for("exec sleep 600", tmp_path), network, writer)
+    try:
+        targets = [str(path.readlink()) for path in Path(f"/proc/{container.pid}/fd").iterdir()]
+    except PermissionError:
+        Requirement.ROOT.skip()
+    finally:
+        container.send_signal(signal.SIGKILL)
+        await container.wait()
+        os.close(reader)
+        os.close(writer)
+    assert [target.partition(":")[0] for target in targets if target.startswith(("/", "socket"))] == ["socket"]
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux has containers")
+def test_forbidden_import_fails() -> None:
+    code = "from crdkit.simulation.supervision.linux import container_init\n"
+    code += "container_init._forbid_imports(); import colorsys"
+    result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=False)
+    assert "No module named 'colorsys'" in result.stderr
 
 
 async def test_volume_hides_the_links_of_the_machine(shell: Shell, tmp_path: Path, outside_tmp: Path) -> None:

@@ -1,7 +1,7 @@
 """Runs a function on a disposable copy of the machine, as root or as an ordinary user.
 
 The copy is a set of namespaces in which every file of the real machine is read-only and none of its processes is
-visible. It has its own interpreter, /dev/null, session keyring and standard streams, so an attack that succeeds
+visible. It has its own interpreter, /dev/null, terminals, session keyring and standard streams, so an attack that succeeds
 changes only those. Creating it needs root.
 """
 
@@ -56,7 +56,7 @@ def become(user: int) -> None:
 
 
 def _set_up() -> None:
-    from crdkit.simulation.supervision.linux import namespaces  # noqa: PLC0415 (Linux only)
+    from crdkit.simulation.supervision.linux import namespaces
 
     assert os.getpid() == 1
     os.umask(0o022)
@@ -73,12 +73,13 @@ def _set_up() -> None:
     os.mknod(FILES / "null", stat.S_IFCHR, os.makedev(1, 3))
     (FILES / "null").chmod(0o666)
     namespaces.bind(FILES / "null", Path(os.devnull))
+    namespaces.mount("devpts", Path("/dev/pts"), "newinstance,ptmxmode=0666")
     assert ctypes.CDLL(None).syscall(KEYCTL[os.uname().machine], 1, None) > 0  # KEYCTL_JOIN_SESSION_KEYRING
 
 
 def _replace_with_open_directory(directory: Path, needed: list[Path]) -> None:
     """Replace a directory such as /root with one that every user can enter, and that leads to the ``needed`` paths."""
-    from crdkit.simulation.supervision.linux import namespaces  # noqa: PLC0415 (Linux only)
+    from crdkit.simulation.supervision.linux import namespaces
 
     os.chdir(directory)
     namespaces.mount("tmpfs", directory, "mode=755")

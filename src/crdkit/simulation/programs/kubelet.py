@@ -193,6 +193,11 @@ class ProgramKubelet(PodKubelet):
         for message in await sandbox.volumes.update(volumes, claim_directories, sources, request_token):
             self.report(pod, PodEvent("Warning", "FailedMount", message))
 
+    def renew_tokens(self) -> None:
+        """Queue the pods whose tokens are due. Timers would do that too often for a clock that advances by months."""
+        now = self.clock.now()
+        self.queue.add(*(key for key, sandbox in self.sandboxes.open.items() if sandbox.volumes.has_old_token(now)))
+
     async def _request_token(self, pod: JsonObject, audiences: list[str], seconds: int) -> str:
         bound_object = {"apiVersion": "v1", "kind": "Pod", "name": name_of(pod), "uid": uid_of(pod)}
         request = {
@@ -266,6 +271,14 @@ class ProgramKubelet(PodKubelet):
             return runs.stop(container, grace_period(pod), has_turn=has_turn)
         return super().stop_container(pod, container, has_turn=has_turn)
 
+    def _check_target(self, pod: JsonObject, container: Container, sandbox: Sandbox) -> None:
+        """Raise `ValueError` if an ephemeral container must share the processes of a program that is not running."""
+        target = container.spec.get("targetContainerName")
+        if not target or not self.sandboxes.is_isolated or sandbox.running_container(target):
+            return
+        if any(spec["name"] == target for spec in self.program_containers(pod)):
+            raise ValueError(f"unable to find target container {target}")
+
     def _launch(
         self, pod: JsonObject, container: Container, program: Sequence[str], sandbox: Sandbox
     ) -> Process | WaitingReason:
@@ -278,6 +291,7 @@ class ProgramKubelet(PodKubelet):
             return "", ""
         self.sandboxes.waiting.pop(self.key_of(pod), None)
         try:
+            self._check_target(pod, container, sandbox)
             launch = sandbox.launch(program, container.spec, self._sources(pod, sandbox))
             spec = with_expanded_probes(container.spec)
         except (OSError, ValueError) as error:

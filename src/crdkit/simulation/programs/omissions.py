@@ -34,7 +34,10 @@ def gaps_of(
         if selects(policy["spec"].get("podSelector", {}), pod):
             yield gaps.NETWORK_POLICY
     volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
+    names = {container["name"] for container in containers}
     for container in containers:
+        if container.get("targetContainerName") and container["targetContainerName"] not in names:
+            yield gaps.PROGRAM_NAMESPACES
         yield from _security_gaps(security.context_of(spec, container), isolation)
         yield from _container_gaps(container, isolation)
         for mount in container.get("volumeMounts", ()):

@@ -68,6 +68,10 @@ class RunningPrograms:
         startup = Startup(self.kubelet, self._requests, self._settle)
         return await startup.wait_until_ready(tolerated, skip_delays=skip_delays)
 
+    async def become_ready(self) -> bool:
+        """Wait for the programs' pods, but only briefly for their webhooks. Return whether all of them work."""
+        return await Startup(self.kubelet, self._requests, self._settle).become_ready()
+
     async def wait_for_webhooks(self) -> list[Problem]:
         """Wait only until the webhooks of programs work, or no program is running. Return their problems."""
         return await Startup(self.kubelet, self._requests, self._settle).wait_for_webhooks()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import socket
 from array import array
@@ -27,6 +28,12 @@ def new_channel() -> tuple[socket.socket, socket.socket]:
 def send(channel: socket.socket, fields: dict[str, Any], descriptors: Sequence[int] = ()) -> None:
     """Send a message, with copies of some open files. Raises `OSError`."""
     socket.send_fds(channel, [json.dumps(fields).encode()], descriptors)
+
+
+def send_error(channel: socket.socket, error: Exception) -> None:
+    """Send the message of an error, unless the other end no longer waits for a response."""
+    with contextlib.suppress(ConnectionError):
+        send(channel, {"error": str(error)[:2000]})
 
 
 def receive(channel: socket.socket) -> Message | None:

@@ -51,7 +51,8 @@ class Runtime:
         channel.settimeout(_SEND_SECONDS)
         with theirs:
             command = helper_command("linux.runtime_process", str(theirs.fileno()), str(temporary or ""))
-            # Where a container cannot have a /proc of its own, its program can read the variables of its supervisor.
+            command = helper_command("linux.launcher", str(theirs.fileno()), *command)
+            # Each process in a container begins as a copy of the helper, so the helper must have no credentials.
             variables = {name: os.environ[name] for name in ("LD_LIBRARY_PATH",) if name in os.environ}
             process = subprocess.Popen(  # noqa: S603, ASYNC220
                 command, env=variables, stdin=subprocess.DEVNULL, pass_fds=[theirs.fileno()], start_new_session=True
@@ -89,13 +90,24 @@ class Runtime:
         response = await self.request({"operation": "owners", "directory": str(directory)})
         return bool(response.fields["can_keep"])
 
-    async def run(self, spec: ContainerSpec, network: PrivateNetwork, output: int) -> RunningContainer:
-        """Start a program in a new container, with its standard output and error on the descriptor ``output``."""
-        with contextlib.ExitStack() as cleanup, tempfile.TemporaryFile(dir=spec.staging) as spec_file:
+    async def run(
+        self, spec: ContainerSpec, network: PrivateNetwork, output: int, target: RunningContainer | None = None
+    ) -> RunningContainer:
+        """Start a program in a new container, which shares the PID namespace of ``target`` if there is one.
+
+        Its standard output and error are the descriptor ``output``. That should be a pipe, since a program can change
+        the mode and content of a file behind it.
+        """
+        with contextlib.ExitStack() as cleanup, contextlib.ExitStack() as files:
+            spec_file = files.enter_context(tempfile.TemporaryFile(dir=spec.staging))
             spec_file.write(json.dumps(spec).encode())
             spec_file.seek(0)
-            attached = [spec_file.fileno(), output, *network.descriptors]
-            control = cleanup.enter_context(_send_request(self._channel, {"operation": "container"}, attached))
+            shared = await target.open_namespaces() if target else messages.Message({}, [])
+            for descriptor in shared.descriptors:
+                files.callback(os.close, descriptor)
+            attached = [spec_file.fileno(), output, *network.descriptors, *shared.descriptors]
+            request = {"operation": "container", "target_ids": shared.fields.get("ids")}
+            control = cleanup.enter_context(_send_request(self._channel, request, attached))
             response = await _response(control)
             cleanup.pop_all()
         return RunningContainer(control, response.fields["pid"])
@@ -164,6 +176,11 @@ class RunningContainer:
         with _send_request(self._control, {"open_terminal": True}, []) as responses:
             controller, terminal = (await _response(responses)).descriptors
         return controller, terminal
+
+    async def open_namespaces(self) -> messages.Message:
+        """Return the container's PID and user namespaces, and the ``ids`` of its user and group. Raises `OSError`."""
+        with _send_request(self._control, {"open_namespaces": True}, []) as responses:
+            return await _response(responses)
 
     def execute(self, arguments: Sequence[str], streams: Sequence[int], *, has_terminal: bool) -> asyncio.Task[int]:
         """Start a command in the container, with three descriptors as its standard streams. Raises `OSError`.

@@ -34,6 +34,8 @@ class Mount(NamedTuple):
     is_read_only: bool = False
     keeps_owners: bool = False
     """Whether files show their real owners. Otherwise those of crdkit's user belong to the container's user."""
+    volume: str = "/"
+    """The directory out of which no symbolic link may lead the source."""
 
 
 class Identity(NamedTuple):

@@ -130,7 +130,7 @@ def test_volume_in_sys_is_writable_and_the_rest_is_not(cluster: Server) -> None:
 
 
 def test_init_container_fails_to_set_a_sysctl(cluster: Server) -> None:
-    script = "value=$(cat /proc/sys/vm/max_map_count); echo $value > /proc/sys/vm/max_map_count"
+    script = ": > /proc/sys/vm/max_map_count"  # This only opens the file.
     output(cluster, pod(shell("true"), initContainers=[shell(script, "sysctl", securityContext=PRIVILEGED)]))
     assert "Read-only file system" in log(cluster, query="container=sysctl")
     assert "/proc/sys and /sys stay read-only" in "".join(cluster.simulation.gaps())

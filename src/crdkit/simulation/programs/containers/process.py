@@ -111,6 +111,11 @@ class Process:
         return [self._program.pid] if self._program and self.exit_code is None else []
 
     @property
+    def running_container(self) -> RunningContainer | None:
+        """The container of the program, if the program has one of its own and is running."""
+        return self._program if isinstance(self._program, RunningContainer) and self.exit_code is None else None
+
+    @property
     def has_run(self) -> bool:
         """Whether the program has started. This is false during its launch, and after a failed one."""
         return self._program is not None
@@ -155,9 +160,9 @@ class Process:
         try:
             if self._commands > MAX_COMMANDS:
                 return await _reject(session, f"at most {MAX_COMMANDS} commands may run in a container at a time")
-            if not isinstance(self._program, RunningContainer) or self.exit_code is not None:
+            if self.running_container is None:
                 return await _reject(session, "the container is not running")
-            return await run_command(self._program, session)
+            return await run_command(self.running_container, session)
         except OSError as error:
             return await _reject(session, f"cannot run the command: {error}")
         finally:

@@ -91,10 +91,12 @@ class Node:
         self.dns.lookups.pop(address, None)
         await network.close()
 
-    async def run(self, spec: ContainerSpec, network: PrivateNetwork, output: int) -> RunningContainer:
-        """Start a container in the network of a pod, with its output on a file descriptor. Raises `OSError`."""
+    async def run(
+        self, spec: ContainerSpec, network: PrivateNetwork, output: int, target: RunningContainer | None = None
+    ) -> RunningContainer:
+        """Start a container in the network of a pod, as `Runtime.run` does. Raises `OSError`."""
         runtime = await self._start()
-        return await runtime.run(spec, network, output)
+        return await runtime.run(spec, network, output, target)
 
     async def connect(self, address: str, port: int) -> Streams:
         """Connect from the Node to an IPv4 address and port. Raises `OSError`."""

@@ -132,7 +132,9 @@ class IsolatedSandbox(Sandbox):
             has_read_only_root=has_read_only_root,
             identity=identity,
         )
-        return Launch(partial(self._node.run, spec, self._network), partial(_read_message, termination_log))
+        target = self.running_container(container.get("targetContainerName", ""))
+        start = partial(self._node.run, spec, self._network, target=target)
+        return Launch(start, partial(_read_message, termination_log))
 
 
 def _write_system_files(directory: Path, files: Mapping[str, str]) -> list[Mount]:

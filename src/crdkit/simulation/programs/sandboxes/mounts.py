@@ -12,6 +12,7 @@ from typing import Final
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.programs.sandboxes.variables import expand
 from crdkit.simulation.programs.sandboxes.volumes import Volume, inside
+from crdkit.simulation.supervision.pinning import create_directories
 from crdkit.simulation.supervision.specs import TEMPORARY_DIRECTORIES, Mount
 
 _SYSTEM_DIRECTORIES: Final = ("/bin", "/dev", "/lib", "/lib64", "/proc", "/usr/bin", "/usr/lib")
@@ -26,10 +27,9 @@ def mounts_of(container: JsonObject, volumes: Mapping[str, Volume], variables: M
         volume = volumes[mount["name"]]
         sub_path = mount.get("subPath") or expand(mount.get("subPathExpr", ""), variables)
         source = inside(volume.directory, sub_path)
-        if not source.exists():
-            _create_sub_path(source, volume.directory.stat().st_mode)
+        create_directories(source, volume.directory.stat().st_mode, within=volume.directory)
         is_read_only = volume.is_read_only or mount.get("readOnly", False)
-        mounts.append(Mount(str(source), absolute(mount["mountPath"]), is_read_only))
+        mounts.append(Mount(str(source), absolute(mount["mountPath"]), is_read_only, volume=str(volume.directory)))
     for inner in mounts:
         _create_parents(inner, mounts)
     return mounts
@@ -42,15 +42,7 @@ def _create_parents(inner: Mount, mounts: Sequence[Mount]) -> None:
     if outer := max(outers, key=lambda mount: len(mount.target), default=None):
         directory = Path(outer.source).resolve() / parent.relative_to(outer.target)
         if os.path.realpath(directory) == str(directory):  # The container rejects a mount behind a symbolic link.
-            _create_sub_path(directory, 0o755)
-
-
-def _create_sub_path(directory: Path, mode: int) -> None:
-    """Create a directory and its missing parents with a mode, as a kubelet does."""
-    for path in (*reversed(directory.parents), directory):
-        if not path.exists():
-            path.mkdir()
-            path.chmod(mode)
+            create_directories(directory, 0o755, within=Path(outer.volume))
 
 
 def absolute(path: str) -> str:

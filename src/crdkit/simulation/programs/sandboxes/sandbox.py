@@ -17,8 +17,9 @@ from crdkit.simulation.programs.containers.process import Launch, Process
 from crdkit.simulation.programs.sandboxes.mounts import mounts_of
 from crdkit.simulation.programs.sandboxes.security import Owners, context_of
 from crdkit.simulation.programs.sandboxes.variables import Sources, expand
-from crdkit.simulation.programs.sandboxes.volumes import PodVolumes
+from crdkit.simulation.programs.sandboxes.volumes import PodVolumes, remove
 from crdkit.simulation.supervision.network import LOOPBACK, Network, Streams
+from crdkit.simulation.supervision.runtime import RunningContainer
 from crdkit.simulation.supervision.specs import Mount
 
 
@@ -119,6 +120,11 @@ class Sandbox(ABC):
         """Return the processes that have not exited."""
         return [container.running for container in self.containers.values() if container.running]
 
+    def running_container(self, name: str) -> RunningContainer | None:
+        """Return the container with a name, if it is isolated and its program is running."""
+        process = self.containers[name].running if name in self.containers else None
+        return process.running_container if process else None
+
     async def local_port(self, port: int) -> int:
         """Return a port on the machine's loopback that leads to a port of the pod. Raises `OSError` if it is closed."""
         dial = partial(self.connect, self.address, port)
@@ -138,5 +144,5 @@ class Sandbox(ABC):
         for process in self.running():
             await asyncio.shield(process.finished)
         await self._machine.close()
-        await asyncio.to_thread(self._temporary.cleanup)
+        await asyncio.to_thread(remove, self._temporary)
         self.volumes = PodVolumes(self.directory / "volumes")  # This frees the contents of the files.

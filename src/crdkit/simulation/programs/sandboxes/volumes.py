@@ -7,7 +7,6 @@ import os
 import shutil
 import stat
 import tempfile
-import time
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import partial
@@ -16,9 +15,11 @@ from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat import fmt, json
 from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.meta.time import OFFSET
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.programs.sandboxes.security import Owners
 from crdkit.simulation.programs.sandboxes.variables import Sources
+from crdkit.simulation.supervision.pinning import pinned
 
 
 class File(NamedTuple):
@@ -36,6 +37,7 @@ RequestToken: TypeAlias = Callable[[list[str], int], Awaitable[str]]
 
 PROJECTED: Final = ("secret", "configMap", "downwardAPI", "projected")
 """The types of volumes whose files come from the API."""
+_MAX_TOKEN_AGE_SECONDS: Final = 86400
 _DEFAULT_TOKEN_SECONDS: Final = 3607
 _EXTENDED_TOKEN_SECONDS: Final = 365 * 86400
 """The lifetime that kube-apiserver gives a pod's default token, whatever the projection asks for."""
@@ -93,6 +95,10 @@ class PodVolumes:
             self.by_name[name] = Volume(directory, is_read_only)
         return messages
 
+    def has_old_token(self, now: float) -> bool:
+        """Return whether `update` would renew a token at the time ``now`` of the server's clock."""
+        return any(token.renewal_time <= now for token in self._tokens.values())
+
     def _set_up(self, directory: Path) -> None:
         if not directory.exists():
             directory.mkdir(parents=True, exist_ok=True)
@@ -127,12 +133,14 @@ class PodVolumes:
     async def _token(self, projection: JsonObject, request_token: RequestToken) -> str:
         key = json.encode(projection)
         token = self._tokens.get(key)
-        if token is None or token.renewal_time <= time.time():
+        now = OFFSET.get().now()
+        if token is None or token.renewal_time <= now:
             seconds = projection["expirationSeconds"]
+            renewal_time = now + min(0.8 * seconds, _MAX_TOKEN_AGE_SECONDS)
             if seconds == _DEFAULT_TOKEN_SECONDS:
                 seconds = _EXTENDED_TOKEN_SECONDS
             audiences = [projection["audience"]] if "audience" in projection else []
-            token = self._tokens[key] = _Token(await request_token(audiences, seconds), time.time() + 0.8 * seconds)
+            token = self._tokens[key] = _Token(await request_token(audiences, seconds), renewal_time)
         return token.value
 
 
@@ -197,15 +205,28 @@ def _write_file(path: Path, file: File) -> None:
 def _share_with_group(directory: Path, group: int, *, is_read_only: bool) -> None:
     """Give a group access to the files in a directory, and to those that are created later, as ``fsGroup`` does."""
     access = 0o440 if is_read_only else 0o660
-    for path in (directory, *directory.rglob("*")):
-        with suppress(FileNotFoundError):  # Another pod with the same claim has deleted it.
-            mode = path.lstat().st_mode
-            if stat.S_ISLNK(mode):
-                continue
+    for entry in (directory, *directory.rglob("*")):
+        if entry.is_symlink():
+            continue
+        # Another pod with the same claim may delete the file, or replace it with a link.
+        with suppress(FileNotFoundError, ValueError), pinned(entry, within=directory) as path:
+            mode = path.stat().st_mode
             if stat.S_ISDIR(mode):
                 mode |= stat.S_ISGID | 0o110
             shutil.chown(path, group=group)
             path.chmod(mode | access)
+
+
+def remove(temporary: tempfile.TemporaryDirectory[str]) -> None:
+    """Delete a directory with volumes, after their programs have exited."""
+    # Before Python 3.11.8 and 3.12.2, cleanup changes the mode of a link's target if it may not delete the link.
+    for parent, names, _ in os.walk(temporary.name):
+        for name in names:
+            directory = Path(parent, name)
+            with suppress(OSError):  # What cannot be deleted stays.
+                if not directory.is_symlink():
+                    directory.chmod(0o700)
+    temporary.cleanup()
 
 
 def inside(directory: Path, name: str) -> Path:

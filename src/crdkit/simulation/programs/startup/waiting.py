@@ -12,7 +12,7 @@ from crdkit.simulation.kubelet.containers import Container, containers_of
 from crdkit.simulation.programs.containers.process import Process
 from crdkit.simulation.programs.kubelet import ProgramKubelet
 from crdkit.simulation.programs.startup import activity
-from crdkit.simulation.programs.startup.problems import CRASH_LOOP_RESTARTS, Problem, pod_problems
+from crdkit.simulation.programs.startup.problems import CRASH_LOOP_RESTARTS, SHORT_WAIT, Problem, pod_problems
 from crdkit.simulation.programs.startup.webhook_problems import WebhookChecker, api_service_problems
 from crdkit.simulation.supervision import usage
 
@@ -71,6 +71,17 @@ class Startup:
                     description = f"the programs were ready but still busy after {MAX_BUSY_SECONDS:.0f} seconds"
                     return [*problems, Problem(description, 0, is_fatal=False, subject="busy")]
                 await self._sample()
+
+    async def become_ready(self) -> bool:
+        """Wait for the programs' pods, but only briefly for their webhooks and APIs. Return whether all work."""
+        with self._starting(skip_delays=False):
+            while problems := await self._problems():
+                if not any(pod_problems(self._kubelet)):
+                    problems = [problem._replace(wait_seconds=SHORT_WAIT) for problem in problems]
+                if self._has_waited_for(problems):
+                    return False
+                await self._sample()
+            return True
 
     async def wait_for_webhooks(self) -> list[Problem]:
         """Wait only until the webhooks of programs work, or no program is running. Return their problems."""

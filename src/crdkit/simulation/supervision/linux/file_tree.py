@@ -24,6 +24,7 @@ assert sys.platform == "linux"
 # ruff: noqa: E402 (for other platforms, mypy must stop before these imports)
 from crdkit.simulation.supervision.linux import namespaces, unmapped
 from crdkit.simulation.supervision.linux.namespaces import MountFlag
+from crdkit.simulation.supervision.pinning import create_directories, pinned
 from crdkit.simulation.supervision.specs import TEMPORARY_DIRECTORIES, Mount
 
 _SIZE: Final = "size=1g"
@@ -99,7 +100,7 @@ class FileTree:
             self._kept.add(path)
             self._add_directory(path.parent)
             outer = next((parent for parent in path.parents if parent in self._layers), None)
-            if outer in self._volumes and path not in self._layers:
+            if outer in self._volumes and path not in self._layers and (path.is_dir() or path.is_file()):
                 self._add_layer(path, partial(self._keep, path), is_directory=path.is_dir())
 
     def add_shared_directory(self, path: str) -> None:
@@ -118,35 +119,63 @@ class FileTree:
         if self._is_container:
             self._add_directory(working_directory)
             self._without_overlay = self._find_directories_without_overlay()
-            self._unmapped = unmapped.find_directories(self._directories | self._kept, excluded=self._layers)
+            self._unmapped = unmapped.find_directories(self._directories | self._kept, excluded=set(self._layers))
         _mount_memory(self._root)
         _mount_memory(self._overlays)
         namespaces.change_mount(self._root, MountFlag.UNBINDABLE)  # Otherwise the tree would contain itself.
         self._mirror(Path("/"), self._root, self._show_privately if self._is_container else self._show_shared)
-        for path, set_up in sorted(self._layers.items()):
-            set_up(self._point_without_links(path))
-        if not self._point(working_directory).exists():
-            self._create_working_directory(working_directory)
+        if self._is_container:
+            namespaces.forbid_devices(self._root)
+        with contextlib.ExitStack() as pins:
+            mounts = {path: self._mount_layer(path, pins) for path in sorted(self._layers)}
+            if not self._point(working_directory).exists():
+                self._create_working_directory(working_directory)
+            self._restrict_writes(mounts, is_read_only=is_read_only)
+        # After a chroot, the machine's /proc would remain, and Linux would let the program mount a writable copy.
+        namespaces.change_root(self._root)
+        os.chdir(working_directory)
+        Path.cwd()  # This fails if a link in /proc has led out of the tree. See CVE-2024-21626.
+
+    def _mount_layer(self, path: Path, pins: contextlib.ExitStack) -> Path:
+        """Mount a layer, and return a path to that mount, which lasts as long as ``pins``.
+
+        The layer is set up elsewhere and then moved, since another container may be changing the way to its path.
+        """
+        staged = self._overlays / str(next(self._overlay_numbers))
+        self._layers[path](staged)
+        if self._is_container and path != Path("/dev"):
+            namespaces.forbid_devices(staged)
+        mount = pins.enter_context(pinned(staged))
+        point = self._point(path)
+        if not os.path.lexists(point):
+            create_directories(point.parent)
+            with pinned(point.parent) as parent:
+                _create_mount_point(staged, parent / point.name)
+        with pinned(point) as target:
+            namespaces.change_mount(target, MountFlag.MOVE, staged)
+        return mount
+
+    def _restrict_writes(self, mounts: dict[Path, Path], *, is_read_only: bool) -> None:
+        """Make those parts of the tree read-only that must be, given the mount of each layer."""
         if is_read_only:
             namespaces.set_read_only(self._root, recursive=True)
-            for point in self._writable:
-                namespaces.set_read_only(point, is_read_only=False)
+            for path in self._writable:
+                namespaces.set_read_only(self._point(path), is_read_only=False)
         if self._is_container:
             self._protect_kernel_settings()
         for target, mount in self._volumes.items():
             if mount.is_read_only or is_read_only or target.is_relative_to("/sys"):
-                namespaces.set_read_only(self._point(target), is_read_only=mount.is_read_only)
-        # After a chroot, the machine's /proc would remain, and Linux would let the program mount a writable copy.
-        namespaces.change_root(self._root)
-        os.chdir(working_directory)
+                namespaces.set_read_only(mounts[target], is_read_only=mount.is_read_only)
 
     def _create_working_directory(self, path: Path) -> None:
         """Create a directory. One in a volume is created at the volume's source, so that it belongs to root."""
-        point = self._point_without_links(path)
         layer = next((parent for parent in path.parents if parent in self._layers), None)
         if layer in self._volumes:
-            point = Path(self._volumes[layer].source, path.relative_to(layer))
-        point.mkdir(parents=True, exist_ok=True)  # Another container of the pod may be creating it too.
+            mount = self._volumes[layer]
+            with pinned(Path(mount.source), Path(mount.volume)) as directory:
+                create_directories(directory.readlink() / path.relative_to(layer))
+        else:
+            create_directories(self._point(path))
 
     def _resolve(self, path: Path) -> Path:
         """Follow the machine's symbolic links in a path, such as /var/run. They do not exist inside a volume."""
@@ -187,26 +216,21 @@ class FileTree:
                 namespaces.set_read_only(point, recursive=True)
         for point in processes.iterdir():
             if not point.name.isdigit() and not point.is_symlink():
-                namespaces.bind_read_only(point, point)
+                # With the serial numbers of the user's keys, a program could change them.
+                source = Path(os.devnull) if point.name == "keys" else point
+                namespaces.bind_read_only(source, point)
 
     def _mount_volume(self, mount: Mount, point: Path) -> None:
-        source = Path(mount.source)
-        if not mount.keeps_owners:
-            _bind(source, point)
-            return
-        assert self._user_namespace is not None
-        _create_mount_point(source, point)
-        namespaces.bind_with_owners(source, point, self._user_namespace)
+        with pinned(Path(mount.source), Path(mount.volume)) as source:
+            _create_mount_point(source, point)
+            if mount.keeps_owners:
+                assert self._user_namespace is not None
+                namespaces.bind_with_owners(source, point, self._user_namespace)
+            else:
+                namespaces.bind(source, point)
 
     def _point(self, path: Path) -> Path:
         return self._root / path.relative_to("/")
-
-    def _point_without_links(self, path: Path) -> Path:
-        """Return the point at which to create a path. A symbolic link could lead it to the machine's files."""
-        point = self._point(path)
-        if point.resolve() != point:
-            raise ValueError(f"{path} is behind a symbolic link in a volume")
-        return point
 
     def _mirror(self, directory: Path, point: Path, show: Callable[[Path, Path], None]) -> None:
         """Fill a new directory in memory with the entries of one of the machine's, by calling ``show`` for each."""
@@ -239,7 +263,9 @@ class FileTree:
         if below and not (self._is_container and all(map(self._has_mount_point, below))):
             self._mirror(path, point, self._show_shared)
         elif path.exists():
-            _bind(path, point)
+            with pinned(path) as source:
+                _create_mount_point(source, point)
+                namespaces.bind(source, point)
 
     def _has_mount_point(self, layer: Path) -> bool:
         """Return whether the machine has a file or directory on which a layer can be mounted."""
@@ -254,7 +280,8 @@ class FileTree:
                 return
         if path in self._directories or (path in self._without_overlay and len(path.parents) <= _MAX_MIRROR_DEPTH):
             self._mirror(path, point, self._show_privately)
-        elif os.path.exists(path):  # noqa: PTH110 (it may be a mount that has lost its server)
+        elif is_directory or os.path.isfile(path):  # noqa: PTH113 (it may be a mount that has lost its server)
+            # Sockets and named pipes are left out, since they can be written through a read-only mount.
             _create_mount_point(path, point)
             namespaces.bind_read_only(path, point)
 
@@ -293,15 +320,16 @@ class FileTree:
             (point / name).symlink_to(target)
         (point / "pts").mkdir()
         namespaces.mount("devpts", point / "pts", "newinstance,ptmxmode=0666")
-        self._writable += [point, point / "pts"]
+        self._writable += [Path("/dev"), Path("/dev/pts")]
 
     def _mount_processes(self, point: Path) -> None:
         point.mkdir()
         try:
             namespaces.mount("proc", point, flags=MountFlag.NO_SETUID | MountFlag.NO_DEVICES | MountFlag.NO_EXEC)
         except PermissionError:  # Docker hides parts of /proc, and Linux then allows no new one.
-            namespaces.bind(Path("/proc"), point)
-        self._writable.append(point)
+            namespaces.bind_read_only(Path("/proc"), point)
+        else:
+            self._writable.append(Path("/proc"))
 
 
 def _is_within(path: Path, directory: Path) -> bool:
@@ -314,18 +342,13 @@ def _mount_memory(point: Path) -> None:
     namespaces.mount("tmpfs", point, f"{_SIZE},mode=755")
 
 
-def _bind(source: Path, point: Path) -> None:
-    _create_mount_point(source, point)
-    namespaces.bind(source, point)
-
-
 def _create_mount_point(source: Path, point: Path) -> None:
-    if not point.exists():
-        point.parent.mkdir(parents=True, exist_ok=True)
+    """Create a directory or a file, whichever ``source`` is, unless something has its name. No link is followed."""
+    with contextlib.suppress(FileExistsError):
         if source.is_dir():
             point.mkdir()
         else:
-            point.touch()
+            point.touch(exist_ok=False)
 
 
 def _create_directory(original: Path, point: Path) -> None:
@@ -340,6 +363,6 @@ def _mount_table() -> list[_MountEntry]:
     entries = []
     for line in Path("/proc/self/mountinfo").read_bytes().splitlines():
         fields = line.split()
-        point = os.fsdecode(fields[4].decode("unicode_escape").encode("latin-1"))
+        point = os.fsdecode(re.sub(rb"\\([0-7]{3})", lambda escape: bytes([int(escape[1], 8)]), fields[4]))
         entries.append(_MountEntry(Path(point), os.fsdecode(fields[fields.index(b"-") + 1])))
     return entries

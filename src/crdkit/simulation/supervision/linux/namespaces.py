@@ -21,13 +21,18 @@ _AT_FDCWD: Final = -100
 _AT_EMPTY_PATH: Final = 0x1000
 _AT_RECURSIVE: Final = 0x8000
 _MOUNT_ATTR_RDONLY: Final = 1
+_MOUNT_ATTR_NODEV: Final = 4
 _MOUNT_ATTR_IDMAP: Final = 0x100000
 _OPEN_TREE_CLONE: Final = 1
 _MOVE_MOUNT_F_EMPTY_PATH: Final = 4
 _MNT_DETACH: Final = 2
+_SYS_PIDFD_SEND_SIGNAL: Final = 424
 _SYS_OPEN_TREE: Final = 428
 _SYS_MOVE_MOUNT: Final = 429
 _SYS_MOUNT_SETATTR: Final = 442
+_SYS_KEYCTL: Final = {"x86_64": 250, "aarch64": 219}
+_KEYCTL_JOIN_SESSION_KEYRING: Final = 1
+_PR_SET_DUMPABLE: Final = 4
 _PR_CAPBSET_DROP: Final = 24
 _PR_SET_CHILD_SUBREAPER: Final = 36
 _PR_SET_NO_NEW_PRIVS: Final = 38
@@ -53,6 +58,7 @@ class MountFlag(IntFlag):
     NO_DEVICES = 0x4
     NO_EXEC = 0x8
     BIND = 0x1000
+    MOVE = 0x2000
     RECURSIVE = 0x4000
     UNBINDABLE = 0x20000
     SLAVE = 0x80000
@@ -76,15 +82,6 @@ def enter(descriptor: int) -> None:
     _check(_LIBC.setns(descriptor, 0))
 
 
-def enter_those_of(pid: int, namespaces: Namespace) -> None:
-    """Move this process into some namespaces of another, all at once."""
-    process = os.pidfd_open(pid)
-    try:
-        _check(_LIBC.setns(process, int(namespaces)))
-    finally:
-        os.close(process)
-
-
 def join(pid: int) -> None:
     """Move this process into the user, network and host name namespaces of another."""
     for name in ("user", "net", "uts"):
@@ -94,9 +91,29 @@ def join(pid: int) -> None:
                 enter(namespace.fileno())
 
 
+def send_signal(process: int, number: int) -> None:
+    """Send a signal to the process with an open directory in /proc. Conda's Python lacks `signal.pidfd_send_signal`."""
+    _check(_LIBC.syscall(_SYS_PIDFD_SEND_SIGNAL, process, number, None, 0))
+
+
 def adopt_orphans() -> None:
     """Make this process the parent of its descendants whose own parent exits."""
     _prctl(_PR_SET_CHILD_SUBREAPER, 1)
+
+
+def forbid_tracing() -> None:
+    """Close the memory, descriptors and links in /proc of this process and its copies, until they execute a file."""
+    _prctl(_PR_SET_DUMPABLE, 0)
+
+
+def leave_session_keyring() -> None:
+    """Give this process an empty session keyring in place of the user's. See session-keyring(7)."""
+    number = _SYS_KEYCTL.get(os.uname().machine)
+    if number is None or sys.maxsize < 2**32:
+        return
+    result = _LIBC.syscall(number, _KEYCTL_JOIN_SESSION_KEYRING, None)
+    if ctypes.get_errno() not in (errno.ENOSYS, errno.EPERM, errno.EACCES):  # Then no program can use keys either.
+        _check(result)
 
 
 def limit_bounding_set(capabilities: Collection[int]) -> None:
@@ -137,7 +154,12 @@ def bind(source: Path, point: Path) -> None:
 
 def bind_read_only(source: Path, point: Path) -> None:
     """Do what `bind` does, but read-only. If this fails, nothing is mounted."""
-    _attach(_clone(source, _AT_RECURSIVE, _MOUNT_ATTR_RDONLY), point)
+    _attach(clone_read_only(source), point)
+
+
+def clone_read_only(source: Path) -> int:
+    """Return the descriptor of a new, detached and read-only mount of a path, with the mounts below it."""
+    return _clone(source, _AT_RECURSIVE, _MOUNT_ATTR_RDONLY)
 
 
 def bind_with_owners(source: Path, point: Path, user_namespace: int) -> None:
@@ -169,7 +191,15 @@ def set_read_only(point: Path, *, is_read_only: bool = True, recursive: bool = F
     """Make a mount read-only or writable. Needs Linux 5.12."""
     attributes = (ctypes.c_uint64 * 4)()
     attributes[0 if is_read_only else 1] = _MOUNT_ATTR_RDONLY  # the attributes to set, and those to clear
-    flags = _AT_RECURSIVE if recursive else 0
+    _set_attributes(point, _AT_RECURSIVE if recursive else 0, attributes)
+
+
+def forbid_devices(point: Path) -> None:
+    """Keep the device files on a mount, and on the mounts below it, from being opened."""
+    _set_attributes(point, _AT_RECURSIVE, (ctypes.c_uint64 * 4)(_MOUNT_ATTR_NODEV))
+
+
+def _set_attributes(point: Path, flags: int, attributes: ctypes.Array[ctypes.c_uint64]) -> None:
     size = ctypes.c_size_t(ctypes.sizeof(attributes))
     _check(_LIBC.syscall(_SYS_MOUNT_SETATTR, _AT_FDCWD, os.fsencode(point), flags, attributes, size), point)
 

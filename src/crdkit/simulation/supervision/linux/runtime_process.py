@@ -38,7 +38,7 @@ def main(descriptor: str, temporary: str) -> int:
         try:
             node = _Node()
         except OSError as error:
-            _report_error(channel, error)
+            messages.send_error(channel, error)
             return 2
         with contextlib.suppress(ConnectionError):  # crdkit has already stopped, which also ends the loop.
             messages.send(channel, {})
@@ -48,7 +48,7 @@ def main(descriptor: str, temporary: str) -> int:
                 try:
                     node.handle(request.fields, attached, responses)
                 except OSError as error:
-                    _report_error(responses, error)
+                    messages.send_error(responses, error)
             for attachment in attached:
                 os.close(attachment)
     with contextlib.suppress(ChildProcessError):
@@ -64,6 +64,7 @@ class _Node:
     def __init__(self) -> None:
         namespaces.unshare(Namespace.NETWORK | Namespace.HOSTNAME)
         namespaces.adopt_orphans()
+        namespaces.leave_session_keyring()
         signal.signal(signal.SIGCHLD, signal.SIG_IGN)
         socket.sethostname("crdkit")
         _set_up_loopback()
@@ -89,7 +90,7 @@ class _Node:
             case "owners":
                 messages.send(responses, {"can_keep": users.can_keep_owners(Path(request["directory"]))})
             case "container":
-                _start_container(responses, *attached)
+                _start_container(responses, attached, request["target_ids"])
 
     @contextlib.contextmanager
     def _visiting(self, network: int | None = None) -> Iterator[None]:
@@ -140,21 +141,31 @@ def _give_pods_own_tcp_tables() -> None:
         Path("/proc/sys/net/ipv4/tcp_child_ehash_entries").write_text("1024", encoding="ascii")
 
 
-def _start_container(control: socket.socket, spec_file: int, output: int, *pod_namespaces: int) -> None:
-    """Start the supervisor of a container. It takes two forks, since a PID namespace applies only to children."""
+def _start_container(control: socket.socket, attached: list[int], target_ids: list[int] | None) -> None:
+    """Start the supervisor of a container. It takes two forks, since a PID namespace applies only to children.
+
+    ``target_ids`` are the user and group of the container whose PID namespace the new one shares, if there is one.
+    """
     if os.fork():
         return
     try:
-        network, mounts, pod_users = pod_namespaces
+        spec_file, output, network, mounts, pod_users, *target_namespaces = attached
         spec = _read_spec(spec_file)
-        user_namespace = _user_namespace_for(spec.identity, pod_users)
+        existing: dict[tuple[int, ...], int] = {(0, 0): pod_users}  # It owns the pod's network.
+        pid_namespace = None
+        if target_ids:
+            pid_namespace, target_users = target_namespaces
+            existing[tuple(target_ids)] = target_users  # A process can trace only those in its own user namespace.
+        user_namespace = _user_namespace_for(spec.identity, existing)
         namespaces.enter(network)
         namespaces.enter(mounts)
-        namespaces.unshare(Namespace.PID | Namespace.MOUNT)
+        namespaces.unshare(Namespace.MOUNT)
+        if pid_namespace is None:
+            namespaces.unshare(Namespace.PID)
         if not os.fork():
-            container_init.run(spec, control, output, user_namespace)
+            container_init.run(spec, control, output, user_namespace, pid_namespace)
     except (OSError, ValueError) as error:
-        _report_error(control, error)
+        messages.send_error(control, error)
     finally:
         os._exit(0)
 
@@ -165,16 +176,11 @@ def _read_spec(descriptor: int) -> ContainerSpec:
     return spec._replace(mounts=[Mount(*mount) for mount in spec.mounts], identity=Identity(*spec.identity))
 
 
-def _user_namespace_for(identity: Identity, pod_users: int) -> int:
-    """Return the descriptor of a container's user namespace. Root gets the pod's, which owns the pod's network."""
+def _user_namespace_for(identity: Identity, existing: dict[tuple[int, ...], int]) -> int:
+    """Return the descriptor of a container's user namespace, which is new unless one exists for its user and group."""
     user = os.getuid() if identity.user is None else identity.user
     group = os.getgid() if identity.group is None else identity.group
-    if user == 0 and group == 0:
-        return pod_users
+    if (user, group) in existing:
+        return existing[user, group]
     with users.new_user_namespace(user, group) as created:
         return os.open(created / "user", os.O_RDONLY)
-
-
-def _report_error(channel: socket.socket, error: Exception) -> None:
-    with contextlib.suppress(ConnectionError):  # The request has been cancelled.
-        messages.send(channel, {"error": str(error)[:2000]})

@@ -10,7 +10,7 @@ import contextlib
 import os
 import stat
 from collections import deque
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
@@ -20,9 +20,10 @@ _MAX_DIRECTORIES: Final = 1000
 """The limit of the search, which delays the start of each container."""
 
 
-def find_directories(starts: Iterable[Path], excluded: Collection[Path]) -> set[Path]:
+def find_directories(starts: Iterable[Path], excluded: set[Path]) -> set[Path]:
     """Return the unmapped directories among ``starts`` and below those, without entering any that is ``excluded``."""
     found: set[Path] = set()
+    starts = [path for path in starts if _is_unmapped_and_writable(path) and excluded.isdisjoint(path.parents)]
     pending = deque(sorted(starts, key=lambda path: len(path.parts), reverse=True))
     while pending and len(found) < _MAX_DIRECTORIES:
         directory = pending.popleft()
@@ -37,7 +38,10 @@ def find_directories(starts: Iterable[Path], excluded: Collection[Path]) -> set[
 
 
 def _is_unmapped_and_writable(directory: Path) -> bool:
-    status = directory.lstat()
+    try:
+        status = directory.lstat()
+    except OSError:
+        return False
     if not stat.S_ISDIR(status.st_mode) or status.st_mode & stat.S_ISVTX:  # /tmp may have many entries of other users.
         return False
     return _OVERFLOW_ID in (status.st_uid, status.st_gid) and os.access(directory, os.W_OK)

@@ -48,6 +48,7 @@ def new_user_namespace(
             if prepare:
                 prepare()
             namespaces.unshare(Namespace.USER | owning)
+            _forbid_cgroup_namespaces()
             messages.send(theirs, {"directory": str(Path("/proc/self").resolve())})
             messages.receive(theirs)
         except OSError as error:
@@ -93,6 +94,12 @@ def drop_privileges(identity: Identity) -> None:
     elif "SETUID" in identity.capabilities:
         numbers.add(CAPABILITIES.index("KILL"))  # It must stop a program that changes its user. No child inherits this.
     namespaces.set_capabilities(numbers)
+
+
+def _forbid_cgroup_namespaces() -> None:
+    """Keep the processes in this new user namespace from mounting crdkit's cgroups, which needs a cgroup namespace."""
+    with contextlib.suppress(OSError):  # Docker lets no sysctl be set.
+        Path("/proc/sys/user/max_cgroup_namespaces").write_text("0", encoding="ascii")
 
 
 def _write_map(path: Path, inside: int, own: int) -> None:
