@@ -17,6 +17,7 @@ from crdkit.apimachinery.meta.status import (
 )
 from crdkit.apiserver.auth import certificates
 from crdkit.apiserver.auth.authentication import Authenticator, split_token_subprotocol
+from crdkit.apiserver.auth.service_accounts.tokens import ExpiredToken
 from crdkit.apiserver.auth.user import ANONYMOUS, User
 from crdkit.apiserver.endpoints import negotiation, rendering, warnings
 from crdkit.apiserver.endpoints.messages import TEXT, HttpRequest, HttpResponse
@@ -59,7 +60,12 @@ def authenticate(authenticator: Authenticator, request: HttpRequest) -> None:
 
     Raises `StatusError` (401) for invalid credentials.
     """
-    user = _certificate_user(authenticator, request) or _bearer_user(authenticator, request)
+    try:
+        user = _certificate_user(authenticator, request) or _bearer_user(authenticator, request)
+    except StatusError as error:
+        if isinstance(error.__cause__, ExpiredToken):
+            request.expired_user = error.__cause__.subject
+        raise
     if user is ANONYMOUS and request.client_certificate and authenticator.front_proxy:
         raise unauthorized()  # The certificate is neither that of a client nor that of a proxy which names a user.
     request.user = request.authenticated_user = user

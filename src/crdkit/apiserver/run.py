@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple, cast
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.meta.time import OFFSET
 from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, find_kind
 from crdkit.apiserver import kubeconfig
 from crdkit.apiserver.aggregation.client import ExtensionClient
@@ -324,7 +325,7 @@ class Server:
         key_pair = self._admin_key_pair
         return Authenticator(
             {self._address.token: ADMIN, **self._settings.tokens},
-            ServiceAccountTokens(self._cache, keys, options.service_account_issuer),
+            ServiceAccountTokens(self._cache, keys, options.service_account_issuer, OFFSET.get().now),
             options.api_audiences or options.service_account_issuer,
             front_proxy,
             ssl.PEM_cert_to_DER_cert(key_pair.certificate.decode()) if key_pair else None,

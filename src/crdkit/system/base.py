@@ -50,6 +50,9 @@ class System(ABC):
         """Return whether the peer has acknowledged all data written to a socket; False if that is unknown."""
         return False
 
+    def drop_incoming_packets(self, sock: socket) -> None:  # noqa: B027
+        """Keep the kernel from acknowledging anything that a TCP socket receives, if that is possible."""
+
     def tune_malloc(self) -> None:  # noqa: B027
         """Reduce the memory use of a server. Call this before starting threads. Repeated calls are harmless."""
 

@@ -19,6 +19,9 @@ _MMAP_THRESHOLD_BYTES: Final = 320 * 1024
 _TRIM_THRESHOLD_BYTES: Final = 2 * 1024 * 1024
 """malloc thresholds. Both exceed the 256 KiB that a TLS read allocates, which saves three system calls per read."""
 
+_SO_ATTACH_FILTER: Final = 26
+_BPF_RET: Final = 6
+
 # Parameters of mallopt(3).
 _M_TRIM_THRESHOLD: Final = -1
 _M_MMAP_THRESHOLD: Final = -3
@@ -37,6 +40,18 @@ class Linux(Unix):
         import termios
 
         return sock.fileno() >= 0 and not any(fcntl.ioctl(sock.fileno(), termios.TIOCOUTQ, bytes(4)))
+
+    @override
+    def drop_incoming_packets(self, sock: socket.socket) -> None:
+        """Attach a socket filter whose only instruction accepts zero bytes of each packet. See socket(7)."""
+        import ctypes
+        import struct
+
+        instruction = ctypes.create_string_buffer(struct.pack("HBBI", _BPF_RET, 0, 0, 0))
+        with suppress(OSError):  # Some kernels and sandboxes do not allow filters.
+            sock.setsockopt(socket.SOL_SOCKET, _SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(instruction)))
+            # Closing has to send a reset, since an orderly close would wait for acknowledgements.
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 
     @override
     def tune_malloc(self) -> None:

@@ -99,6 +99,14 @@ class Faults:
         """
         return self._call(self._injector.end_watches, self._matcher(match), expire=True)
 
+    def silence_connections(self, **match: Unpack[Match]) -> int:
+        """Let the open connections whose latest request matches die without notice, and return how many there were.
+
+        They deliver nothing more, but are not closed, as when a load balancer forgets them. New connections work. A
+        correct client has a timeout of its own.
+        """
+        return self._call(self._injector.silence_connections, self._matcher(match))
+
     def clear(self) -> None:
-        """Remove all injected faults, so that requests are handled normally again."""
+        """Remove all injected faults, so that requests are handled normally again. Silent connections are closed."""
         self._call(self._injector.clear)

@@ -229,7 +229,10 @@ class Server(RecordingClient):
 
         Run an operator with it to test its RBAC rules. Raises `Rejected` if the ServiceAccount does not exist.
         """
-        response = self.request("POST", self._object_path("ServiceAccount", namespace, service_account, "token"), {})
+        # Nothing renews the token in the file, so it has to outlast any advance of the clock.
+        request = {"spec": {"expirationSeconds": 2**32}}
+        token_path = self._object_path("ServiceAccount", namespace, service_account, "token")
+        response = self.request("POST", token_path, request)
         if response.code != 201:
             raise Rejected(response.body)
         path = self._backend.settings.directory / f"kubeconfig.{namespace}.{service_account}"

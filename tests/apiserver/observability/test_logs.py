@@ -40,7 +40,7 @@ def test_access_log_format(capfdbinary: pytest.CaptureFixture[bytes]) -> None:
     create.effects = Effects(name="b", dropped=("spec.x", "spec.y"))
     create.warnings += ['unknown field "spec.x"', 'unknown field "spec.y"']
     for request, code, seconds in ((get, 200, 0.0123), (version, 403, 0.5), (create, 201, 0)):
-        request.abort_connection = lambda: None
+        request.connection = object()
         RequestTracer(trace).observe(request, HttpResponse(b"", code), seconds)
     log.close()
     lines = TIME.sub("<time>", capfdbinary.readouterr().err.decode()).splitlines()

@@ -59,7 +59,7 @@ def _request(scope: Scope, receive: Receive) -> HttpRequest:
         receive,
         client[0] if client else "",
         state.get("client_certificate"),
-        state.get("abort"),
+        state.get("connection"),
         scope["query_string"],
     )
 

@@ -80,7 +80,7 @@ class HttpRequest:
     client_address: str = ""
     client_certificate: tuple[Mapping[str, Any], bytes] | None = None
     """The verified client certificate, as `ssl.SSLSocket.getpeercert` returns it: parsed, and in DER."""
-    abort_connection: Callable[[], None] | None = None
+    connection: Connection | None = None
     raw_query: bytes = b""
     """The query as a client has sent it over the network."""
     is_poll: bool = False
@@ -93,6 +93,8 @@ class HttpRequest:
     deadline: float = math.inf
     """The value of `time.perf_counter` at which the request times out."""
     authenticated_user: User | None = None
+    expired_user: str = ""
+    """The name in the request's ServiceAccount token, if that is authentic but has expired."""
     user: User = ANONYMOUS
     """The effective user: the authenticated one, or the one being impersonated."""
     routed: bool = False
@@ -111,7 +113,7 @@ class HttpRequest:
     @property
     def in_process(self) -> bool:
         """Whether the request is a direct call from this process, such as from the test client, with no connection."""
-        return self.abort_connection is None
+        return self.connection is None
 
     @property
     def upgrade_protocol(self) -> str:
@@ -162,6 +164,18 @@ async def _receive_chunk(receive: Callable[[], Awaitable[Mapping[str, Any]]]) ->
     if event["type"] != "http.request":
         raise bad_request("the client disconnected before the end of the request body")
     return event.get("body", b""), event.get("more_body", False)
+
+
+class Connection(Protocol):
+    """The connection on which a request has arrived."""
+
+    is_silent: bool
+
+    def abort(self) -> None:
+        """Close the connection at once, discarding unsent data."""
+
+    def silence(self) -> bool:
+        """End the connection's requests and ignore it, without closing it. Return whether it had been alive."""
 
 
 class Tunnel(Protocol):

@@ -19,6 +19,8 @@ from uvicorn.config import Config
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResponseCycle
 from uvicorn.server import ServerState
 
+from crdkit.system import SYSTEM
+
 MAX_HEADER_BYTES: Final = 256 * 1024
 """Lower than kube-apiserver's 1 MiB, because error messages quote headers and that must not stall other clients."""
 MAX_HEADER_FIELDS: Final = 4096
@@ -100,7 +102,7 @@ class _Tunnel:
 
     async def write(self, data: bytes) -> None:
         await self._protocol.flow.drain()
-        if self._protocol.transport.is_closing():
+        if self._protocol.is_dead:
             raise ConnectionResetError("the client has disconnected")
         self._protocol.transport.write(data)
         await asyncio.sleep(0)  # Nothing else waits while the client keeps up.
@@ -112,13 +114,14 @@ class _Tunnel:
 class HttpProtocol(HttpToolsProtocol):
     """Handles one HTTP/1.1 connection, adding size limits and timeouts to uvicorn's implementation.
 
-    The ASGI application finds extras in ``scope["state"]``: ``abort``, which drops the connection, ``upgrade``,
+    The ASGI application finds extras in ``scope["state"]``: this ``connection``, ``upgrade``,
     which takes it over, and ``client_certificate``, if the client presented a valid one.
     """
 
     def __init__(self, config: Config, server_state: ServerState) -> None:
         super().__init__(config, server_state, app_state={})
         self.access_log = False
+        self.is_silent = False
         self.used = False
         """Whether the client has sent a request."""
         self.last_active = monotonic()
@@ -141,8 +144,15 @@ class HttpProtocol(HttpToolsProtocol):
         """Whether this connection has a request whose response has not been sent in full."""
         return bool(self._pending)
 
+    @property
+    def is_dead(self) -> bool:
+        """Whether nothing more may be sent on this connection."""
+        return self.is_silent or self.transport.is_closing()
+
     def timed_out(self, write_timeout: float) -> bool:
         """Return whether the client is too slow to send, or has read nothing for ``write_timeout`` seconds."""
+        if self.is_silent:  # At the limit on connections, it is evicted like an idle one.
+            return False
         if self.flow.write_paused:
             return monotonic() - self._write_paused_at > write_timeout
         if self.transport.is_closing():
@@ -161,13 +171,26 @@ class HttpProtocol(HttpToolsProtocol):
         """Close the connection after sending what is buffered, without waiting for responses."""
         self._disconnect_requests()
         self.last_active = monotonic()
-        self.transport.close()
+        if not self.is_silent:
+            self.transport.close()
+
+    def silence(self) -> bool:
+        """End the connection's requests and ignore it, without closing it. Return whether it had been alive."""
+        if self.is_dead:
+            return False
+        self.is_silent = True
+        self._disconnect_requests()
+        self.flow.resume_writing()  # A response may be waiting for the client to read.
+        if self._tunnel is not None:
+            self._tunnel.reader.feed_eof()
+        SYSTEM.drop_incoming_packets(self.socket)
+        return True
 
     def upgrade(self) -> _Tunnel:
         """Stop speaking HTTP on this connection, and return its raw bytes."""
         self._tunnel = _Tunnel(self)
         self.flow.resume_reading()
-        if self.transport.is_closing():
+        if self.is_dead:
             self._tunnel.reader.feed_eof()
         return self._tunnel
 
@@ -177,7 +200,7 @@ class HttpProtocol(HttpToolsProtocol):
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         super().connection_made(transport)
         self.socket = transport.get_extra_info("socket")
-        self.app_state |= {"abort": self.abort, "upgrade": self.upgrade}
+        self.app_state |= {"connection": self, "upgrade": self.upgrade}
         if certificate := transport.get_extra_info("peercert"):
             der = transport.get_extra_info("ssl_object").getpeercert(binary_form=True)
             self.app_state["client_certificate"] = certificate, der
@@ -199,11 +222,15 @@ class HttpProtocol(HttpToolsProtocol):
     @override
     def shutdown(self) -> None:
         self._keep_alive = False
-        if not self.transport.is_closing():
+        if self.is_silent:
+            self.abort()
+        elif not self.transport.is_closing():
             super().shutdown()
 
     @override
     def data_received(self, data: bytes) -> None:
+        if self.is_silent:
+            return
         if self._tunnel is not None:
             self._tunnel.reader.feed_data(data)
             return

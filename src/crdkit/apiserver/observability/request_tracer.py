@@ -29,14 +29,17 @@ class RequestTracer:
         authenticated = request.authenticated_user
         effects = request.effects or _NO_EFFECTS
         decision = request.decision
+        status = response.status
+        if status and request.expired_user:  # The client does not get the reason.
+            status = status | {"message": f"{status['message']} (the ServiceAccount token has expired)"}
         entry = RequestEntry(
             info=request.info,
             origin=origin,
-            user=request.user.name if authenticated else "",
+            user=request.user.name if authenticated else request.expired_user,
             impersonator=authenticated.name if authenticated and authenticated is not request.user else "",
             agent=request.headers.get(b"user-agent")[:MAX_USER_AGENT_LENGTH],
             code=response.code,
-            status=response.status,
+            status=status,
             warnings=request.warnings,
             effects=effects,
             changed=request.changed,
@@ -59,6 +62,6 @@ def allows_stale(request: HttpRequest) -> bool:
 
 
 def _origin(request: HttpRequest) -> Origin:
-    if not request.routed and request.authenticated_user in (None, ANONYMOUS):
+    if not request.routed and request.authenticated_user in (None, ANONYMOUS) and not request.expired_user:
         return Origin.STRANGER
     return Origin.TEST if request.in_process else Origin.NETWORK

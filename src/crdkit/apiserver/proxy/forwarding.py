@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import AsyncIterator, Callable, Iterable, Sequence
+from collections.abc import AsyncIterator, Iterable, Sequence
 from contextlib import ExitStack, suppress
 from functools import partial
 from typing import Final
@@ -14,7 +14,7 @@ from typing_extensions import override
 
 from crdkit.apiserver.auth.authentication import TOKEN_SUBPROTOCOL
 from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
-from crdkit.apiserver.endpoints.messages import HttpRequest, HttpResponse, Tunnel
+from crdkit.apiserver.endpoints.messages import Connection, HttpRequest, HttpResponse, Tunnel
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.http_client import Exchange, MalformedResponse, UnusableResponse
 
@@ -113,9 +113,9 @@ class Forwarder:
         if request.method == "HEAD" or (is_watch and request.in_process):
             return WatchStream(exchange.body(), STREAM_SECONDS, self.streams)
         has_arrived = exchange.is_complete and not is_watch and exchange.status not in _WITHOUT_BODY
-        if has_arrived or request.abort_connection is None:
+        if has_arrived or request.connection is None:
             return await exchange.read_all(_MAX_BUFFERED_BYTES)
-        return _Body(exchange, self.streams, request.abort_connection)
+        return _Body(exchange, self.streams, request.connection)
 
     def _request_headers(self, request: HttpRequest, added: Sequence[Header]) -> list[Header]:
         """Return the headers for the other server, which must get neither the client's credentials nor its claims."""
@@ -207,10 +207,14 @@ def _response_headers(exchange: Exchange, *, is_streamed: bool) -> list[Header]:
 class _Body(WatchStream):
     """The body of a response. If it ends early, the client's connection is aborted, so that it knows."""
 
-    def __init__(self, exchange: Exchange, open_streams: set[WatchStream], abort: Callable[[], None]) -> None:
+    def __init__(self, exchange: Exchange, open_streams: set[WatchStream], connection: Connection) -> None:
         super().__init__(self._chunks(exchange), STREAM_SECONDS, open_streams)
-        self._abort = abort
+        self._connection = connection
         self._is_complete = False
+
+    def _abort(self) -> None:
+        if not self._connection.is_silent:
+            self._connection.abort()
 
     async def _chunks(self, exchange: Exchange) -> AsyncIterator[bytes]:
         try:

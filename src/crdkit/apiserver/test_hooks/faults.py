@@ -12,7 +12,7 @@ from crdkit.apimachinery.meta.offload import SMALL_YAML, run_in_thread_if
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import GroupResource, StatusError, conflict, failure
 from crdkit.apiserver.auth.attributes import RequestAttributes
-from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse
+from crdkit.apiserver.endpoints.messages import Connection, Handler, HttpRequest, HttpResponse
 from crdkit.apiserver.endpoints.request_info import RequestInfo
 from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.observability.request_tracer import FAULT_ANNOTATION, allows_stale
@@ -105,6 +105,8 @@ class FaultInjector:
     def __init__(self) -> None:
         self.faults: list[Fault] = []
         self._watches: WeakKeyDictionary[WatchStream, tuple[RequestInfo, str]] = WeakKeyDictionary()
+        self._connections: WeakKeyDictionary[Connection, tuple[RequestInfo, str]] = WeakKeyDictionary()
+        """The latest request of each connection, and its user."""
 
     def add(self, fault: Fault) -> Fault:
         """Start injecting a fault into matching requests, and return it. Raises `ValueError` if too many are active."""
@@ -119,10 +121,18 @@ class FaultInjector:
         return fault
 
     def clear(self) -> None:
-        """Remove all faults."""
+        """Remove all faults, and close the silent connections."""
         self.faults = []
         for stream in self._watches:
             stream.lag = 0
+        for connection in [connection for connection in self._connections if connection.is_silent]:
+            del self._connections[connection]
+            connection.abort()
+
+    def silence_connections(self, matcher: RequestMatcher) -> int:
+        """Silence the open connections whose latest request ``matcher`` selects, and return how many there were."""
+        selected = [connection for connection, request in self._connections.items() if matcher.matches(*request)]
+        return sum(connection.silence() for connection in selected)
 
     def end_watches(self, matcher: RequestMatcher, *, expire: bool) -> int:
         """Close the open watches that ``matcher`` selects, and return how many there were.
@@ -136,7 +146,9 @@ class FaultInjector:
         return len(streams)
 
     async def __call__(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
-        """Pass a request on to ``call_next``, applying a fault if one matches. Track watches for `end_watches`."""
+        """Pass a request on to ``call_next``, applying a fault if one matches. Track connections and watches."""
+        if request.connection is not None:
+            self._connections[request.connection] = request.info, request.user.name
         matching = await self._matching(request) if self.faults and not request.in_process else []
         fault = next(
             (candidate for candidate in matching if candidate.active and candidate.seen + 1 >= candidate.nth), None
@@ -186,8 +198,8 @@ async def _inject(fault: Fault, call_next: Handler, request: HttpRequest) -> Htt
     if is_lost:
         if fault.on_drop is not None:
             fault.on_drop()
-        assert request.abort_connection is not None
-        request.abort_connection()
+        assert request.connection is not None
+        request.connection.abort()
     return response
 
 

@@ -63,6 +63,8 @@ class HooksHandler(ControlHandler):
                 self._trace.forget_requests()
             case "POST", "watches/close" | "watches/expire":
                 result["ended"] = self.injector.end_watches(_parse_matcher(parameters), expire=path == "watches/expire")
+            case "POST", "connections/silence":
+                result["silenced"] = self.injector.silence_connections(_parse_matcher(parameters))
             case "GET", "requests":
                 requests = _parse_matcher(parameters).select(self._trace.requests())
                 result["items"] = [_describe_request(request) async for request in time_sliced(requests)]

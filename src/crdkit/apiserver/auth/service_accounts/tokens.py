@@ -33,6 +33,14 @@ class InvalidToken(Exception):
     """
 
 
+class ExpiredToken(InvalidToken):
+    """Raised for an authentic token of the user ``subject`` whose lifetime is over."""
+
+    def __init__(self, subject: str) -> None:
+        super().__init__("service account token has expired")
+        self.subject = subject
+
+
 class Authenticated(NamedTuple):
     """The result of verifying a ServiceAccount token: its user, and the requested audiences that it is valid for."""
 
@@ -72,7 +80,7 @@ class ServiceAccountTokens:
             "iss": self.issuers[0],
             "jti": new_uid(),
             _PRIVATE_CLAIM: {"namespace": account["namespace"], **references},
-            "nbf": now,
+            "nbf": min(now, int(time.time())),  # Other verifiers have the real time, as has this one after a reset.
             "sub": service_account_user(account["namespace"], account["name"]).name,
         }
         keys = await self.keys.with_signing_key()
@@ -137,7 +145,7 @@ class ServiceAccountTokens:
 
     def _check_lifetime(self, claims: JsonObject) -> None:
         if self._clock() > claims["exp"] + LEEWAY_SECONDS:
-            raise InvalidToken("service account token has expired")
+            raise ExpiredToken(_user(claims).name)
         if self._clock() < claims["nbf"] - LEEWAY_SECONDS:
             raise InvalidToken("service account token is not valid yet")
 
