@@ -318,6 +318,8 @@ class SimulatedCluster(ControllerSet):
     @override
     async def drain(self) -> None:
         """Wait until no controller has work, apart from timers and retries. Raises `StillBusy` if that takes long."""
+        if self.programs:
+            self.programs.kubelet.renew_tokens()
         try:
             async with asyncio.timeout(SETTLE_SECONDS):
                 await super().drain()
