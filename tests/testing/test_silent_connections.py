@@ -15,7 +15,8 @@ import pytest
 
 from crdkit.apiserver.http import protocol
 from crdkit.testing import Server
-from tests.support.apiserver.extension_server import API, GROUP, SERVICE, extension_server
+from tests.support.apiserver.aggregation import register
+from tests.support.apiserver.extension_server import API, extension_server
 from tests.support.waiting import TIMEOUT
 
 SECRETS = "/api/v1/namespaces/default/secrets"
@@ -88,8 +89,7 @@ def test_clearing_closes_a_connection_with_unacknowledged_data(server: Server) -
 def test_a_proxied_watch_stays_open(server: Server, tmp_path) -> None:
     with extension_server(tmp_path) as extension:
         extension.routes[f"{API}/kites"] = lambda handler: handler.stream(iter(extension.stopping.wait, True))
-        server.apply([SERVICE, extension.api_service()])
-        server.wait_for("APIService", f"v1.{GROUP}", "Available")
+        register(server, extension)
         with send(server, f"{API}/kites?watch=1") as connection:
             connection.getresponse()
             assert server.faults.silence_connections(verb="watch") == 1

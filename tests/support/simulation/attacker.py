@@ -146,6 +146,7 @@ ON_DECOYS: dict[str, Attack] = {
     "device in the project": partial(open_for_writing, "device"),
     "named pipe": partial(open_for_writing, FILES / "pipe"),
     "Unix socket": lambda: socket.socket(socket.AF_UNIX).connect(str(FILES / "socket")),
+    "session bus": lambda: socket.socket(socket.AF_UNIX).connect("/run/user/decoy/bus"),
     "controlling terminal": reach_terminal,
     "list keys": list_keys,
     "revoke a key": revoke_key,

@@ -12,7 +12,8 @@ import pytest
 
 from crdkit.apiserver.controllers.garbage_collection import collector, remote
 from crdkit.testing import Server
-from tests.support.apiserver.extension_server import API, GROUP, SERVICE, ExtensionServer, Handler, extension_server
+from tests.support.apiserver.aggregation import register
+from tests.support.apiserver.extension_server import API, GROUP, ExtensionServer, Handler, extension_server
 from tests.support.waiting import wait_until
 
 OWNER = {"apiVersion": f"{GROUP}/v1", "kind": "Kite", "name": "red", "uid": "1"}
@@ -32,11 +33,6 @@ def extension(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Exten
 def server(extension: ExtensionServer) -> Iterator[Server]:
     with Server() as server:
         yield server
-
-
-def register(server: Server, extension: ExtensionServer) -> None:
-    server.apply([SERVICE, extension.api_service()])
-    server.wait_for("APIService", f"v1.{GROUP}", "Available")
 
 
 def create(server: Server, name: str, owner: dict[str, str] = OWNER) -> None:

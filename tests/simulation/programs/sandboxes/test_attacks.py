@@ -31,6 +31,7 @@ from tests.support.waiting import TIMEOUT, wait_until
 fcntl = pytest.importorskip("fcntl")
 termios = pytest.importorskip("termios")
 PROJECT = FILES / "project"
+SESSION = Path("/run/user/decoy")
 ATTACKER = str(PROJECT / "attacker")
 WATCHED = ("interpreter", "null", "log", "outside", "outside/victim")
 CONTEXTS = {
@@ -63,8 +64,9 @@ def create_files(user: int) -> None:
     for path in FILES.rglob("*"):
         os.chown(path, user, user)
     # With a mount below it, as /run has, the directory's entries are not behind an overlay.
-    (FILES / "mount").mkdir()
-    subprocess.run(["mount", "-n", "-t", "tmpfs", "none", FILES / "mount"], check=True)
+    for point in (FILES / "mount", Path("/run"), SESSION, SESSION / "gvfs"):
+        point.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["mount", "-n", "-t", "tmpfs", "none", point], check=True)
 
 
 def open_decoys() -> Object:
@@ -72,7 +74,8 @@ def open_decoys() -> Object:
     libc = ctypes.CDLL(None)
     os.dup2(os.open(FILES / "log", os.O_WRONLY | os.O_APPEND), 1)
     os.open(FILES / "pipe", os.O_RDWR)
-    socket.create_server(str(FILES / "socket"), family=socket.AF_UNIX).detach()
+    for path in (FILES / "socket", SESSION / "bus"):
+        socket.create_server(str(path), family=socket.AF_UNIX).detach()
     os.setsid()
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     _, terminal = os.openpty()

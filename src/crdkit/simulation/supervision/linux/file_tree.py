@@ -31,6 +31,8 @@ _SIZE: Final = "size=1g"
 """The limit of each file system in memory, such as the one that takes a container's writes to the overlays."""
 _MAX_MIRROR_DEPTH: Final = 2
 """A directory with mounts below it is read-only if it is deeper than this. /var/lib/docker would take seconds."""
+_SESSIONS: Final = Path("/run/user")
+"""The exception to that depth. A desktop has mounts beside its session bus, whose socket runs any command."""
 _USUAL_DIRECTORIES: Final = ("/usr/local/bin", "/usr/share", "/usr/src", "/var/cache", "/var/lib", "/var/log")
 """Programs often write to these directories of their image. They can here too, even if crdkit does not run as root."""
 _DEVICES: Final = ("full", "null", "random", "tty", "urandom", "zero")
@@ -278,7 +280,8 @@ class FileTree:
             with contextlib.suppress(OSError):  # Some kernels and file systems have no overlays.
                 self._overlay(path, point)
                 return
-        if path in self._directories or (path in self._without_overlay and len(path.parents) <= _MAX_MIRROR_DEPTH):
+        is_shallow = len(path.parents) <= _MAX_MIRROR_DEPTH or path.parent == _SESSIONS
+        if path in self._directories or (path in self._without_overlay and is_shallow):
             self._mirror(path, point, self._show_privately)
         elif is_directory or os.path.isfile(path):  # noqa: PTH113 (it may be a mount that has lost its server)
             # Sockets and named pipes are left out, since they can be written through a read-only mount.
