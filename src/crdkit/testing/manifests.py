@@ -12,7 +12,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents, loading
-from crdkit.checkers.manifests.identity import is_installed
+from crdkit.checkers.manifests.hooks import is_installed
 from crdkit.checkers.manifests.options import CONFIG_FILE, SHARED_KEYS, ReadOptions, read_config
 from crdkit.testing.errors import ManifestError
 
@@ -72,7 +72,7 @@ def _read_path(path: str, options: ReadOptions) -> list[documents.Document]:
     manifests = loading.load([path], options)
     for warning in manifests.warnings:
         raise ManifestError(f"{warning.file}: {warning.message}")
-    found = [document for document in documents.parsed(manifests.distinct()) if is_installed(document.value)]
+    found = [document for document in documents.parsed(manifests.distinct()) if is_installed(document)]
     if not found:
         raise ManifestError(f"no objects to apply in {path}")
     return found

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import enum
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
@@ -20,6 +21,7 @@ from crdkit.apimachinery.meta.values import deep_copy, is_empty, items_at, strin
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
 from crdkit.apiserver.auth.user import AUTHENTICATED, MASTERS, User
+from crdkit.apiserver.controllers.client import Client, ignore_concurrent_changes
 from crdkit.apiserver.controllers.manager import CRDControllers
 from crdkit.apiserver.conversion.converter import Converter, NoneConverter
 from crdkit.apiserver.conversion.factory import ConverterFactory
@@ -181,6 +183,18 @@ class TargetCluster:
             obj = _decoded(resource, manifest)  # Without the webhook, the storage version has pruned the response.
         obj = without_metadata(obj, "uid", "resourceVersion", "creationTimestamp", "managedFields")
         return ValidationResult(response.code, obj, [], request.warnings, unknown_field_paths(request.warnings))
+
+    async def delete(self, resource: Resource, manifest: JsonObject) -> None:
+        """Delete an object like ``kubectl delete``, and wait for its finalizers. Raises `StatusError`."""
+        key = _storage_key(resource, manifest)
+        client = Client(self._registry, DEFAULT_DEPLOYER.field_manager)
+        with ignore_concurrent_changes():
+            await client.delete(resource, key, {"propagationPolicy": "Background"}, DEFAULT_DEPLOYER.user)
+        self._last_applied.pop(key, None)
+        while entry := self._stored(resource, manifest):
+            if "deletionTimestamp" not in json.decode(entry.value)["metadata"]:  # A controller has created it again.
+                return
+            await asyncio.sleep(0.02)
 
     async def restore(self, resource: Resource, manifest: JsonObject) -> None:
         """Put an object straight into storage, so that later manifests are validated as updates of it.

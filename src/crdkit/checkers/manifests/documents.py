@@ -103,6 +103,8 @@ class Document:
     """Whether an existing object would stay as it is, as the CRDs in a chart's ``crds`` do."""
     release_digest: bytes = b""
     """Identifies the chart and the values that the object was rendered with."""
+    release_namespace: str = ""
+    """The namespace of the object's Helm release, which exists before the release is installed."""
     is_in_base: bool = False
     """Whether the object is from the git revision that the input is compared with."""
 

@@ -79,12 +79,6 @@ def display_name(value: JsonObject, *, namespaced: bool = False) -> str:
     return f"{kind or 'object'} {name}"
 
 
-def is_installed(manifest: JsonObject) -> bool:
-    """Return whether a manifest is part of an installation, unlike a Helm hook for a test, an upgrade or a deletion."""
-    hooks = string_at(manifest, "metadata", "annotations", "helm.sh/hook")
-    return not hooks or "install" in hooks
-
-
 def needs_operator(manifest: JsonObject, kube: KubeVersion) -> bool:
     """Return whether a manifest is a custom resource, other than the certificates and kopf peering of an operator."""
     group = group_kind(manifest).group

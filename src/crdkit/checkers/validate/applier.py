@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA, ROOT
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster, without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
@@ -24,9 +25,9 @@ from crdkit.checkers.validate.settings import Settings
 class Applier:
     """Applies manifests to a running server, and remembers which of them it has applied.
 
-    ``crdkit ui`` calls `apply` again whenever a file is saved. ``crdkit run --exec`` calls it first for the operator,
-    and then for all manifests, once the operator is ready. Unlike ``kubectl apply``, it creates missing namespaces and
-    does not write the last-applied annotation.
+    ``crdkit ui`` calls `apply` again whenever a file is saved. ``crdkit run`` calls it for each part of an
+    installation. Unlike ``kubectl apply``, it creates missing namespaces and does not write the last-applied
+    annotation.
 
     With ``webhooks``, admission webhook configurations are applied too, after everything else.
     """
@@ -36,6 +37,7 @@ class Applier:
         deployer = Deployer(Method.CLIENT_SIDE, annotates=False)
         self._settings = Settings(registry.kube, validation, deployer=deployer, store=True, webhooks=webhooks)
         self._applied: set[bytes] = set()
+        self._kinds: dict[GroupKind, list[str]] = {}
 
     async def apply(self, inputs: Sequence[Input]) -> tuple[Report, list[Input]]:
         """Apply the manifests that are new, have changed or had findings. Return the report and the inputs it covers.
@@ -53,6 +55,16 @@ class Applier:
         self._applied = _contents(inputs) - _contents(with_findings)
         return report, selected
 
+    async def delete(self, manifest: JsonObject) -> None:
+        """Delete an object if it exists, and wait until it is gone. Raises `StatusError`.
+
+        The next call of `apply` sends all its manifests.
+        """
+        self._applied.clear()
+        resource = self._cluster.find(manifest)
+        if resource and self._cluster.contains(resource, manifest):
+            await self._cluster.delete(resource, manifest)
+
     def _must_apply(self, document: ScanResult, changed_kinds: set[GroupKind]) -> bool:
         """Return whether `apply` selects a document. A syntax error is selected, so that it is reported again."""
         if not isinstance(document, Document) or is_crd(document.value):
@@ -63,6 +75,8 @@ class Applier:
         """Apply manifests, and report each object that was rejected, skipped or altered."""
         orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
         plan = Plan(orphaned, (), CRDLibrary(), self._settings.kube)
+        self._kinds |= plan.kinds
+        plan.kinds = self._kinds  # A wrong version of an earlier call's CRD must not look like a missing CRD.
         report = Report([*plan.parse_errors, *definitions.repeated(plan.steps, is_one_cluster=True)])
         # Webhook configurations come last, because their servers may start only later.
         steps = sorted(plan.steps, key=lambda step: step.is_webhook_configuration)

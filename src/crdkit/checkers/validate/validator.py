@@ -16,7 +16,7 @@ from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate import batches, overlays
 from crdkit.checkers.validate.crd_sources.library import CATALOG_HINT, CRDLibrary
 from crdkit.checkers.validate.plan import Plan, Role, Step, missing_identity_field
-from crdkit.checkers.validate.relations import definitions, projects, references
+from crdkit.checkers.validate.relations import definitions, hook_order, projects, references
 from crdkit.checkers.validate.runner import Runner
 from crdkit.checkers.validate.settings import Settings
 
@@ -76,6 +76,7 @@ def _findings_between_objects(plan: Plan, steps: Sequence[Step], settings: Setti
     checked = [step for step in not_ignored if step.role is Role.CHECKED]
     yield from definitions.repeated(not_ignored, is_one_cluster=settings.store)
     yield from definitions.installed_too_early(exact, checked)
+    yield from hook_order.findings(not_ignored)
     # These two include ignored kinds. A user may ignore Applications for lack of their CRD, and what an Application
     # deploys is still checked.
     yield from references.findings(current)

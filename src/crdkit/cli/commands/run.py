@@ -11,18 +11,12 @@ from typing import TYPE_CHECKING, Final, cast
 
 import click
 
-from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver import process
 from crdkit.apiserver.run import Address, Server
-from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Document, Input
-from crdkit.checkers.manifests.identity import is_installed, needs_operator
+from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.report import formats
-from crdkit.checkers.report.findings import Severity
-from crdkit.checkers.report.unchecked import Reason
-from crdkit.checkers.validate.applier import Applier
 from crdkit.cli import inputs, options, reporting, serving
+from crdkit.cli.installation import Installer
 from crdkit.cli.server_options import TEST_OPTIONS, ServerFlags, temporary_server_options
 from crdkit.simulation.supervision.command import run_in_foreground
 from crdkit.simulation.supervision.environment import client_environment
@@ -83,8 +77,8 @@ def run(  # noqa: PLR0913 (one parameter per option)
     When COMMAND ends, the server and every process that COMMAND started are stopped. If it has failed, crdkit prints
     what the server saw.
 
-    The exit status is that of COMMAND. It is 2 if a manifest cannot be applied or a program cannot become ready, and 1
-    if COMMAND succeeds although no container has matched any --exec.
+    The exit status is that of COMMAND. It is 2 if a manifest cannot be applied, a hook fails or a program cannot
+    become ready, and 1 if COMMAND succeeds although no container has matched any --exec.
     """
     if commands:
         reporting.require_unix("--exec")
@@ -139,11 +133,7 @@ def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
     reporting.warn_about(manifests)
     if manifests.warnings or not manifests.inputs:
         reporting.fail("the input is incomplete" if manifests.warnings else "the input contains no objects")
-    return [
-        item
-        for item in manifests.distinct()
-        if not isinstance(item.document, Document) or is_installed(item.document.value)
-    ]
+    return manifests.distinct()
 
 
 async def _conclude(section: LiveSection, simulation: Simulation | None, trace_file: Path | None, status: int) -> int:
@@ -180,66 +170,19 @@ def _explain(capture: Capture, trace_file: Path | None) -> None:
 
 async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
     """Install the manifests. Return whether the command can run, after reporting why if it cannot."""
-    applier = Applier(server.registry, FieldValidation.STRICT, webhooks=True)
+    installer = Installer(server.registry, simulation)
     if not (simulation and simulation.programs):
-        return not manifests or await _apply(applier, manifests)
+        return not manifests or await installer.install(manifests)
     from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
 
     try:
-        return await _apply_with_programs(applier, simulation, manifests, server.registry.kube)
+        return await installer.install(manifests)
     except NotReady as error:
         reporting.warn(f"crdkit run: the programs cannot become ready, so the command was not run:\n{error}")
         return False
     finally:
         for line in simulation.setup_warnings:
             reporting.warn(f"crdkit run: warning: {line}")
-
-
-async def _apply_with_programs(
-    applier: Applier, simulation: Simulation, manifests: Sequence[Input], kube: KubeVersion
-) -> bool:
-    """Apply the manifests, wait for their programs, and return whether every object was stored. Raises `NotReady`.
-
-    An operator's custom resources wait until it is ready, since its webhooks would otherwise never see them. So do
-    the built-in objects that follow a webhook for their kind.
-    """
-    from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
-
-    values = [manifest.document.value if isinstance(manifest.document, Document) else None for manifest in manifests]
-    first = []
-    for manifest, value, follows_webhook in zip(
-        manifests, values, simulation.follow_their_webhook(values), strict=True
-    ):
-        if value is None or not (follows_webhook or needs_operator(value, kube)):
-            first.append(manifest)
-    if not await _apply(applier, first):
-        return False
-    has_later = len(first) < len(manifests)
-    try:
-        await simulation.wait_until_ready()
-    except NotReady:  # A program may read a custom resource while it starts.
-        if not has_later or not await _apply(applier, manifests):
-            raise
-        await simulation.wait_after_early_resources()
-        return True
-    if has_later:
-        if not await _apply(applier, manifests):
-            return False
-        await simulation.wait_until_ready()  # The operator may have started more programs.
-    return True
-
-
-async def _apply(applier: Applier, manifests: Sequence[Input]) -> bool:
-    """Apply the manifests, report their problems, and return whether every object was stored."""
-    report, _ = await applier.apply(manifests)
-    if report.findings:
-        click.echo(formats.render(report, formats.Output.TEXT), err=True)
-    if report.skip_reasons or any(finding.severity is Severity.ERROR for finding in report.findings):
-        if any(cause.reason is Reason.NO_CRD for cause in report.skip_reasons.values()):
-            reporting.warn("crdkit: name the missing CRDs as more manifests, or leave the objects out with --exclude")
-        reporting.warn("crdkit: not all manifests could be applied, so the command was not run")
-        return False
-    return True
 
 
 async def _run_command(command: Sequence[str], kubeconfig: Path, in_cluster: bool | None, *, is_temporary: bool) -> int:

@@ -32,3 +32,15 @@ def separate(arguments: Sequence[str]) -> Flags:
         else:
             flags.others.append(argument)
     return flags
+
+
+def namespace_in(arguments: Sequence[str]) -> str:
+    """Return the last namespace that some arguments for ``helm template`` name, or "" if they name none."""
+    namespace = ""
+    remaining = iter(arguments)
+    for argument in remaining:
+        if argument in ("--namespace", "-n"):
+            namespace = next(remaining, "")
+        elif argument.startswith(("--namespace=", "-n")):
+            namespace = argument.removeprefix("--namespace").removeprefix("-n").removeprefix("=")
+    return namespace

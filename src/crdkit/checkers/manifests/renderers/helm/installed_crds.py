@@ -15,12 +15,12 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at, without
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.hooks import HOOK
 from crdkit.checkers.manifests.identity import defined_kind, served_versions
 from crdkit.checkers.manifests.renderers.helm.charts import CHART
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.tree import Tree
 
-HOOK: Final = "helm.sh/hook"
 MANAGED_BY: Final = "app.kubernetes.io/managed-by"
 RELEASE_NAME: Final = "meta.helm.sh/release-name"
 RELEASE_NAMESPACE: Final = "meta.helm.sh/release-namespace"

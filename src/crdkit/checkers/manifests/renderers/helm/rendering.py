@@ -26,6 +26,7 @@ from crdkit.checkers.manifests.renderers.helm import (
 )
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative, MissingDependencies
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
+from crdkit.checkers.manifests.renderers.helm.flags import namespace_in
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.renderers.programs import ProgramError
 from crdkit.checkers.manifests.tree import Tree
@@ -105,6 +106,7 @@ class Rendering:
         for document in objects:
             document.assumptions = (*self._assumptions, *document.assumptions)
             document.release_digest = digest
+            document.release_namespace = namespace_in(command.flags)
         return Output(objects, self._unchecked)
 
     def _command(self) -> Command:

@@ -18,6 +18,7 @@ from typing_extensions import override
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE, defined_kind
 from crdkit.checkers.manifests.origin import Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task, at_line, failed_build
@@ -250,6 +251,8 @@ class Helm(Renderer):
             tree.coverage.used.add(source)
             file = source if source in own_files else chart.file
             placed = at_line(tree.name(file), 1, document)
+            if document.release_namespace != DEFAULT_NAMESPACE and not defined_kind(document.value).kind:
+                placed = releases.in_namespace(placed, document.release_namespace)
             placed.is_kept |= document.is_in_crds_directory
             has_no_better_place = file == chart.file or document.value.get("kind") in _RELEASE_KINDS
             placed.values = [*defaults, *values] if has_no_better_place and not placed.assumptions else values

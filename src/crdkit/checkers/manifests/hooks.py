@@ -1,0 +1,57 @@
+"""Reads the annotations of Helm's hooks. See https://helm.sh/docs/topics/charts_hooks/."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.manifests.documents import Document
+
+HOOK: Final = "helm.sh/hook"
+WEIGHT: Final = "helm.sh/hook-weight"
+_DELETE_POLICY: Final = "helm.sh/hook-delete-policy"
+_INTEGER: Final = re.compile(r"[+-]?[0-9]{1,18}")
+
+
+def events(document: Document) -> set[str]:
+    """Return the events for which a manifest is a hook, such as ``pre-install``. A file in ``crds`` has none."""
+    return set() if document.is_in_crds_directory else _words(document, HOOK)
+
+
+def is_installed(document: Document) -> bool:
+    """Return whether a manifest is part of an installation, unlike a hook for a test, an upgrade or a deletion."""
+    names = events(document)
+    return not names or any(name.endswith("-install") for name in names)
+
+
+def order(hook: Document) -> tuple[int, str]:
+    """Return the key by which Helm sorts hooks. Equal ones stay in the order of its output, which is by kind."""
+    return integer(hook, WEIGHT), string_at(hook.value, "metadata", "name")
+
+
+def integer(document: Document, annotation: str, default: int = 0) -> int:
+    """Return the integer in an annotation, or ``default`` if the annotation is missing or invalid."""
+    text = string_at(document.value, "metadata", "annotations", annotation)
+    return int(text) if _INTEGER.fullmatch(text) else default
+
+
+def is_temporary(document: Document) -> bool:
+    """Return whether an object is a hook that Helm deletes once all hooks of the event have succeeded."""
+    return "hook-succeeded" in _delete_policies(document)
+
+
+def is_recreated(document: Document) -> bool:
+    """Return whether an object is a hook whose existing version Helm deletes before it creates the hook."""
+    return "before-hook-creation" in _delete_policies(document)
+
+
+def _delete_policies(hook: Document) -> set[str]:
+    if not events(hook) or hook.value.get("kind") == "CustomResourceDefinition":
+        return set()
+    return _words(hook, _DELETE_POLICY) or {"before-hook-creation"}
+
+
+def _words(document: Document, annotation: str) -> set[str]:
+    text = string_at(document.value, "metadata", "annotations", annotation)
+    return {word.strip().lower() for word in text.split(",")} - {""}

@@ -1,0 +1,195 @@
+"""Finds the hooks that need an object of their own release at a time when that object does not exist.
+
+A *release* is the objects of a chart, a HelmRelease or an Application. Its *schedule* says when each of them is created
+during an install, an upgrade or a sync. Helm and Argo CD wait for a hook that is a Job or a Pod, so it never gets an
+object that comes later. An object that the release does not define is assumed to exist.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
+from crdkit.apimachinery.meta.values import string_at, value_at
+from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.manifests import hooks
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind
+from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.report.findings import Finding, Severity, field_text
+from crdkit.checkers.validate import updates
+from crdkit.checkers.validate.assumptions import relation_finding
+from crdkit.checkers.validate.plan import Role, Step, grouped
+from crdkit.checkers.validate.relations import pod_needs
+
+
+class _Phase(enum.IntEnum):
+    CRDS = enum.auto()
+    PRE = enum.auto()
+    MAIN = enum.auto()
+    POST = enum.auto()
+
+
+class _Creation(NamedTuple):
+    """An entry of a schedule. Objects with the same phase and position are created together."""
+
+    step: Step
+    phase: _Phase
+    position: int = 0
+    event: str = ""
+    """The event for which the object is created, if it is a hook."""
+    is_temporary: bool = False
+    """Whether the object is deleted at the end of its phase."""
+
+
+_TOOLS: Final = (Tool.CHART, Tool.HELM, Tool.HELM_CONTROLLER, Tool.ARGO_CD)
+_CRD: Final = GroupKind("apiextensions.k8s.io", "CustomResourceDefinition")
+_POD_SPECS: Final = {GroupKind("", "Pod"): SPEC, GroupKind("batch", "Job"): SPEC / "template" / "spec"}
+_INITIAL_NAMESPACES: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
+_ARGO_PHASES: Final = (
+    ("PreSync", _Phase.PRE, {"presync", "pre-install", "pre-upgrade"}),
+    ("Sync", _Phase.MAIN, {"sync"}),
+    ("PostSync", _Phase.POST, {"postsync", "post-install", "post-upgrade"}),
+)
+"""The phases of a sync, each with the hook types of Argo CD and of Helm that run in it."""
+
+
+def findings(steps: Sequence[Step]) -> Iterator[Finding]:
+    """Yield a finding for each object that a hook lacks because of the order in which its release is applied."""
+    deployed = [step for step in steps if step.role is Role.CHECKED and step.document.origin.tool in _TOOLS]
+    deployed.sort(key=_output_order)
+    releases = grouped(deployed, lambda step: (step.overlay, step.document.origin.label)).values()
+    with_hooks = [release for release in releases if any(updates.is_hook(step.document) for step in release)]
+    by_target = grouped(steps, _target) if with_hooks else {}
+    for release in with_hooks:
+        others = [other for step in release for other in by_target[_target(step)] if _exists_before(other, step)]
+        yield from _release_findings(release, others)
+
+
+def _output_order(step: Step) -> tuple[int, int]:
+    """Return a key that restores Helm's order of kinds among the objects that need each other."""
+    rank = {"Pod": 1, "Job": 1, "RuntimeClass": 2}.get(step.key.group_kind.kind, 0)
+    return rank, step.stage
+
+
+def _release_findings(release: Sequence[Step], others: Sequence[Step]) -> Iterator[Finding]:
+    """Yield the findings of one release. ``others`` are the versions of its objects that exist beforehand."""
+    document = release[0].document
+    old = [step for step in others if step.role is Role.EXISTING and _is_from_release(step.document)]
+    old_subjects = {step.subject for step in old}
+    foreign = {_target(step) for step in others if step.subject not in old_subjects}
+    on_install = _missing(release, "install", foreign)
+    if not old:
+        yield from on_install
+        return
+    on_upgrade = []
+    if not (document.owner and value_at(document.owner.value, "spec", "upgrade", "disableHooks") is True):
+        remaining = {_target(step) for step in old if not hooks.is_temporary(step.document)}
+        on_upgrade = list(_missing(release, "upgrade", foreign | remaining))
+    yield from on_upgrade
+    if not on_upgrade:
+        for finding in on_install:
+            yield replace(finding, severity=Severity.WARNING, message=f"in a new installation, {finding.message}")
+
+
+def _target(step: Step) -> ObjectKey:
+    """Return the key under which an object is needed. A CRD goes by the kind that it defines."""
+    manifest = step.document.value
+    return ObjectKey(_CRD, "", str(defined_kind(manifest))) if is_crd(manifest) else step.key
+
+
+def _exists_before(other: Step, own: Step) -> bool:
+    """Return whether an ``other`` manifest may have created an object before the release of ``own`` is applied."""
+    if other.overlay.is_plain:
+        return True
+    if other.overlay == own.overlay:
+        return other.role is not Role.CHECKED or other.document.origin.label != own.document.origin.label
+    # Overlays share CRDs, Namespaces and classes, but not with a rendering of the same chart with other values.
+    return own.is_context and other.role is Role.CHECKED and other.document.template != own.document.template
+
+
+def _is_from_release(old: Document) -> bool:
+    """Return whether an existing object was rendered as part of a release, or was installed in a cluster by Helm."""
+    release_name = string_at(old.value, "metadata", "annotations", "meta.helm.sh/release-name")
+    return old.origin.tool in _TOOLS or bool(release_name)
+
+
+def _missing(release: Sequence[Step], operation: str, existing: Collection[ObjectKey]) -> Iterator[Finding]:
+    """Yield the findings for an ``operation``, ``install`` or ``upgrade``, in a cluster with ``existing`` objects."""
+    is_argo = release[0].document.origin.tool is Tool.ARGO_CD
+    schedule = list(_argo_schedule(release) if is_argo else _helm_schedule(release, operation))
+    creations = grouped(schedule, lambda creation: _target(creation.step))
+    defined = {_target(step): step for step in release if not step.document.is_unused}
+    for hook in (creation for creation in schedule if creation.event):
+        for target, field in _needs(hook.step).items():
+            if target in existing or target not in defined:
+                continue
+            if cause := _why_absent(creations.get(target, []), hook):
+                needed = defined[target]
+                message = f"this {hook.event} hook needs {target.group_kind.kind} {needed.key.name}, which {cause}"
+                finding = relation_finding(hook.step, field, message, [needed.document])
+                if hook.step.document.origin.tool is Tool.CHART:  # Argo CD may deploy it, in its own order.
+                    finding = replace(finding, severity=Severity.WARNING)
+                yield replace(finding, field=field_text(field))
+
+
+def _why_absent(creations: Sequence[_Creation], hook: _Creation) -> str:
+    """Return why none of an object's ``creations`` is of use to a hook, and the remedy. Return "" if one is."""
+    earlier = [entry for entry in creations if (entry.phase, entry.position) <= (hook.phase, hook.position)]
+    if any(entry.phase is hook.phase or not entry.is_temporary for entry in earlier):
+        return ""
+    order = "in an earlier wave" if hook.step.document.origin.tool is Tool.ARGO_CD else "with a lower weight"
+    state = "its delete policy has removed by then" if earlier else "does not exist yet"
+    return f"{state}; make that a {hook.event} hook {order}"
+
+
+def _needs(hook: Step) -> dict[ObjectKey, FieldPath]:
+    """Return the objects without which a hook fails, each with the first field that names it."""
+    document = hook.document
+    namespace = hook.key.namespace
+    found = {}
+    if document.origin.tool is not Tool.ARGO_CD:  # Argo CD moves CRDs and Namespaces ahead of their first use.
+        found[ObjectKey(_CRD, "", str(hook.key.group_kind))] = ROOT / "kind"
+        if namespace not in ("", document.release_namespace, *_INITIAL_NAMESPACES):
+            found[ObjectKey(GroupKind("", "Namespace"), "", namespace)] = METADATA / "namespace"
+    if path := _POD_SPECS.get(hook.key.group_kind):
+        for field, kind, name in pod_needs.needs(paths.get(document.value, path), path):
+            found.setdefault(ObjectKey(kind, "" if kind.kind.endswith("Class") else namespace, name), field)
+    return found
+
+
+def _helm_schedule(release: Sequence[Step], operation: str) -> Iterator[_Creation]:
+    """Yield the schedule of ``helm install`` or ``helm upgrade``."""
+    for step in release:
+        if not hooks.events(step.document):
+            yield _Creation(step, _Phase.CRDS if step.document.is_in_crds_directory else _Phase.MAIN)
+    for phase, event in ((_Phase.PRE, f"pre-{operation}"), (_Phase.POST, f"post-{operation}")):
+        selected = [step for step in _rendered_for(release, operation) if event in hooks.events(step.document)]
+        selected.sort(key=lambda step: hooks.order(step.document))
+        for position, step in enumerate(selected):
+            yield _Creation(step, phase, position, event, hooks.is_temporary(step.document))
+
+
+def _rendered_for(release: Sequence[Step], operation: str) -> list[Step]:
+    """Return the manifests for an operation. If an upgrade renders an object differently, the install's is *kept*."""
+    if operation == "upgrade":  # An immutable Secret may be kept although an upgrade renders it too.
+        return [step for step in release if not step.document.is_kept or step.document.value.get("immutable")]
+    kept = {step.key for step in release if step.document.is_kept}
+    return [step for step in release if step.document.is_kept or step.key not in kept]
+
+
+def _argo_schedule(release: Sequence[Step]) -> Iterator[_Creation]:
+    """Yield the schedule of a sync. An object's annotations for Argo CD override those for Helm."""
+    for step in release:
+        document = step.document
+        wave = hooks.integer(document, "argocd.argoproj.io/sync-wave", hooks.integer(document, hooks.WEIGHT))
+        events = updates.settings(document, "argocd.argoproj.io/hook") or hooks.events(document)
+        if not events:
+            yield _Creation(step, _Phase.MAIN, wave)
+        for name, phase, types in _ARGO_PHASES:
+            if events & types:
+                yield _Creation(step, phase, wave, name)

@@ -1,0 +1,140 @@
+"""Hooks that need an object which does not exist when they run."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.validate import pipeline
+from crdkit.checkers.validate.settings import Settings
+from tests.support.checkers.charts import application, flux_source, helm_release
+from tests.support.checkers.hooks import (
+    ACCOUNT,
+    CART,
+    CONFIG_MAP,
+    CRD,
+    FAILING,
+    IN_NAMESPACE,
+    JOB,
+    NAMESPACE,
+    WORKING,
+    Manifest,
+    annotated,
+    chart,
+    hook,
+    job,
+)
+from tests.support.checkers.repository import commit, obj, stream, write
+from tests.support.programs import needs_helm
+
+pytestmark = needs_helm
+ARGO_HOOK = "argocd.argoproj.io/hook"
+SOURCE = flux_source("GitRepository", "https://example.com/team/shop.git")
+
+
+def findings(*against: str, **reading: Any) -> list[str]:
+    options = pipeline.Options(paths=["."], reading=ReadOptions(**reading), settings=Settings(), against=against)
+    report = pipeline.validate_paths(options)
+    assert report.checked
+    return [f"{finding.severity}: {finding.message}" for finding in report.findings if "hook needs" in finding.message]
+
+
+def severities(*against: str, **reading: Any) -> list[str]:
+    return [finding.partition(":")[0] for finding in findings(*against, **reading)]
+
+
+@pytest.mark.parametrize("case", FAILING)
+def test_a_chart_that_helm_cannot_install_is_an_error(case: str) -> None:
+    write(chart("c", *FAILING[case]))
+    needed = FAILING[case][0]
+    (finding,) = findings()
+    assert finding.startswith("error: ")
+    assert f"needs {needed['kind']} {needed['metadata']['name']}, " in finding
+    assert ("delete policy" in finding) == (case == "deleted")
+
+
+@pytest.mark.parametrize("case", WORKING)
+def test_a_chart_that_helm_installs_passes(case: str) -> None:
+    write(chart("c", *WORKING[case]))
+    assert findings() == []
+
+
+@pytest.mark.parametrize(
+    ("files", "expected"),
+    [
+        pytest.param(chart("c", hook(JOB)), [], id="not in the chart"),
+        pytest.param(chart("c", hook(JOB)) | chart("c/charts/d", ACCOUNT), ["error"], id="subchart"),
+        pytest.param(chart("c", hook(JOB)) | chart("d", ACCOUNT), [], id="other chart"),
+        pytest.param(chart("c", hook(JOB), ACCOUNT) | chart("d", ACCOUNT), ["error"], id="also in other chart"),
+        pytest.param(chart("c", hook(JOB), ACCOUNT) | {"a.yaml": ACCOUNT}, [], id="also in a file"),
+        pytest.param(chart("c", hook(CART)) | {"c/crds/a.yaml": CRD}, [], id="crds"),
+        pytest.param({"a.yaml": stream(hook(JOB), ACCOUNT)}, [], id="plain"),
+        pytest.param(
+            chart("c", hook(job(serviceAccountName="default")), obj("ServiceAccount", "default")), [], id="default"
+        ),
+        pytest.param(chart("c", hook(job(volumes=[1, None], initContainers="a")), ACCOUNT), [], id="malformed"),
+    ],
+)
+def test_only_the_objects_of_the_release_can_come_too_late(files: dict[str, object], expected: list[str]) -> None:
+    write(files)
+    assert severities() == expected
+
+
+@pytest.mark.parametrize("flags", ["--namespace=shop", "--namespace shop", "-n shop", "-nshop"])
+def test_the_namespace_of_the_release_exists_and_is_the_default(flags: str) -> None:
+    account = obj("ServiceAccount", "shop", metadata={"namespace": "shop"})
+    write(chart("c", NAMESPACE, hook(IN_NAMESPACE), account, hook(JOB)))
+    (finding,) = findings(helm_option=tuple(flags.split()))
+    assert "needs ServiceAccount shop" in finding
+
+
+@pytest.mark.parametrize(
+    ("old", "event", "expected"),
+    [
+        ([ACCOUNT], "pre-upgrade", []),
+        ([], "pre-upgrade", ["error"]),
+        ([], "post-upgrade", []),
+        ([], "pre-install,pre-upgrade", ["error"]),
+        ([hook(ACCOUNT, policy="hook-succeeded")], "pre-upgrade", ["error"]),
+        ([ACCOUNT], "pre-install,pre-upgrade", ["warning"]),
+    ],
+)
+def test_an_upgrade_has_the_objects_of_the_old_release(old: list[Manifest], event: str, expected: list[str]) -> None:
+    write(chart("c", CONFIG_MAP, *old))
+    commit()
+    write(chart("c", CONFIG_MAP, ACCOUNT, hook(JOB, event)))
+    assert severities("old") == expected
+
+
+@pytest.mark.parametrize("operation", ["install", "upgrade"])
+@pytest.mark.parametrize(("is_disabled", "expected"), [(False, ["error"]), (True, [])])
+def test_flux_runs_hooks_unless_they_are_disabled(operation: str, is_disabled: bool, expected: list[str]) -> None:
+    release = helm_release(**{operation: {"disableHooks": is_disabled}})
+    write(chart("c", CONFIG_MAP) | {"a.yaml": stream(SOURCE, release)})
+    commit()
+    write(chart("c", CONFIG_MAP, ACCOUNT, hook(JOB, f"pre-{operation}")))
+    assert (severities("old") if operation == "upgrade" else severities()) == expected
+
+
+@pytest.mark.parametrize(
+    ("manifests", "expected"),
+    [
+        ([ACCOUNT, hook(JOB, "pre-upgrade")], ["error"]),
+        ([ACCOUNT, annotated(JOB, {ARGO_HOOK: "PreSync"})], ["error"]),
+        ([ACCOUNT, annotated(hook(JOB), {ARGO_HOOK: "Sync"})], []),
+        ([ACCOUNT, annotated(hook(JOB), {ARGO_HOOK: "Skip"})], []),
+        ([hook(ACCOUNT, weight=1), annotated(hook(JOB), {"argocd.argoproj.io/sync-wave": "2"})], []),
+        (FAILING["higher weight"], ["error"]),
+        *((FAILING[case], []) for case in ("later name", "deleted", "namespace", "CRD")),
+    ],
+)
+def test_argo_cd_has_its_own_order(manifests: list[Manifest], expected: list[str]) -> None:
+    write(chart("c", *manifests) | {"a.yaml": application()})
+    assert severities() == expected
+
+
+def test_a_chart_that_argo_cd_may_deploy_gets_a_warning() -> None:
+    write(chart("c", CONFIG_MAP) | chart("d", *FAILING["later name"]) | {"a.yaml": application()})
+    assert severities() == ["warning"]

@@ -1,0 +1,129 @@
+"""``crdkit run`` with charts that have hooks."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.checkers.hooks import ACCOUNT, CART, CONFIG_MAP, CRD, JOB, Manifest, annotated, chart, hook, job, pod
+from tests.support.checkers.repository import obj, write
+from tests.support.programs import needs_helm, needs_kubectl, require_user_namespaces
+from tests.support.simulation.programs import ADMINISTRATOR, CHECKED, FOREVER, WEBHOOK, operator, shell, workload
+from tests.support.waiting import TIMEOUT
+
+pytestmark = [needs_helm, needs_kubectl]
+PROGRAMS = ("--exec=shell:*=sh -c", f"--exec=webhook:*={WEBHOOK}")
+READS_SECRET = {"envFrom": [{"secretRef": {"name": "made"}}]}
+
+
+@pytest.fixture(autouse=True)
+def isolated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+
+
+def run(*arguments: str, kinds: str = "jobs") -> subprocess.CompletedProcess[str]:
+    command = [sys.executable, "-m", "crdkit", "run", *arguments, "--", "kubectl", "get", kinds, "-ojson"]
+    return subprocess.run(command, capture_output=True, text=True, check=False, timeout=2 * TIMEOUT)
+
+
+def written(*arguments: str, kinds: str = "jobs") -> list[str]:
+    """Return the names of the objects that the command sees, in the order of their last change."""
+    result = run(*arguments, kinds=kinds)
+    assert result.returncode == 0, result.stderr
+    found = [item["metadata"] for item in json.loads(result.stdout)["items"]]
+    return [metadata["name"] for metadata in sorted(found, key=lambda metadata: int(metadata["resourceVersion"]))]
+
+
+@pytest.mark.parametrize("options", [[], ["--simulate"]])
+def test_hooks_run_one_at_a_time_around_the_other_objects(options: list[str]) -> None:
+    manifests = [
+        hook(job("e"), "post-install", -9),
+        hook(job("f"), "pre-install,post-install"),
+        obj("Secret", "d"),
+        hook(obj("Secret", "c")),
+        hook(job("b", serviceAccountName="shop")),
+        hook(ACCOUNT, weight=-1, policy="hook-succeeded"),
+        hook(job("deleted"), policy="hook-succeeded"),
+        hook(job("never"), "test,pre-upgrade,pre-delete"),
+    ]
+    write(chart("c", *manifests) | chart("c/charts/d", hook(job("z"), weight=-2)))
+    assert written(*options, "c", kinds="jobs,secrets") == list("zbcdef")
+
+
+def test_a_hook_gets_crds_and_the_objects_of_other_paths() -> None:
+    write(chart("c", hook(CART), hook(job(container=READS_SECRET))) | {"c/crds/a.yaml": CRD})
+    write({"a.yaml": obj("Secret", "made")})
+    assert written("--simulate", "c", "a.yaml", kinds="jobs,carts,secrets") == ["made", "a", "prepare"]
+
+
+def test_a_wrong_version_of_an_earlier_crd_is_no_missing_crd() -> None:
+    write(chart("c", hook(CART | {"apiVersion": "shop.example.com/v2"})) | {"c/crds/a.yaml": CRD})
+    assert 'no matches for kind "Cart" in version "shop.example.com/v2"' in run("c").stderr
+
+
+def test_a_webhook_without_a_server_does_not_block_hooks() -> None:
+    write(chart("c", operator()[-1], hook(CHECKED, "post-install")))
+    assert "checked" in written("c", kinds="configmaps")
+
+
+def _failing_job_with_zero_ttl() -> Manifest:
+    manifest = job()
+    manifest["spec"]["ttlSecondsAfterFinished"] = 0
+    manifest["spec"]["template"]["metadata"] = {"annotations": {"crdkit/simulate": "fail"}}
+    return manifest
+
+
+@pytest.mark.parametrize(
+    ("manifests", "message"),
+    [
+        ([ACCOUNT, hook(JOB)], "hook needs ServiceAccount shop, which does not exist yet"),
+        ([hook(JOB)], 'serviceaccount "shop" not found'),
+        ([hook(job(container=READS_SECRET), "post-install")], 'cannot start: secret "made" not found'),
+        ([hook(pod(nodeSelector={"a": "b"}))], "cannot start: 0/1 nodes are available"),
+        ([hook(pod(restartPolicy="Always"))], "never finishes"),
+        ([hook(annotated(pod(), {"crdkit/simulate": "fail"}))], "the pre-install hook Pod default/prepare has failed"),
+        ([hook(_failing_job_with_zero_ttl())], "has failed: Job has reached the specified backoff limit"),
+    ],
+)
+def test_a_hook_that_cannot_succeed_prevents_the_command(manifests: list[Manifest], message: str) -> None:
+    write(chart("c", CONFIG_MAP, *manifests))
+    result = run("--simulate", "c")
+    assert (result.returncode, result.stdout) == (2, "")
+    assert message in result.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("event", ["pre-install", "post-install"])
+def test_a_program_gets_the_secret_that_a_hook_creates(event: str) -> None:
+    require_user_namespaces()
+    creator = hook(job(container=shell("kubectl create secret generic made")), event, 1, "hook-succeeded")
+    write(chart("c", hook(ADMINISTRATOR), creator, workload("app", shell(FOREVER) | READS_SECRET)))
+    assert written(*PROGRAMS, "c", kinds="jobs,secrets") == ["made"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_patched", [False, True])
+def test_post_install_hooks_can_complete_and_use_a_webhook(is_patched: bool) -> None:
+    require_user_namespaces()
+    manifests = [ADMINISTRATOR, *operator()]
+    if is_patched:
+        del manifests[-1]["metadata"]["annotations"]
+        script = "kubectl annotate validatingwebhookconfiguration hook cert-manager.io/inject-ca-from=default/hook"
+        manifests.append(hook(job(container=shell(script)), "post-install", -1))
+    check = shell(f"echo '{json.dumps(CHECKED)}' | kubectl create --validate=false -f - 2>&1 | grep 'rejected with'")
+    write(chart("c", *manifests, hook(job("check", check), "post-install")))
+    assert written(*PROGRAMS, "c")[-1] == "check"
+
+
+@pytest.mark.slow
+def test_the_output_of_a_failed_hook_is_shown() -> None:
+    require_user_namespaces()
+    write(chart("c", hook(job(container=shell("echo no database; exit 3")))))
+    result = run(*PROGRAMS, "c")
+    assert result.returncode == 2
+    assert "no database" in result.stderr
