@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import json
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -138,3 +139,18 @@ def test_an_endless_or_malformed_watch_is_cut_off(server, extension, monkeypatch
     extension.routes[ALL_KITES] = serve
     register(server, extension)
     wait_until(lambda: message in caplog.text)
+
+
+def test_orphaning_waits_for_the_first_list(server, extension) -> None:
+    def list_slowly(handler: Handler) -> None:
+        time.sleep(0.3)
+        list_without_events(handler)
+
+    server.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a", "finalizers": ["orphan"]}})
+    owner = {"apiVersion": "v1", "kind": "Secret", "name": "a", "uid": server.get("Secret", "a")["metadata"]["uid"]}
+    extension.kites["default", "red"] = {"metadata": KITE["metadata"] | {"ownerReferences": [owner]}}
+    extension.routes[ALL_KITES] = list_slowly
+    register(server, extension)
+    server.request("DELETE", "/api/v1/namespaces/default/secrets/a")
+    methods = wait_until(lambda: [request.method for request in extension.received if request.target == RED])
+    assert methods[0] == "PATCH"

@@ -31,6 +31,7 @@ from crdkit.apiserver.controllers.garbage_collection.decision import (
     decide,
     default_policy,
     orphans_dependents,
+    waits_for_dependents,
 )
 from crdkit.apiserver.controllers.garbage_collection.index import DependencyIndex
 from crdkit.apiserver.controllers.garbage_collection.kinds import KindMapper
@@ -134,6 +135,8 @@ class GarbageCollector(Controller):
         if key in self._due:
             await asyncio.sleep(self._due[key] - time.monotonic())  # `sync` would not wait for a timer of the queue.
             del self._due[key]
+        if self.registry.remote_apis.by_name and self._awaits_collector(key):
+            await self._remote.catch_up()  # A client may create a dependent there, and delete its owner at once.
         entry = self._objects.get(key)
         if entry is None:
             return
@@ -142,6 +145,12 @@ class GarbageCollector(Controller):
             self._remote_queue.add(key)
         else:
             await self._check(entry, metadata)
+
+    def _awaits_collector(self, key: str) -> bool:
+        """Return whether an object is being deleted with a finalizer that the garbage collector removes."""
+        entry = self._objects.get(key)
+        metadata = decode_metadata(entry.value) if entry else {}
+        return orphans_dependents(metadata) or waits_for_dependents(metadata)
 
     def _needs_extension(self, key: str, metadata: JsonObject) -> bool:
         """Return whether an extension API server has an object, one of its owners, or a dependent that it orphans."""

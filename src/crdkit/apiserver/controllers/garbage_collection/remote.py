@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import logging
+import time
 from collections.abc import Callable
 from functools import partial
 from typing import Final
@@ -42,6 +43,9 @@ _METADATA_TYPE: Final = "meta.v1.PartialObjectMetadata"
 _KEPT_FIELDS: Final = ("namespace", "resourceVersion", "ownerReferences", "finalizers", "deletionTimestamp")
 _NEEDED_VERBS: Final = frozenset(("delete", "list", "watch"))
 _WATCH_SECONDS: Final = 300
+_FIRST_LIST_SECONDS: Final = 5.0
+_EVENT_SECONDS: Final = 0.2
+"""How long the event for a write may take to arrive."""
 _FIRST_RETRY_SECONDS: Final = 0.25
 _MAX_RETRY_SECONDS: Final = 30.0
 
@@ -61,6 +65,8 @@ class RemoteObjects:
         self._resources: dict[str, RemoteResource] = {}
         """The resources that are being watched, by prefix."""
         self._watches: dict[str, asyncio.Task[None]] = {}
+        self._unlisted: dict[str, float] = {}
+        """The monotonic time until which to wait for the first list of a resource, by prefix."""
         self._entries: dict[str, dict[str, Entry]] = {}
         """The objects, by prefix and key. They are kept while their server is unavailable."""
         self._bytes: dict[str, int] = {}
@@ -78,8 +84,10 @@ class RemoteObjects:
         for prefix, resource in previous.items():
             if prefix not in self._resources or not resource.has_same_endpoint(self._resources[prefix]):
                 self._watches.pop(prefix).cancel()
+                self._unlisted.pop(prefix, None)
         for prefix in self._resources.keys() - self._watches.keys():
             self._entries.setdefault(prefix, {})
+            self._unlisted[prefix] = time.monotonic() + _FIRST_LIST_SECONDS
             self._watches[prefix] = asyncio.create_task(self._follow(self._resources[prefix]), name=prefix)
         unavailable = tuple(f"{PREFIX}{api.group}/" for api in apis if api.discovered is None)
         for prefix in self._entries.keys() - self._resources.keys():
@@ -91,6 +99,13 @@ class RemoteObjects:
         for task in self._watches.values():
             task.cancel()
         await asyncio.gather(*self._watches.values(), return_exceptions=True)
+
+    async def catch_up(self) -> None:
+        """Give the lists and watches, if there are any, a limited time to report the objects that exist now."""
+        if self._watches:
+            await asyncio.sleep(_EVENT_SECONDS)
+        while time.monotonic() < max(self._unlisted.values(), default=0):  # noqa: ASYNC110 (it ends without an event too)
+            await asyncio.sleep(_EVENT_SECONDS)
 
     def get(self, key: str) -> Entry | None:
         """Return the last known state of an object, with only its type and a part of its metadata."""
@@ -171,6 +186,7 @@ class RemoteObjects:
             query["continue"] = page["metadata"]["continue"]
         async for key in time_sliced(deleted):
             self._delete(key)
+        self._unlisted.pop(prefix_of(resource), None)
         return str(page["metadata"].get("resourceVersion", ""))
 
     async def _watch(self, resource: RemoteResource, resource_version: str) -> None:
