@@ -6,6 +6,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apiserver.endpoints.messages import HttpRequest
+from crdkit.apiserver.endpoints.web_pages import LOOPBACK_HOSTS
 
 RESPONSE_HEADERS: Final = {
     "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
@@ -15,7 +16,6 @@ RESPONSE_HEADERS: Final = {
     "X-Content-Type-Options": "nosniff",
 }
 """Added to every response that does not set them itself."""
-_LOOPBACK_HOSTS: Final = ("127.0.0.1", "localhost", "[::1]")
 
 
 def check_host_and_origin(request: HttpRequest) -> None:
@@ -26,7 +26,7 @@ def check_host_and_origin(request: HttpRequest) -> None:
     """
     host = request.headers.get(b"host").lower()
     name, _, port = host.rpartition(":")
-    if (name if port.isdecimal() else host) not in _LOOPBACK_HOSTS:
+    if (name if port.isdecimal() else host) not in LOOPBACK_HOSTS:
         raise StatusError(failure(403, "Forbidden", "the console is served only as 127.0.0.1 or localhost"))
     if request.headers.get(b"origin") not in ("", f"http://{host}"):
         raise StatusError(failure(403, "Forbidden", "the console does not accept cross-origin requests"))

@@ -67,14 +67,16 @@ def test_a_web_page_can_neither_write_nor_read(server: ServerProcess, method: st
     ("path", "headers", "status"),
     [
         (CONFIG_MAPS, {"Host": "crdkit.example:6443"}, 200),
-        (CONFIG_MAPS, {"Accept-Language": "*", "Sec-Fetch-Mode": "cors"}, 200),  # Node's fetch
+        (CONFIG_MAPS, REBOUND | {"Accept-Language": "*", "Sec-Fetch-Mode": "cors"}, 200),  # Node's fetch
+        (CONFIG_MAPS, {"Accept-Language": "*", "User-Agent": "Deno/2.8.0"}, 200),
+        (PROXY, {"Accept-Language": "en", "User-Agent": BROWSER}, 403),
         (CONFIG_MAPS, {"User-Agent": "Mozilla/5.0 (Linux) PowerShell/7.4"}, 200),
         (CONFIG_MAPS, {"Sec-Fetch-Site": "none"}, 200),
         (PROXY, {"Sec-Fetch-Site": "none"}, 403),
         ("/healthz", {"Sec-Fetch-Site": "cross-site"}, 200),
         (
             "/crdkit/requests",
-            {"Accept-Language": "en", "Impersonate-User": "a", "Impersonate-Group": "system:masters"},
+            REBOUND | {"Accept-Language": "en", "Impersonate-User": "a", "Impersonate-Group": "system:masters"},
             403,
         ),
     ],

@@ -7,8 +7,12 @@ See https://fetch.spec.whatwg.org/#forbidden-request-header.
 
 from __future__ import annotations
 
+from typing import Final
+
 from crdkit.apimachinery.meta.status import StatusError, failure
 from crdkit.apiserver.endpoints.messages import HttpRequest
+
+LOOPBACK_HOSTS: Final = ("127.0.0.1", "localhost", "[::1]")
 
 
 def reject_web_page(request: HttpRequest) -> None:
@@ -24,14 +28,17 @@ def _is_from_browser(request: HttpRequest) -> bool:
     headers = request.headers
     if b"sec-fetch-site" in headers:
         return True
-    # Over plain HTTP, a browser sends Sec-Fetch-* only to loopback. Node's fetch sends just Sec-Fetch-Mode, everywhere.
-    if b"accept-language" in headers and b"sec-fetch-mode" not in headers:
+    has_browser_agent = headers.get(b"user-agent").startswith("Mozilla/")
+    # Over plain HTTP, a browser sends Sec-Fetch-* only to loopback. A script's fetch has Accept-Language too, but
+    # Node's adds Sec-Fetch-Mode, and Deno's is recognized on loopback, where no page can choose its User-Agent.
+    may_be_browser = has_browser_agent or headers.get(b"host").rpartition(":")[0] not in LOOPBACK_HOSTS
+    if may_be_browser and b"accept-language" in headers and b"sec-fetch-mode" not in headers:
         return True
     if b"origin" not in headers:
         return False
     # Other clients send the server's own origin, for a WebSocket. A page cannot choose that handshake's User-Agent.
     is_own = headers.get(b"origin").partition("://")[2].rstrip("/") == headers.get(b"host")
-    return not (request.wants_websocket and is_own) or headers.get(b"user-agent").startswith("Mozilla/")
+    return not (request.wants_websocket and is_own) or has_browser_agent
 
 
 def _is_harmless(request: HttpRequest) -> bool:
