@@ -63,8 +63,10 @@ def test_a_watch_outlasts_all_timeouts(server: Server, monkeypatch, headers: dic
         assert receives(dead, TIMEOUT)
 
 
-def test_a_request_on_a_pooled_connection_is_lost_until_a_reset(server: Server) -> None:
-    with send(server, SECRETS) as connection:
+@pytest.mark.parametrize("path", [SECRETS, "/api"])
+def test_a_request_on_a_pooled_connection_is_lost_until_a_reset(server: Server, path: str) -> None:
+    with send(server, path) as connection, send(server, "/crdkit/faults") as control:
+        control.getresponse().read()
         connection.getresponse().read()
         assert server.faults.silence_connections(user="admin") == 1
         connection.request("POST", SECRETS, '{"metadata": {"name": "a"}}', {"Authorization": f"Bearer {server.token}"})

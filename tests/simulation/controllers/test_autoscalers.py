@@ -52,3 +52,11 @@ def test_a_target_without_a_scale_is_reported(server: Server) -> None:
     server.simulation.advance(0)
     (condition,) = server.get("HorizontalPodAutoscaler", "a")["status"]["conditions"]
     assert (condition["status"], condition["reason"]) == ("False", "FailedGetScale")
+
+
+def test_a_target_whose_crd_gains_a_scale_is_found(server: Server) -> None:
+    server.apply(OBJECTS.replace("subresources:", "# subresources:"))
+    server.wait_for("HorizontalPodAutoscaler", "a", lambda obj: obj["status"]["conditions"][0]["status"] == "False")
+    server.simulation.advance(15)
+    server.apply(OBJECTS)
+    assert server.wait_for("Pool", "a", lambda obj: obj["spec"]["size"] == 2)

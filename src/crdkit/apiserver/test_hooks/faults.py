@@ -19,6 +19,7 @@ from crdkit.apiserver.observability.request_tracer import FAULT_ANNOTATION, allo
 from crdkit.apiserver.registry.handlers import resource_version
 from crdkit.apiserver.registry.request import Query
 from crdkit.apiserver.registry.responses.watch_events import event_line
+from crdkit.apiserver.test_hooks.control import PREFIX
 from crdkit.apiserver.test_hooks.matching import RequestMatcher, with_created_name
 
 MAX_FAULTS: Final = 1000
@@ -130,9 +131,17 @@ class FaultInjector:
             connection.abort()
 
     def silence_connections(self, matcher: RequestMatcher) -> int:
-        """Silence the open connections whose latest request ``matcher`` selects, and return how many there were."""
-        selected = [connection for connection, request in self._connections.items() if matcher.matches(*request)]
-        return sum(connection.silence() for connection in selected)
+        """Silence the open connections whose latest request ``matcher`` selects, and return how many there were.
+
+        A matcher that names at most a user also selects requests such as discovery, but never the control API's.
+        """
+        selects_paths = matcher == RequestMatcher(user=matcher.user)
+        count = 0
+        for connection, (info, user) in list(self._connections.items()):
+            is_selected = matcher.user in (None, user) if selects_paths else matcher.matches(info, user)
+            if is_selected and not info.path.startswith(PREFIX) and connection.silence():
+                count += 1
+        return count
 
     def end_watches(self, matcher: RequestMatcher, *, expire: bool) -> int:
         """Close the open watches that ``matcher`` selects, and return how many there were.

@@ -18,6 +18,7 @@ from crdkit.apiserver.storage.types import Event
 from crdkit.simulation.objects import namespace_of, seconds_of, timestamp_of, with_condition, with_spec
 from crdkit.simulation.reconciler import Reconciler, RequestFailed
 
+_RETRY_SECONDS: Final = 1.0
 SYNC_SECONDS: Final = 15
 """The period of the real controller, and so the least time between two changes to one target."""
 
@@ -53,6 +54,7 @@ class AutoscalerController(Reconciler):
             self.warn(obj, "FailedGetScale", str(error))
             message = f"the HPA controller was unable to get the target's current scale: {error}"
             await self._report(obj, {}, False, "FailedGetScale", message)
+            self.queue.add_after(self.key_of(obj), _RETRY_SECONDS)  # Its CRD may gain the subresource, for example.
             return
         current = scale.get("spec", {}).get("replicas", 0)
         desired = limited_replicas(obj["spec"], current)
@@ -73,8 +75,6 @@ class AutoscalerController(Reconciler):
         try:
             return resource, await self.client.read_scale(resource, namespace_of(obj), target["name"], self.user(obj))
         except StatusError as error:
-            if error.status["code"] != 404:
-                raise RequestFailed("FailedGetScale", error.status) from error
             raise LookupError(str(error)) from error
         except PlainTextError as error:
             raise LookupError("the server could not find the requested resource") from error

@@ -69,6 +69,7 @@ class ServiceAccountTokens:
         pod_metadata}``, it is valid only while that Pod exists.
         """
         now = int(self._clock())
+        start = min(now, int(time.time()))  # Other verifiers have the real time, as has this one after a reset.
         references = {
             kind.lower(): {field: metadata[field] for field in ("name", "uid") if field in metadata}
             for kind, metadata in {SERVICE_ACCOUNT.kind: account, **bound}.items()
@@ -76,11 +77,11 @@ class ServiceAccountTokens:
         claims = {
             "aud": list(audiences),
             "exp": now + seconds,
-            "iat": now,
+            "iat": start,
             "iss": self.issuers[0],
             "jti": new_uid(),
             _PRIVATE_CLAIM: {"namespace": account["namespace"], **references},
-            "nbf": min(now, int(time.time())),  # Other verifiers have the real time, as has this one after a reset.
+            "nbf": start,
             "sub": service_account_user(account["namespace"], account["name"]).name,
         }
         keys = await self.keys.with_signing_key()
