@@ -31,6 +31,8 @@ def test_only_a_few_modules_check_the_platform():
         "checkers/sandbox/access.py",
         "simulation/supervision/command.py",
         "simulation/supervision/isolation.py",
+        # The container runtime, which has to start quickly, shares this with the kubelet of every system.
+        "simulation/supervision/pinning.py",
         # This runs as a script, and cannot import crdkit.
         "simulation/supervision/reaper.py",
     }

@@ -98,7 +98,7 @@ def test_a_proxied_watch_stays_open(server: Server, tmp_path) -> None:
             assert not receives(connection, 0.5)
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="needs socket filters")
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux drops the packets")
 def test_tcp_keepalive_notices(server: Server) -> None:
     with send(server, f"{SECRETS}?watch=1") as connection:
         response = connection.getresponse()

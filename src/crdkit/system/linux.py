@@ -19,8 +19,8 @@ _MMAP_THRESHOLD_BYTES: Final = 320 * 1024
 _TRIM_THRESHOLD_BYTES: Final = 2 * 1024 * 1024
 """malloc thresholds. Both exceed the 256 KiB that a TLS read allocates, which saves three system calls per read."""
 
-_SO_ATTACH_FILTER: Final = 26
-_BPF_RET: Final = 6
+_IP_MINTTL: Final = 21
+_IPV6_MINHOPCOUNT: Final = 73
 
 # Parameters of mallopt(3).
 _M_TRIM_THRESHOLD: Final = -1
@@ -43,13 +43,13 @@ class Linux(Unix):
 
     @override
     def drop_incoming_packets(self, sock: socket.socket) -> None:
-        """Attach a socket filter whose only instruction accepts zero bytes of each packet. See socket(7)."""
-        import ctypes
+        """Accept only packets with the highest time to live, which no client sends. See RFC 5082."""
         import struct
 
-        instruction = ctypes.create_string_buffer(struct.pack("HBBI", _BPF_RET, 0, 0, 0))
-        with suppress(OSError):  # Some kernels and sandboxes do not allow filters.
-            sock.setsockopt(socket.SOL_SOCKET, _SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(instruction)))
+        with suppress(OSError):  # An emulated kernel may lack these options.
+            sock.setsockopt(socket.IPPROTO_IP, _IP_MINTTL, 255)
+            if sock.family == socket.AF_INET6:
+                sock.setsockopt(socket.IPPROTO_IPV6, _IPV6_MINHOPCOUNT, 255)
             # Closing has to send a reset, since an orderly close would wait for acknowledgements.
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 

@@ -24,6 +24,8 @@ from crdkit.apiserver.test_hooks.matching import RequestMatcher, with_created_na
 
 MAX_FAULTS: Final = 1000
 MAX_DELAY_SECONDS: Final = 3600
+_MAX_REMEMBERED_LENGTH: Final = 2048
+"""An idle connection must not keep a huge URL in memory."""
 _MESSAGE: Final = "injected fault"
 _REASONS: Final = {
     401: "Unauthorized",
@@ -156,7 +158,7 @@ class FaultInjector:
 
     async def __call__(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
         """Pass a request on to ``call_next``, applying a fault if one matches. Track connections and watches."""
-        if request.connection is not None:
+        if request.connection is not None and len(request.path) + len(request.info.name) <= _MAX_REMEMBERED_LENGTH:
             self._connections[request.connection] = request.info, request.user.name
         matching = await self._matching(request) if self.faults and not request.in_process else []
         fault = next(
