@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Sequence
+import itertools
+from collections.abc import Sequence
 from dataclasses import replace
+from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.meta.status import StatusError
@@ -15,7 +17,7 @@ from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import documents, hooks
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, display_name, group_kind, needs_operator
-from crdkit.checkers.manifests.origin import Origin, Tool
+from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report import formats
 from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.report.unchecked import Reason
@@ -31,6 +33,18 @@ if TYPE_CHECKING:
 _HOOK_SECONDS: Final = 300
 """Helm's default for how long a hook may take."""
 _NOTICE_SECONDS: Final = 10
+_READINESS_SECONDS: Final = 15
+"""How long post-install hooks wait for the programs. Airflow's pods, for example, poll until such a hook has run."""
+_PREREQUISITES: Final = frozenset((
+    "ClusterRole", "ClusterRoleBinding", "ConfigMap", "CustomResourceDefinition", "Namespace", "Node",
+    "PersistentVolume", "PersistentVolumeClaim", "PriorityClass", "Role", "RoleBinding", "RuntimeClass", "Secret",
+    "ServiceAccount", "StorageClass",
+))  # fmt: skip
+"""The kinds that a hook gets from other paths in any order. The rest may be subject to its chart's policies."""
+_ADVICE: Final = (
+    "The command was not run. Add what the hook lacks as a manifest, such as a Secret, a StorageClass or a labelled "
+    "Node, and name that path before the chart. --helm-option=--no-hooks leaves out all hooks."
+)
 _DELETION_SECONDS: Final = 30
 _WEBHOOK_KINDS: Final = [GroupKind(kind.group, kind.kind) for kind in (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS)]
 
@@ -40,9 +54,10 @@ class _NotInstalled(Exception):
 
 
 class Installer:
-    """Installs manifests in a running server, in the order that hooks, webhooks and programs require."""
+    """Installs the manifests of some ``paths`` in a server, in the order that hooks, webhooks and programs require."""
 
-    def __init__(self, registry: Registry, simulation: Simulation | None) -> None:
+    def __init__(self, registry: Registry, simulation: Simulation | None, paths: Sequence[str]) -> None:
+        self._paths = [Path(path).resolve() for path in paths]
         self._kube = registry.kube
         self._simulation = simulation
         self._applier = Applier(registry, FieldValidation.STRICT, webhooks=True)
@@ -76,14 +91,14 @@ class Installer:
     async def _install_with_programs(self, simulation: Simulation, objects: Sequence[Document]) -> None:
         """Install the objects, and wait until their programs are ready."""
         ordinary = await self._pre_install(objects)
-        first, later = self._split(ordinary)
+        first, later = self._split(simulation, ordinary)
         await self._apply(first)
-        if not _hooks_by_chart(objects, "post-install"):
+        if not self._hooks_by_chart(objects, "post-install"):
             await self._apply_when_ready(simulation, later)
             return
         programs = simulation.cluster().programs
         assert programs is not None
-        if await programs.become_ready():
+        if await programs.become_ready(_READINESS_SECONDS):
             await self._apply_when_ready(simulation, later)
             await self._post_install(objects)
         else:  # The programs may need a hook, as for their caBundle, or a later object. A hook may need either.
@@ -96,34 +111,59 @@ class Installer:
                 running_hooks.cancel()
         await simulation.wait_until_ready()
 
-    def _split(
-        self, objects: Sequence[Document], pending: Collection[Origin] = ()
-    ) -> tuple[list[Document], list[Document]]:
-        """Return the objects that can be applied at once, and those that must wait.
+    def _split(self, simulation: Simulation, objects: Sequence[Document]) -> tuple[list[Document], list[Document]]:
+        """Return the objects that can be applied at once, and those that must wait for the programs.
 
         Custom resources wait, so that an operator's webhooks see them. So do the built-in objects that follow a
-        program's webhook for their kind. While the pre-install hooks of some charts are ``pending``, their templates
-        wait too, and so do the kinds that may need those: webhook configurations and the kinds of their CRDs.
+        program's webhook for their kind.
         """
-
-        def is_pending(document: Document) -> bool:
-            return document.origin in pending and not document.is_in_crds_directory
-
-        waiting_kinds = {defined_kind(document.value) for document in objects if is_pending(document)}
-        if pending:
-            waiting_kinds.update(_WEBHOOK_KINDS)
-        follow = [False] * len(objects)
-        if self._simulation and self._simulation.programs:
-            follow = self._simulation.follow_their_webhook([document.value for document in objects])
+        follow = simulation.follow_their_webhook([document.value for document in objects])
         first = []
         later = []
         for document, follows_webhook in zip(objects, follow, strict=True):
-            needs_chart = is_pending(document) or group_kind(document.value) in waiting_kinds
-            if needs_chart or follows_webhook or needs_operator(document.value, self._kube):
+            if follows_webhook or needs_operator(document.value, self._kube):
                 later.append(document)
             else:
                 first.append(document)
         return first, later
+
+    def _position(self, document: Document) -> int:
+        """Return the index of the first path that has a manifest."""
+        file = Path(document.file).resolve()
+        return next((index for index, path in enumerate(self._paths) if file.is_relative_to(path)), len(self._paths))
+
+    def _hooks_by_chart(self, objects: Sequence[Document], event: str) -> list[list[Document]]:
+        """Return the hooks for an event of each chart that has some, in the order in which they run."""
+        selected = sorted((document for document in objects if event in _events(document)), key=self._position)
+        return [sorted(chart, key=hooks.order) for chart in grouped(selected, lambda hook: hook.origin).values()]
+
+    def _split_at_hooks(
+        self, objects: Sequence[Document], pending: Sequence[Sequence[Document]]
+    ) -> tuple[list[Document], list[Document]]:
+        """Return the objects to apply before the next of some charts' ``pending`` pre-install hooks, and the rest.
+
+        Those are the charts' ``crds``, the prerequisites in other paths, and all of the paths before the chart, apart
+        from custom resources whose CRD is not in those paths.
+        """
+        origins = {chart[0].origin for chart in pending}
+        position = self._position(pending[0][0])
+        following = [document for document in objects if self._position(document) >= position]
+        waiting_kinds = {defined_kind(document.value) for document in itertools.chain(following, *pending)}
+        early = []
+        rest = []
+        for document in objects:
+            kind = group_kind(document.value)
+            if document.origin in origins:
+                is_early = document.is_in_crds_directory
+            elif self._position(document) < position:
+                is_early = kind not in waiting_kinds
+            else:
+                is_early = kind.kind in _PREREQUISITES and not needs_operator(document.value, self._kube)
+            if is_early:
+                early.append(document)
+            else:
+                rest.append(document)
+        return early, rest
 
     async def _apply_when_ready(self, simulation: Simulation, objects: Sequence[Document]) -> None:
         """Wait for the programs, apply some objects, and wait again."""
@@ -145,20 +185,23 @@ class Installer:
             await simulation.wait_until_ready()  # The operator may have started more programs.
 
     async def _pre_install(self, objects: Sequence[Document]) -> list[Document]:
-        """Run each chart's pre-install hooks, and return the ordinary objects that remain to be applied.
-
-        A hook may need the chart's ``crds`` and objects from outside the chart, so those are applied first.
-        """
+        """Run each chart's pre-install hooks, and return the ordinary objects that remain to be applied."""
         remaining = [document for document in objects if not _events(document)]
-        charts = _hooks_by_chart(objects, "pre-install")
+        charts = self._hooks_by_chart(objects, "pre-install")
         for index, chart in enumerate(charts):
-            early, remaining = self._split(remaining, {other[0].origin for other in charts[index:]})
-            await self._apply(early)
+            early, remaining = self._split_at_hooks(remaining, charts[index:])
+            if self._simulation and self._simulation.programs:
+                first, later = self._split(self._simulation, early)
+                await self._apply(first)
+                if later:
+                    await self._apply_when_ready(self._simulation, later)
+            else:
+                await self._apply(early)
             await self._run_hooks(chart, "pre-install")
         return remaining
 
     async def _post_install(self, objects: Sequence[Document]) -> None:
-        for chart in _hooks_by_chart(objects, "post-install"):
+        for chart in self._hooks_by_chart(objects, "post-install"):
             await self._run_hooks(chart, "post-install")
 
     async def _run_hooks(self, chart: Sequence[Document], event: str) -> None:
@@ -183,13 +226,15 @@ class Installer:
             return
         from crdkit.simulation.completion import wait_for_completion  # noqa: PLC0415 (start-up time)
 
+        hint = ""
+        if hook["kind"] in ("Job", "Pod") and self._simulation.cluster().kubelet.has_program(hook):
+            hint = "\nAn --exec matches this hook. To simulate it instead, name another container: IMAGE#CONTAINER=..."
         loop = asyncio.get_running_loop()
-        notice = loop.call_later(_NOTICE_SECONDS, reporting.warn, f"crdkit run: waiting for {subject}")
+        notice = loop.call_later(_NOTICE_SECONDS, reporting.warn, f"crdkit run: waiting for {subject}{hint}")
         problem = await wait_for_completion(self._simulation.cluster(), hook, _HOOK_SECONDS)
         notice.cancel()
         if problem:
-            advice = "The command was not run. To install without hooks, pass --helm-option=--no-hooks."
-            raise _NotInstalled(f"crdkit run: {subject} {problem}\n{advice}")
+            raise _NotInstalled(f"crdkit run: {subject} {problem}\n{_ADVICE}{hint}")
 
     async def _delete(self, hook: JsonObject) -> None:
         try:
@@ -207,12 +252,6 @@ class Installer:
 def _events(document: Document) -> set[str]:
     """Return the events for which an object is a hook. Outside a chart, it is an ordinary object."""
     return hooks.events(document) if document.origin.tool is Tool.CHART else set()
-
-
-def _hooks_by_chart(objects: Sequence[Document], event: str) -> list[list[Document]]:
-    """Return the hooks for an event of each chart that has some, in the order in which Helm runs them."""
-    selected = [document for document in objects if event in _events(document)]
-    return [sorted(chart, key=hooks.order) for chart in grouped(selected, lambda hook: hook.origin).values()]
 
 
 def _require_success(report: Report) -> None:

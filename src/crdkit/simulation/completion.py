@@ -16,6 +16,8 @@ from crdkit.simulation.programs.startup.problems import MEDIUM_WAIT, SHORT_WAIT
 from crdkit.simulation.simulation import SimulatedCluster
 
 _POLL_SECONDS: Final = 0.02
+_MAX_FAILURES: Final = 3
+"""Further attempts would take minutes, because of their back-off."""
 _KINDS: Final = {(kind.api_version, kind.kind): kind for kind in (JOB, POD)}
 
 
@@ -43,6 +45,8 @@ async def wait_for_completion(cluster: SimulatedCluster, obj: JsonObject, second
                 last_unblocked = time.monotonic()
             elif time.monotonic() > last_unblocked + _patience(cluster):
                 return f"cannot start: {obstacle}"
+            if _failures(cluster, latest) >= _MAX_FAILURES:
+                return f"has failed {_MAX_FAILURES} times"
             if time.monotonic() > began + seconds:
                 return f"has not finished after {seconds:.0f} seconds"
             await asyncio.sleep(_POLL_SECONDS)
@@ -64,10 +68,20 @@ def _outcome(obj: JsonObject) -> str | None:
     return None
 
 
+def _pods(cluster: SimulatedCluster, obj: JsonObject) -> list[JsonObject]:
+    return [obj] if obj["kind"] == POD.kind else cluster.environment.informers[POD].controlled_by(obj)
+
+
+def _failures(cluster: SimulatedCluster, obj: JsonObject) -> int:
+    """Return how often a Pod, or the pods of a Job, have failed and were started again."""
+    restarts = [container.state.restarts for pod in _pods(cluster, obj) for container in containers_of(pod)]
+    return max([int(obj["status"].get("failed", 0)), *restarts])
+
+
 def _obstacles(cluster: SimulatedCluster, obj: JsonObject) -> Iterator[str]:
     """Yield the messages that say why a Pod, or the pods of a Job, cannot start. Some may be empty."""
     informers = cluster.environment.informers
-    pods = [obj] if obj["kind"] == POD.kind else informers[POD].controlled_by(obj)
+    pods = _pods(cluster, obj)
     if obj["spec"].get("suspend"):
         yield "it is suspended"
     if not pods:

@@ -61,6 +61,26 @@ def test_a_hook_gets_crds_and_the_objects_of_other_paths() -> None:
     assert written("--simulate", "c", "a.yaml", kinds="jobs,carts,secrets") == ["made", "a", "prepare"]
 
 
+def test_charts_are_installed_in_the_order_of_their_paths() -> None:
+    write(chart("db", hook(job("first")), obj("Secret", "made")) | chart("app", hook(job("second", READS_SECRET))))
+    assert written("--simulate", "db", "app") == ["first", "second"]
+
+
+@pytest.mark.parametrize("paths", [["c", "a.yaml"], ["."]])
+def test_a_hook_does_not_let_other_objects_escape_the_policies_of_its_chart(paths: list[str]) -> None:
+    namespace = obj("Namespace", "default", metadata={"labels": {"pod-security.kubernetes.io/enforce": "restricted"}})
+    write(chart("c", hook(CONFIG_MAP), namespace) | {"a.yaml": pod()})
+    result = run(*paths)
+    assert result.returncode == 2
+    assert "violates PodSecurity" in result.stderr
+
+
+def test_a_custom_resource_of_an_earlier_path_waits_only_for_a_later_crd() -> None:
+    write(chart("c", hook(job())) | chart("d", hook(job()), CRD) | {"cart.yaml": CART, "crd.yaml": CRD})
+    assert written("cart.yaml", "crd.yaml", "c", kinds="jobs,carts") == ["a", "prepare"]
+    assert written("cart.yaml", "d", kinds="jobs,carts") == ["prepare", "a"]
+
+
 def test_a_wrong_version_of_an_earlier_crd_is_no_missing_crd() -> None:
     write(chart("c", hook(CART | {"apiVersion": "shop.example.com/v2"})) | {"c/crds/a.yaml": CRD})
     assert 'no matches for kind "Cart" in version "shop.example.com/v2"' in run("c").stderr
@@ -69,6 +89,12 @@ def test_a_wrong_version_of_an_earlier_crd_is_no_missing_crd() -> None:
 def test_a_webhook_without_a_server_does_not_block_hooks() -> None:
     write(chart("c", operator()[-1], hook(CHECKED, "post-install")))
     assert "checked" in written("c", kinds="configmaps")
+
+
+def _job_that_keeps_failing() -> Manifest:
+    manifest = _failing_job_with_zero_ttl()
+    manifest["spec"] |= {"backoffLimit": 99, "parallelism": 3}
+    return manifest
 
 
 def _failing_job_with_zero_ttl() -> Manifest:
@@ -82,6 +108,11 @@ def _failing_job_with_zero_ttl() -> Manifest:
     ("manifests", "message"),
     [
         ([ACCOUNT, hook(JOB)], "hook needs ServiceAccount shop, which does not exist yet"),
+        (
+            [hook(ACCOUNT, policy="hook-succeeded"), workload("app", shell(FOREVER), serviceAccountName="shop")],
+            "these pods need the hook ServiceAccount shop",
+        ),
+        ([hook(_job_that_keeps_failing())], "has failed 3 times"),
         ([hook(JOB)], 'serviceaccount "shop" not found'),
         ([hook(job(container=READS_SECRET), "post-install")], 'cannot start: secret "made" not found'),
         ([hook(pod(nodeSelector={"a": "b"}))], "cannot start: 0/1 nodes are available"),
@@ -127,3 +158,4 @@ def test_the_output_of_a_failed_hook_is_shown() -> None:
     result = run(*PROGRAMS, "c")
     assert result.returncode == 2
     assert "no database" in result.stderr
+    assert "An --exec matches this hook" in result.stderr

@@ -99,7 +99,7 @@ def run(  # noqa: PLR0913 (one parameter per option)
         section = LiveSection(server.trace, settings, simulation, str(Path.cwd()), first_number=0)
         if kind:
             await kind.install(address.kubeconfig)
-        if not await _prepare(server, simulation, manifests):
+        if not await _prepare(Installer(server.registry, simulation, paths), simulation, manifests):
             if simulation and simulation.programs:  # Without programs, the findings above say it all.
                 _explain(await section.capture(), flags.trace_file)
             return reporting.EXIT_CANNOT_RUN
@@ -168,9 +168,8 @@ def _explain(capture: Capture, trace_file: Path | None) -> None:
     _report("\n".join([summary.TITLE, *summary.render(capture.summarize(), footer)]))
 
 
-async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
+async def _prepare(installer: Installer, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
     """Install the manifests. Return whether the command can run, after reporting why if it cannot."""
-    installer = Installer(server.registry, simulation)
     if not (simulation and simulation.programs):
         return not manifests or await installer.install(manifests)
     from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)

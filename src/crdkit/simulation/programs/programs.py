@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Collection, Iterator
 from typing import Final
 
@@ -68,9 +69,13 @@ class RunningPrograms:
         startup = Startup(self.kubelet, self._requests, self._settle)
         return await startup.wait_until_ready(tolerated, skip_delays=skip_delays)
 
-    async def become_ready(self) -> bool:
-        """Wait for the programs' pods, but only briefly for their webhooks. Return whether all of them work."""
-        return await Startup(self.kubelet, self._requests, self._settle).become_ready()
+    async def become_ready(self, seconds: float) -> bool:
+        """Wait for the programs' pods, but only briefly for their webhooks. Return whether all work in time."""
+        try:
+            async with asyncio.timeout(seconds):
+                return await Startup(self.kubelet, self._requests, self._settle).become_ready()
+        except TimeoutError:
+            return False
 
     async def wait_for_webhooks(self) -> list[Problem]:
         """Wait only until the webhooks of programs work, or no program is running. Return their problems."""

@@ -8,7 +8,7 @@ object that comes later. An object that the release does not define is assumed t
 from __future__ import annotations
 
 import enum
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
@@ -49,6 +49,7 @@ class _Creation(NamedTuple):
 _TOOLS: Final = (Tool.CHART, Tool.HELM, Tool.HELM_CONTROLLER, Tool.ARGO_CD)
 _CRD: Final = GroupKind("apiextensions.k8s.io", "CustomResourceDefinition")
 _POD_SPECS: Final = {GroupKind("", "Pod"): SPEC, GroupKind("batch", "Job"): SPEC / "template" / "spec"}
+_SERVERS: Final = [GroupKind("apps", kind) for kind in ("DaemonSet", "Deployment", "StatefulSet")]
 _INITIAL_NAMESPACES: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
 _ARGO_PHASES: Final = (
     ("PreSync", _Phase.PRE, {"presync", "pre-install", "pre-upgrade"}),
@@ -124,6 +125,7 @@ def _missing(release: Sequence[Step], operation: str, existing: Collection[Objec
     schedule = list(_argo_schedule(release) if is_argo else _helm_schedule(release, operation))
     creations = grouped(schedule, lambda creation: _target(creation.step))
     defined = {_target(step): step for step in release if not step.document.is_unused}
+    yield from _deleted_too_early(schedule, creations)
     for hook in (creation for creation in schedule if creation.event):
         for target, field in _needs(hook.step).items():
             if target in existing or target not in defined:
@@ -134,6 +136,23 @@ def _missing(release: Sequence[Step], operation: str, existing: Collection[Objec
                 finding = relation_finding(hook.step, field, message, [needed.document])
                 if hook.step.document.origin.tool is Tool.CHART:  # Argo CD may deploy it, in its own order.
                     finding = replace(finding, severity=Severity.WARNING)
+                yield replace(finding, field=field_text(field))
+
+
+def _deleted_too_early(
+    schedule: Sequence[_Creation], creations: Mapping[ObjectKey, Sequence[_Creation]]
+) -> Iterator[Finding]:
+    """Yield a finding for each hook that an ordinary workload needs, but that is deleted before it is created."""
+    path = SPEC / "template" / "spec"
+    for workload in (entry.step for entry in schedule if not entry.event and entry.step.key.group_kind in _SERVERS):
+        for target, field in _pod_targets(workload, path).items():
+            entries = creations.get(target)
+            if entries and all(entry.is_temporary and entry.phase is _Phase.PRE for entry in entries):
+                message = (
+                    f"these pods need the hook {target.group_kind.kind} {target.name}, which its delete policy has "
+                    "removed by then; remove hook-succeeded from that policy"
+                )
+                finding = relation_finding(workload, field, message, [entries[0].step.document])
                 yield replace(finding, field=field_text(field))
 
 
@@ -157,8 +176,15 @@ def _needs(hook: Step) -> dict[ObjectKey, FieldPath]:
         if namespace not in ("", document.release_namespace, *_INITIAL_NAMESPACES):
             found[ObjectKey(GroupKind("", "Namespace"), "", namespace)] = METADATA / "namespace"
     if path := _POD_SPECS.get(hook.key.group_kind):
-        for field, kind, name in pod_needs.needs(paths.get(document.value, path), path):
-            found.setdefault(ObjectKey(kind, "" if kind.kind.endswith("Class") else namespace, name), field)
+        found |= _pod_targets(hook, path)
+    return found
+
+
+def _pod_targets(step: Step, path: FieldPath) -> dict[ObjectKey, FieldPath]:
+    """Return the objects that the pod spec at a path needs, each with the first field that names it."""
+    found: dict[ObjectKey, FieldPath] = {}
+    for field, kind, name in pod_needs.needs(paths.get(step.document.value, path), path):
+        found.setdefault(ObjectKey(kind, "" if kind.kind.endswith("Class") else step.key.namespace, name), field)
     return found
 
 
