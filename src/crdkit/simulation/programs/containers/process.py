@@ -101,6 +101,7 @@ class Process:
         self._has_turn = asyncio.Event()
         self._is_grace_over = asyncio.Event()
         self._should_die = asyncio.Event()
+        self._pre_stop: asyncio.Task[object] | None = None
         self._helpers: list[asyncio.Task[object]] = []
         self._commands = 0
         self.finished = asyncio.create_task(self._run(launch))
@@ -195,6 +196,9 @@ class Process:
             while text := await pipes.read(reader):
                 self.output.append(text, self._context.clock.now())
                 await asyncio.sleep(_READ_PAUSE)
+            if self._pre_stop and "exec" in self.container.get("lifecycle", {}).get("preStop", ()):
+                # A command that was still running has died with the container, which is about to be reported.
+                await asyncio.wait([self._pre_stop], timeout=_LEAST_GRACE_SECONDS)
         finally:
             os.close(reader)
             for task in self._helpers:
@@ -232,9 +236,13 @@ class Process:
         self._should_die.set()
 
     async def _prepare_to_stop(self) -> None:
+        self._pre_stop = self._start_helper(self._run_pre_stop())
+        await self._pre_stop
+        await self._has_turn.wait()
+
+    async def _run_pre_stop(self) -> None:
         if await self._run_hook("preStop"):
             self._context.report(PodEvent("Warning", "FailedPreStopHook", "PreStopHook failed"))
-        await self._has_turn.wait()
 
     async def _kill(self, program: RunningProgram) -> None:
         await self._should_die.wait()
