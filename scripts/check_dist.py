@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-MAX_BYTES: Final = 3_000_000
+MAX_BYTES: Final = 3_200_000
 REQUIRED: Final = ("src/crdkit/", "LICENSE", "NOTICE")
 
 

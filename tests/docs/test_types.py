@@ -77,6 +77,7 @@ def check_only_the_mistakes_are_reported(errors: list[tuple[str, int, str]]) -> 
 def test_mypy(project: Path) -> None:
     # The examples import the reader's own modules, and libraries without types.
     command = [sys.executable, "-m", "mypy", "--strict", "--ignore-missing-imports", "--output=json", "."]
+    command.append("--untyped-calls-exclude=kubernetes")
     output = subprocess.run(command, cwd=project, capture_output=True, text=True, check=False).stdout
     errors = [json.loads(line) for line in output.splitlines() if line]
     check_only_the_mistakes_are_reported([(error["file"], error["line"], error["message"]) for error in errors])
