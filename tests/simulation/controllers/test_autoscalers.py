@@ -1,4 +1,4 @@
-"""What the recorded scenarios of autoscalers cannot show: custom resources, and the simulation's clock."""
+"""Autoscalers scale custom resources, and follow the simulation's clock. The recorded scenarios cover the rest."""
 
 from collections.abc import Iterator
 

@@ -45,7 +45,9 @@ class RemoteResource(NamedTuple):
 def remote_resources(apis: Iterable[RemoteAPI]) -> Iterator[RemoteResource]:
     """Yield the resources of those ``apis`` whose discovery has succeeded."""
     for api in apis:
-        for resource in api.discovered.resources if api.discovered else ():
+        if api.discovered is None:
+            continue
+        for resource in api.discovered.resources:
             plural = resource["resource"]
             namespaced = resource["scope"] == "Namespaced"
             if "/" not in plural:
