@@ -109,3 +109,11 @@ def test_tcp_keepalive_notices(server: Server) -> None:
         with pytest.raises(TimeoutError) as raised:
             response.read()
         assert raised.value.errno == errno.ETIMEDOUT
+
+
+@pytest.mark.parametrize("separator", ["/", "?fieldSelector=metadata.name="])
+def test_a_request_with_a_long_url_is_selected(server: Server, separator: str) -> None:
+    with send(server, SECRETS + separator + "a" * 5000) as connection:
+        connection.getresponse().read()
+        assert server.faults.silence_connections(kind="Pod") == 0
+        assert server.faults.silence_connections(kind="Secret", namespace="default", name="a*") == 1

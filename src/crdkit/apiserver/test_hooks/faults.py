@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Final
 from weakref import WeakKeyDictionary
 
@@ -26,6 +27,7 @@ MAX_FAULTS: Final = 1000
 MAX_DELAY_SECONDS: Final = 3600
 _MAX_REMEMBERED_LENGTH: Final = 2048
 """An idle connection must not keep a huge URL in memory."""
+_URL_FIELDS: Final = ("group", "version", "resource", "subresource", "namespace", "name", "path")
 _MESSAGE: Final = "injected fault"
 _REASONS: Final = {
     401: "Unauthorized",
@@ -158,8 +160,8 @@ class FaultInjector:
 
     async def __call__(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
         """Pass a request on to ``call_next``, applying a fault if one matches. Track connections and watches."""
-        if request.connection is not None and len(request.path) + len(request.info.name) <= _MAX_REMEMBERED_LENGTH:
-            self._connections[request.connection] = request.info, request.user.name
+        if request.connection is not None:
+            self._connections[request.connection] = _truncated(request.info), request.user.name
         matching = await self._matching(request) if self.faults and not request.in_process else []
         fault = next(
             (candidate for candidate in matching if candidate.active and candidate.seen + 1 >= candidate.nth), None
@@ -185,6 +187,13 @@ class FaultInjector:
             )
         matching = (fault for fault in active if fault.matcher.matches(info, request.user.name))
         return [fault for fault in matching if not fault.stale or allows_stale(request)]
+
+
+def _truncated(info: RequestInfo) -> RequestInfo:
+    """Return the attributes of a request, with only the start of each that is too long to remember."""
+    if len(info.path) + len(info.name) <= _MAX_REMEMBERED_LENGTH:
+        return info
+    return replace(info, **{field: getattr(info, field)[:_MAX_REMEMBERED_LENGTH] for field in _URL_FIELDS})
 
 
 async def _inject(fault: Fault, call_next: Handler, request: HttpRequest) -> HttpResponse:
