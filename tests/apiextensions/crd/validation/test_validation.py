@@ -3,6 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apiextensions.crd import preparing, validation
+from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import V1_33, V1_36
 from tests.support.apiextensions.widgets import create_errors, created, stored, update_errors, version, widget
 
@@ -399,3 +400,21 @@ def test_defaults_require_pruning_to_be_enabled():
     assert create_errors(widget(version(schema=schema), preserveUnknownFields=True))[0] == (
         "spec.preserveUnknownFields: Invalid value: true: must be false in order to use defaults in the schema"
     )
+
+
+def test_a_default_is_normalized_in_each_version_that_shares_the_schema():
+    def schema(metadata):
+        embedded = {
+            "type": "object",
+            "x-kubernetes-embedded-resource": True,
+            "x-kubernetes-preserve-unknown-fields": True,
+        }
+        default = {"apiVersion": "a/v1", "kind": "A", "metadata": metadata}
+        return {"openAPIV3Schema": {"type": "object", "properties": {"spec": embedded | {"default": default}}}}
+
+    crd = created(widget())
+    versions = crd["spec"]["versions"]
+    versions[0]["schema"] = schema({"name": "a", "labels": {}})
+    versions.append(deep_copy(versions[0]) | {"name": "v2", "storage": False})
+    assert validation.validate_create(crd, kube=V1_36) == []
+    assert [entry["schema"] for entry in versions] == [schema({"name": "a"})] * 2

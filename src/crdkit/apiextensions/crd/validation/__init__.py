@@ -26,6 +26,7 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import objectmeta
+from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import KubeVersion
 
 __all__ = ["validate_create", "validate_status_update", "validate_update"]
@@ -66,6 +67,9 @@ def _check_spec(crd: JsonObject, options: ValidationOptions) -> Iterator[FieldEr
     yield from check_required(spec["names"], at / "names")
     yield from check_names(spec["names"], at / "names")
     yield from check_shared_fields(internal, at, options)
+    if shared_schema := internal.shared.get("schema"):  # Its defaults were normalized only in the first version.
+        for version in spec["versions"][1:]:
+            version["schema"] = deep_copy(shared_schema)
     conversion = spec["conversion"]
     if spec.get("preserveUnknownFields") and conversion["strategy"] != "None":
         detail = "must be None if spec.preserveUnknownFields is true"
