@@ -154,3 +154,16 @@ def test_orphaning_waits_for_the_first_list(server, extension) -> None:
     server.request("DELETE", "/api/v1/namespaces/default/secrets/a")
     methods = wait_until(lambda: [request.method for request in extension.received if request.target == RED])
     assert methods[0] == "PATCH"
+
+
+def test_the_waits_of_many_deletions_do_not_add_up(server, extension, monkeypatch) -> None:
+    monkeypatch.setattr(remote, "_EVENT_SECONDS", 1)
+    extension.routes[ALL_KITES] = list_without_events
+    register(server, extension)
+    rounds = 10
+    for number in range(rounds * collector.GarbageCollector.workers):
+        server.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": f"a{number}"}})
+    start = time.monotonic()
+    server.request("DELETE", "/api/v1/namespaces/default/secrets?propagationPolicy=Foreground")
+    wait_until(lambda: not server.list("Secret"))
+    assert 1 <= time.monotonic() - start < rounds

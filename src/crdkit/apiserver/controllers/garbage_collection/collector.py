@@ -75,6 +75,8 @@ class GarbageCollector(Controller):
         self._delay = delay
         self._due: dict[str, float] = {}
         """For each queued key that is delayed, the monotonic time at which to check it."""
+        self._affected_at: dict[str, float] = {}
+        """For each key that a change has queued, the monotonic time of the latest such change."""
         self._index = DependencyIndex()
         self._waitlist = Waitlist()
         self._kinds = KindMapper(registry)
@@ -126,6 +128,7 @@ class GarbageCollector(Controller):
     def _queue_affected(self, changed_key: str, affected_keys: Iterable[str]) -> None:
         """Queue the objects that a change affects. The changed one has no delay, or frequent writes could keep it."""
         for key in affected_keys:
+            self._affected_at[key] = time.monotonic()
             if self._delay and key != changed_key:
                 self._due.setdefault(key, time.monotonic() + self._delay)
             self.queue.add(key)
@@ -135,8 +138,10 @@ class GarbageCollector(Controller):
         if key in self._due:
             await asyncio.sleep(self._due[key] - time.monotonic())  # `sync` would not wait for a timer of the queue.
             del self._due[key]
+        affected_at = self._affected_at.pop(key, 0)
         if self.registry.remote_apis.by_name and self._awaits_collector(key):
-            await self._remote.catch_up()  # A client may create a dependent there, and delete its owner at once.
+            # A client may create a dependent there, and delete its owner at once.
+            await self._remote.catch_up(affected_at)
         entry = self._objects.get(key)
         if entry is None:
             return

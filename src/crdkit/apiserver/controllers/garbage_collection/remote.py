@@ -100,10 +100,10 @@ class RemoteObjects:
             task.cancel()
         await asyncio.gather(*self._watches.values(), return_exceptions=True)
 
-    async def catch_up(self) -> None:
-        """Give the lists and watches, if there are any, a limited time to report the objects that exist now."""
+    async def catch_up(self, moment: float) -> None:
+        """Give any lists and watches a limited time to report the objects that existed at a monotonic ``moment``."""
         if self._watches:
-            await asyncio.sleep(_EVENT_SECONDS)
+            await asyncio.sleep(moment + _EVENT_SECONDS - time.monotonic())
         while time.monotonic() < max(self._unlisted.values(), default=0):  # noqa: ASYNC110 (it ends without an event too)
             await asyncio.sleep(_EVENT_SECONDS)
 
