@@ -25,6 +25,7 @@ from tests.support.checkers.hooks import (
     chart,
     hook,
     job,
+    pod,
 )
 from tests.support.checkers.repository import commit, obj, stream, write
 from tests.support.programs import needs_helm
@@ -38,7 +39,8 @@ def findings(*against: str, **reading: Any) -> list[str]:
     options = pipeline.Options(paths=["."], reading=ReadOptions(**reading), settings=Settings(), against=against)
     report = pipeline.validate_paths(options)
     assert report.checked
-    return [f"{finding.severity}: {finding.message}" for finding in report.findings if "hook needs" in finding.message]
+    lines = [f"{finding.severity}: {finding.message}" for finding in report.findings]
+    return [line for line in lines if "hook needs" in line or "need the hook" in line]
 
 
 def severities(*against: str, **reading: Any) -> list[str]:
@@ -137,4 +139,23 @@ def test_argo_cd_has_its_own_order(manifests: list[Manifest], expected: list[str
 
 def test_a_chart_that_argo_cd_may_deploy_gets_a_warning() -> None:
     write(chart("c", CONFIG_MAP) | chart("d", *FAILING["later name"]) | {"a.yaml": application()})
+    assert severities() == ["warning"]
+
+
+@pytest.mark.parametrize(
+    "workload",
+    [
+        obj("Deployment", "a", "apps/v1", spec={"template": JOB["spec"]["template"]}),
+        obj("CronJob", "a", "batch/v1", spec={"schedule": "@daily", "jobTemplate": {"spec": JOB["spec"]}}),
+        JOB,
+        pod(serviceAccountName="shop"),
+    ],
+    ids=lambda workload: workload["kind"],
+)
+def test_a_workload_cannot_use_a_deleted_hook(workload: Manifest) -> None:
+    write(chart("d", hook(ACCOUNT), workload))
+    assert severities() == []
+    write(chart("d", hook(ACCOUNT, policy="hook-succeeded"), workload))
+    assert severities() == ["error"]
+    write(chart("c", CONFIG_MAP) | {"a.yaml": application()})
     assert severities() == ["warning"]

@@ -21,7 +21,7 @@ from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Finding, Severity, field_text
-from crdkit.checkers.validate import updates
+from crdkit.checkers.validate import updates, workloads
 from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.plan import Role, Step, grouped
 from crdkit.checkers.validate.relations import pod_needs
@@ -49,7 +49,9 @@ class _Creation(NamedTuple):
 _TOOLS: Final = (Tool.CHART, Tool.HELM, Tool.HELM_CONTROLLER, Tool.ARGO_CD)
 _CRD: Final = GroupKind("apiextensions.k8s.io", "CustomResourceDefinition")
 _POD_SPECS: Final = {GroupKind("", "Pod"): SPEC, GroupKind("batch", "Job"): SPEC / "template" / "spec"}
-_SERVERS: Final = [GroupKind("apps", kind) for kind in ("DaemonSet", "Deployment", "StatefulSet")]
+_WORKLOAD_POD_SPECS: Final = _POD_SPECS | {
+    kind: workloads.template_path(kind.kind) / "spec" for kind in workloads.CONTROLLERS
+}
 _INITIAL_NAMESPACES: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
 _ARGO_PHASES: Final = (
     ("PreSync", _Phase.PRE, {"presync", "pre-install", "pre-upgrade"}),
@@ -133,18 +135,17 @@ def _missing(release: Sequence[Step], operation: str, existing: Collection[Objec
             if cause := _why_absent(creations.get(target, []), hook):
                 needed = defined[target]
                 message = f"this {hook.event} hook needs {target.group_kind.kind} {needed.key.name}, which {cause}"
-                finding = relation_finding(hook.step, field, message, [needed.document])
-                if hook.step.document.origin.tool is Tool.CHART:  # Argo CD may deploy it, in its own order.
-                    finding = replace(finding, severity=Severity.WARNING)
-                yield replace(finding, field=field_text(field))
+                yield _finding(hook.step, field, message, needed)
 
 
 def _deleted_too_early(
     schedule: Sequence[_Creation], creations: Mapping[ObjectKey, Sequence[_Creation]]
 ) -> Iterator[Finding]:
     """Yield a finding for each hook that an ordinary workload needs, but that is deleted before it is created."""
-    path = SPEC / "template" / "spec"
-    for workload in (entry.step for entry in schedule if not entry.event and entry.step.key.group_kind in _SERVERS):
+    for workload in (entry.step for entry in schedule if not entry.event):
+        path = _WORKLOAD_POD_SPECS.get(workload.key.group_kind)
+        if path is None:
+            continue
         for target, field in _pod_targets(workload, path).items():
             entries = creations.get(target)
             if entries and all(entry.is_temporary and entry.phase is _Phase.PRE for entry in entries):
@@ -152,8 +153,15 @@ def _deleted_too_early(
                     f"these pods need the hook {target.group_kind.kind} {target.name}, which its delete policy has "
                     "removed by then; remove hook-succeeded from that policy"
                 )
-                finding = relation_finding(workload, field, message, [entries[0].step.document])
-                yield replace(finding, field=field_text(field))
+                yield _finding(workload, field, message, entries[0].step)
+
+
+def _finding(step: Step, field: FieldPath, message: str, needed: Step) -> Finding:
+    """Return the finding for a field that names a ``needed`` object which is absent."""
+    finding = relation_finding(step, field, message, [needed.document])
+    if step.document.origin.tool is Tool.CHART:  # Argo CD may deploy it, in its own order.
+        finding = replace(finding, severity=Severity.WARNING)
+    return replace(finding, field=field_text(field))
 
 
 def _why_absent(creations: Sequence[_Creation], hook: _Creation) -> str:
