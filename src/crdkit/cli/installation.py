@@ -211,7 +211,7 @@ class Installer:
             # Before the pre-install hooks, a Namespace can exist only because it has objects of other paths.
             if hooks.is_recreated(hook) and (event, hook.value.get("kind")) != ("pre-install", "Namespace"):
                 await self._delete(hook.value)
-            report, _ = await self._applier.apply([Input(hook.file, hook)])
+            report, _, _ = await self._applier.send([Input(hook.file, hook)])
             _require_success(report)
             for stored in report.objects.values():
                 await self._wait_for(stored, f"the {event} hook {display_name(stored)}")
@@ -245,7 +245,7 @@ class Installer:
 
     async def _apply(self, objects: Sequence[Document]) -> None:
         if objects:
-            report, _ = await self._applier.apply([Input(document.file, document) for document in objects])
+            report, _, _ = await self._applier.send([Input(document.file, document) for document in objects])
             _require_success(report)
 
 

@@ -82,10 +82,6 @@ def test_warning_of_a_pod_is_not_repeated() -> None:
     assert finding.message.startswith("spec.template.spec.nodeSelector")
 
 
-def test_pods_are_not_tried_when_objects_are_stored() -> None:
-    assert not check(namespace("baseline"), workload("Deployment", pod=HOST), store=True).has_errors
-
-
 @pytest.mark.parametrize(
     ("value", "expected"),
     [

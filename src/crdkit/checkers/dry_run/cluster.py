@@ -115,6 +115,13 @@ class TargetCluster:
         self._with_managers: set[str] = set()
         """The storage keys of the objects that were restored with their managedFields."""
 
+    def copy(self) -> TargetCluster:
+        """Return a client of the same server that remembers the manifests which this one has applied so far."""
+        other = TargetCluster(self._registry)
+        other._last_applied = dict(self._last_applied)
+        other._with_managers = set(self._with_managers)
+        return other
+
     def find(self, manifest: JsonObject) -> Resource | None:
         """Return the resource for a manifest's apiVersion and kind, or None if it is not served."""
         key = string_at(manifest, "apiVersion"), string_at(manifest, "kind"), self._registry.crds.generation
@@ -165,8 +172,11 @@ class TargetCluster:
             namespace = object_key(manifest, namespaced=resource.info.namespaced).namespace
             manifest = kubectl_apply.annotated(manifest, namespace)
         entry = self._stored(resource, manifest)
-        request = await self._request(resource, manifest, deployer, dry_run=dry_run)
-        await self._ensure_namespace(request.namespace)
+        try:
+            request = await self._request(resource, manifest, deployer, dry_run=dry_run)
+        except StatusError as error:  # Reading the stored object may need a conversion webhook.
+            return ValidationResult(error.code, None, status_errors(error), message=str(error))
+        await self.ensure_namespace(request.namespace)
         try:
             response = await self._registry.handle(request)
         except StatusError as error:
@@ -285,7 +295,8 @@ class TargetCluster:
         kube = self._registry.kube
         return kubectl_apply.updated(live, previous, manifest, kube, merge_lists=is_kubectl or bool(previous))
 
-    async def _ensure_namespace(self, name: str) -> None:
+    async def ensure_namespace(self, name: str) -> None:
+        """Create a namespace, unless it exists or its name is invalid."""
         if names.dns1123_label(name) or self._registry.cache.get(NAMESPACE.prefix + name):
             return
         namespace = without_metadata(new_namespace(name), "managedFields")

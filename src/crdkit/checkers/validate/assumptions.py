@@ -38,7 +38,7 @@ async def uncertain_errors(
     """Return the errors in ``result`` that may depend on an assumption, each with the cause of the first assumption."""
     document = step.document
     errors = _errors(result, settings)
-    if settings.store or not errors:  # A running server has really rejected the object.
+    if not errors:
         return {}
     caused_by_change = []
     if step.previous and _have_same_unknowns(document, step.previous):

@@ -112,7 +112,7 @@ class Runner:
         uncertain = await assumptions.uncertain_errors(prepared, outcome.result, self._sender, self._settings)
         self._add_findings(prepared, outcome, uncertain, report)
         self._add_advice(prepared, outcome.result, report)
-        if report is self._report and not (self._settings.store or step.document.is_approximate):
+        if report is self._report and not step.document.is_approximate:
             self._gate_hints.add(prepared, outcome.result)
 
     def _skip_reason(self, step: Step, report: Report) -> Unchecked | None:
@@ -125,10 +125,8 @@ class Runner:
         kind = step.key.group_kind
         if is_test_file(manifest):
             return Unchecked(Reason.NO_OBJECTS, "input of crdkit test")
-        if placeholders.is_encrypted(manifest) and (self._settings.store or kind.kind.startswith("ENC[")):
+        if placeholders.is_encrypted(manifest) and kind.kind.startswith("ENC["):
             return Unchecked(Reason.NEEDS_CLUSTER, "encrypted with SOPS")
-        if self._settings.store and step.is_webhook_configuration and not self._settings.webhooks:
-            return Unchecked(Reason.NOT_APPLICABLE, "its webhook server is not running")
         if problem := self._sender.unusable_crds.get(kind):
             return Unchecked(Reason.OTHER_FINDING, f"the CRD for {kind} {problem}")
         if unknown_kinds.is_newer(manifest, served_versions(self._catalog.get(kind, {}))):
@@ -162,7 +160,7 @@ class Runner:
 
     def _must_store(self, step: Step) -> bool:
         """Return whether a manifest is stored and not a dry run. Of several for one context object, the last is."""
-        return self._settings.store or (step.is_context and self._sender.inputs[step.key].subject == step.subject)
+        return step.is_context and self._sender.inputs[step.key].subject == step.subject
 
     async def _check_kept(self, step: Step, old: Document, report: Report) -> None:
         """Check a context object that its tool installs but never upgrades, such as a CRD in a chart's ``crds``.

@@ -56,8 +56,6 @@ class Sender:
 
     def delivery_of(self, step: Step) -> delivery.Delivery:
         """Return the method and the field manager with which a step's manifest is sent."""
-        if self._settings.store:
-            return delivery.Delivery(self._settings.deployer)
         if step.role is Role.CONTEXT:  # Its tool's method is checked in the batch in which it is a checked step.
             return delivery.Delivery(DEFAULT_DEPLOYER)
         return delivery.of(step.document, self._settings.deployer)
@@ -67,8 +65,6 @@ class Sender:
 
         The manifest is an update if the step has an old version. It is a dry run unless ``store`` is set.
         """
-        if self._settings.store:  # A running server gets the manifest as it is written.
-            return placeholders.Outcome(await self._deliver(step, step.document.value, store=store))
 
         async def send(manifest: JsonObject, *, final: bool) -> ValidationResult:
             result = await self._deliver(step, manifest, store=store and final)
@@ -100,7 +96,7 @@ class Sender:
     async def apply(self, step: Step, manifest: JsonObject, deployer: Deployer, *, store: bool) -> ValidationResult:
         """Send one request, and return the response. After storing a CRD, record whether its kind is served."""
         if resource := self._cluster.find(manifest):
-            dry_run = not store or (step.is_webhook_configuration and not self._settings.webhooks)
+            dry_run = not store or step.is_webhook_configuration
             result = await self._cluster.apply(
                 resource, crd_cache.without_placeholder_ca(manifest), deployer, dry_run=dry_run
             )

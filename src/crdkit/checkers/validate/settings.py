@@ -22,13 +22,6 @@ class Settings:
     deployer: Deployer = DEFAULT_DEPLOYER
     ignore_kinds: tuple[str, ...] = ()
     jobs: int = 1
-    store: bool = False
-    """Whether to store every valid object as it is written, as `applier` does, and not only CRDs and other context.
-
-    Unknown values are then not guessed, and the pods of workloads are not tried.
-    """
-    webhooks: bool = False
-    """Whether to store admission webhook configurations, whose servers must then be running."""
     keep_objects: bool = True
     """Whether to fill in `Report.objects`."""
 

@@ -74,7 +74,7 @@ def _findings_between_objects(plan: Plan, steps: Sequence[Step], settings: Setti
     current = [step for step in exact if step.role is Role.CHECKED]
     not_ignored = [step for step in exact if not settings.ignores(step.key.group_kind)]
     checked = [step for step in not_ignored if step.role is Role.CHECKED]
-    yield from definitions.repeated(not_ignored, is_one_cluster=settings.store)
+    yield from definitions.repeated(not_ignored, is_one_cluster=False)
     yield from definitions.installed_too_early(exact, checked)
     yield from hook_order.findings(not_ignored)
     # These two include ignored kinds. A user may ignore Applications for lack of their CRD, and what an Application
