@@ -77,13 +77,6 @@ def test_a_scenario_can_wait_for_a_label_with_a_dot(scenario: Path) -> None:
     assert result.returncode == 0, result.stdout + result.stderr
 
 
-def test_all_rejected_objects_of_the_setup_are_named(scenario: Path) -> None:
-    objects = [f"{{apiVersion: v1, kind: Secret, metadata: {{name: a, namespace: {name}}}}}" for name in ("one", "two")]
-    scenario.write_text(f"setup: [{', '.join(objects)}]\n{SCENARIO}")
-    result = explore("none")
-    assert (result.returncode, re.findall('namespaces "(.*)" not found', result.stderr)) == (2, ["one", "two"])
-
-
 def test_a_step_that_a_webhook_denies_at_first_is_tried_again(scenario: Path) -> None:
     script = 'test -e "$KUBECONFIG.seen" || { touch "$KUBECONFIG.seen" denied; echo denied the request; exit 1; }'
     scenario.write_text(f"{SCENARIO}{WAIT}- run: '{script}'\n")

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.explore.scenario import Apply, Delete, ExploreError, Scenario, load, previous_setup
+from crdkit.explore.scenario import Apply, Delete, ExploreError, Release, Scenario, load, previous_setup
 from crdkit.testing import Server
 from tests.support.programs import needs_kustomize
 from tests.support.testing.kites import CRD, KITE
@@ -22,7 +22,7 @@ def read(tmp_path: Path, text: str) -> Scenario:
 def test_manifests_are_applied_and_deleted(tmp_path: Path) -> None:
     scenario = read(tmp_path, f"{KITE}---{CRD}")
     start, apply, delete = (step.action for step in scenario.steps)
-    assert [obj["kind"] for obj in scenario.setup] == ["CustomResourceDefinition"]
+    assert [document.value["kind"] for document in scenario.setup] == ["CustomResourceDefinition"]
     assert (start, type(apply), type(delete)) == (None, Apply, Delete)
     assert [obj["kind"] for obj in (*apply.objects, *delete.objects)] == ["Kite", "Kite"]
 
@@ -48,7 +48,8 @@ def test_the_paths_with_custom_resources_but_no_crd_have_the_samples(tmp_path: P
     scenario = load([str(tmp_path / f"{name}.yaml") for name in ("new", "shared", "samples")], ReadOptions())
     previous = previous_setup(scenario, [str(tmp_path / "old.yaml")], ReadOptions())
     assert [
-        [obj["metadata"]["name"] for obj in each] for each in (scenario.setup, scenario.steps[1].applied, previous)
+        [obj["metadata"]["name"] for obj in each]
+        for each in (Release(scenario.setup).manifests, scenario.steps[1].applied, Release(previous).manifests)
     ] == [
         ["kites.example.com", "a", "new", "shared"],
         ["b", "sample"],

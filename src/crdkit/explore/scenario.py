@@ -20,11 +20,13 @@ from crdkit.apimachinery.meta.types import ABSENT, JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.checkers.manifests.lines import line_of
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
+from crdkit.testing.installation.supervised import WORKLOADS
 
 _KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore", "only"), list) | {
     "serviceAccount": str,
@@ -40,14 +42,8 @@ _STEP_OPTIONS: Final = {
     "run": set(),
 }
 _CRD: Final = "CustomResourceDefinition"
-_WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
 _REFERABLE: Final = ("Secret", "ConfigMap", "ServiceAccount")
 """The kinds that a sample commonly names, as in ``secretName``. A copy of the samples needs copies of these too."""
-_STARTING: Final = (*_WORKLOADS, "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration")
-"""The kinds that are applied in step 0, when the operator starts, and not with the rest of the setup.
-
-A webhook configuration that came earlier would block the setup, since nothing serves the webhook yet.
-"""
 _FIELD_START: Final = re.compile(r"\.?(?:metadata|spec|status|data)[.\[]")
 """The beginning of a ``wait`` for a field. A dot alone does not show that, since a condition's type may have dots."""
 _FIELD_AND_VALUE: Final = re.compile(r"""((?>\['[^']*+'|\["(?>[^"\\]|\\.)*+"|[^=])*+)=(.*)""", re.DOTALL)
@@ -176,35 +172,21 @@ def _entry(action: Action) -> JsonObject:
 class Release(NamedTuple):
     """The manifests that install an operator, and the ``command`` that runs it.
 
-    Without a command, the operator runs as a program in the pods of its manifests (``--exec``). These are then applied
-    in three stages: `prerequisites`, `starters` and `dependents`.
+    Without a command, the operator runs as a program in the pods of its manifests (``--exec``).
     """
 
-    manifests: Sequence[JsonObject]
+    documents: Sequence[Document]
     command: Sequence[str] = ()
 
-    def prerequisites(self, kube: KubeVersion) -> list[JsonObject]:
-        """Return the objects to apply before the operator starts."""
-        if self.command:
-            return list(self.manifests)
-        return [obj for obj in self.manifests if obj["kind"] not in _STARTING and not needs_operator(obj, kube)]
-
-    def starters(self, kube: KubeVersion) -> list[JsonObject]:
-        """Return the workloads that start the operator, and the configurations of its webhooks."""
-        if self.command:
-            return []
-        return [obj for obj in self.manifests if obj["kind"] in _STARTING and not needs_operator(obj, kube)]
+    @property
+    def manifests(self) -> list[JsonObject]:
+        """The objects in the documents."""
+        return _values(self.documents)
 
     def objects_for_samples(self, namespace: str) -> list[JsonObject]:
         """Return the objects in a namespace that a sample may refer to, each of which names that namespace."""
         objects = _apply([obj for obj in self.manifests if obj["kind"] in _REFERABLE], "default").objects
         return [obj for obj in objects if obj["metadata"]["namespace"] == namespace]
-
-    def dependents(self, kube: KubeVersion) -> list[JsonObject]:
-        """Return the custom resources, which may need the operator's webhooks."""
-        if self.command:
-            return []
-        return [obj for obj in self.manifests if needs_operator(obj, kube)]
 
 
 @record(frozen=False)
@@ -212,7 +194,7 @@ class Scenario:
     """The input of an exploration. The first of the ``steps`` is the start of the operator."""
 
     file: str
-    sources: list[list[JsonObject]]
+    sources: list[list[Document]]
     """The objects of the setup, by the path that they come from."""
     steps: list[Step] = field(default_factory=lambda: [Step("start the operator")])
     service_account: str = ""
@@ -230,9 +212,9 @@ class Scenario:
     """The keys of a scenario file with the same setup, apart from ``steps`` and ``only``. Its paths are absolute."""
 
     @property
-    def setup(self) -> list[JsonObject]:
+    def setup(self) -> list[Document]:
         """The objects that install the operator."""
-        return [obj for source in self.sources for obj in source]
+        return [document for source in self.sources for document in source]
 
     def given_values(self) -> list[Any]:
         """Return the objects that the steps apply, and the patches that they send.
@@ -263,7 +245,7 @@ def load(paths: Sequence[str], reading: ReadOptions) -> Scenario:
         raise ExploreError(f"{' '.join(paths)}: {error}") from error
 
 
-def previous_setup(scenario: Scenario, paths: Sequence[str], reading: ReadOptions) -> list[JsonObject]:
+def previous_setup(scenario: Scenario, paths: Sequence[str], reading: ReadOptions) -> list[Document]:
     """Return the setup with the manifests of an earlier release in ``paths``. Raises `ExploreError`.
 
     The earlier manifests replace each source of the setup that has CRDs or workloads. The other sources, such as a file
@@ -273,30 +255,20 @@ def previous_setup(scenario: Scenario, paths: Sequence[str], reading: ReadOption
         old = read(list(paths), Path(), reading)
     except ManifestError as error:
         raise ExploreError(str(error)) from error
-    shared = [obj for source in scenario.sources if not _has(source, _CRD, *_WORKLOADS) for obj in source]
-    return list({object_key(obj): obj for obj in (*shared, *old)}.values())
+    shared = [document for source in scenario.sources if not _has(source, _CRD, *WORKLOADS) for document in source]
+    replaced = set(map(object_key, _values(old)))
+    return [document for document in shared if object_key(document.value) not in replaced] + old
 
 
-def _from_manifests(paths: Sequence[str], sources: Sequence[list[JsonObject]], reading: ReadOptions) -> Scenario:
-    """Return a scenario that applies and deletes the samples among the objects of some paths.
-
-    If a path has custom resources of the setup's CRDs, and no CRD itself, all its objects but Namespaces are samples.
-    If there is no such path, all custom resources are samples.
-    """
-    defined = {defined_kind(obj) for source in sources for obj in source if obj["kind"] == _CRD}
-    samples = []
-    for source in sources:
-        if not _has(source, _CRD) and not defined.isdisjoint(map(group_kind, source)):
-            samples += [obj for obj in source if obj["kind"] != "Namespace"]
-    if not samples:
-        samples = [obj for source in sources for obj in source if needs_operator(obj, reading.kube)]
-    if not samples:
+def _from_manifests(paths: Sequence[str], sources: Sequence[list[Document]], reading: ReadOptions) -> Scenario:
+    """Return a scenario that applies and deletes the samples among the objects of some paths."""
+    sample_documents = _find_samples(sources, reading.kube)
+    if not (samples := _values(sample_documents)):
         raise ExploreError("the manifests contain no custom resource to apply")
-    scenario = Scenario(paths[0], [[obj for obj in source if obj not in samples] for source in sources])
-    setup: list[object] = []
+    scenario = Scenario(paths[0], [[item for item in source if item.value not in samples] for source in sources])
+    scenario.settings["setup"] = []
     for path, source, remaining in zip(paths, sources, scenario.sources, strict=True):
-        setup += [_absolute(path, Path())] if remaining == source else remaining
-    scenario.settings = {"setup": setup}
+        scenario.settings["setup"] += [_absolute(path, Path())] if remaining == source else _values(remaining)
     scenario.steps.append(Step("apply the samples", _apply(samples, "default")))
     # Only custom resources are deleted, since their finalizers may need the other objects, such as a Secret.
     custom = [obj for obj in samples if needs_operator(obj, reading.kube)]
@@ -304,8 +276,30 @@ def _from_manifests(paths: Sequence[str], sources: Sequence[list[JsonObject]], r
     return scenario
 
 
-def _has(objects: Sequence[JsonObject], *kinds: str) -> bool:
-    return any(obj["kind"] in kinds for obj in objects)
+def _find_samples(sources: Sequence[list[Document]], kube: KubeVersion) -> list[Document]:
+    """Return all objects but Namespaces of the paths with custom resources and no CRD, or else all custom resources.
+
+    If no path has the CRD of a custom resource, the operator may create it. But in the operator's own manifests, such
+    an object is more likely for another operator, as a ServiceMonitor is. Those manifests are recognized by a role
+    binding, or as the first path if that has a workload.
+    """
+    defined = {defined_kind(obj) for source in sources for obj in _values(source) if obj["kind"] == _CRD}
+    samples = []
+    for index, source in enumerate(sources):
+        is_operator = _has(source, "RoleBinding", "ClusterRoleBinding") or (index == 0 and _has(source, *WORKLOADS))
+        if not _has(source, _CRD) and any(
+            group_kind(obj) in defined or (needs_operator(obj, kube) and not is_operator) for obj in _values(source)
+        ):
+            samples += [document for document in source if document.value["kind"] != "Namespace"]
+    return samples or [document for source in sources for document in source if needs_operator(document.value, kube)]
+
+
+def _values(source: Sequence[Document]) -> list[JsonObject]:
+    return [document.value for document in source]
+
+
+def _has(source: Sequence[Document], *kinds: str) -> bool:
+    return any(document.value["kind"] in kinds for document in source)
 
 
 def _apply(objects: Sequence[JsonObject], namespace: str) -> Apply:
@@ -381,11 +375,11 @@ def _parse_step(entry: Any, directory: Path, reading: ReadOptions) -> Step | Con
     title = f"{verb} {_describe(value)}"
     match verb:
         case "apply":
-            return Step(title, _apply(read(value, directory, reading), namespace))
+            return Step(title, _apply(_values(read(value, directory, reading)), namespace))
         case "delete" if isinstance(value, str) and value.count("/") == 1 and not (directory / value).exists():
             return Step(title, DeleteByName(*_kind_and_name(value), namespace))
         case "delete":
-            return Step(title, Delete(read(value, directory, reading), namespace))
+            return Step(title, Delete(_values(read(value, directory, reading)), namespace))
         case "patch":
             if not isinstance(entry.get("with"), dict | list):
                 raise ValueError("patch needs a merge patch or a JSON Patch in 'with'")  # noqa: TRY004 (bad input)
@@ -424,21 +418,13 @@ def _kind_and_name(value: object) -> tuple[str, str]:
     return kind, name
 
 
-def read(value: Any, directory: Path, reading: ReadOptions) -> list[JsonObject]:
+def read(value: Any, directory: Path, reading: ReadOptions) -> list[Document]:
     """Return the objects in a path, a URL, an inline object, or a list of those. Raises `ManifestError`."""
     entries = value if isinstance(value, list) else [value]
-    sources: list[manifests.Manifest] = []
-    for entry in entries:
-        if _is_path(entry):
-            sources.append(_narrowed(directory / str(entry)))
-        else:
-            sources.append(entry)
-    return [obj.value for obj in manifests.read(sources, lambda: reading, strict=True)]
+    sources = [_narrowed(directory / str(entry)) if _is_path(entry) else entry for entry in entries]
+    return manifests.read(sources, lambda: reading, strict=False)
 
 
 def _narrowed(path: Path) -> Path:
     """Return the kustomization of a directory that has one, so that the files which it omits are not read."""
-    for name in FILE_NAMES:
-        if (path / name).is_file():
-            return path / name
-    return path
+    return next((path / name for name in FILE_NAMES if (path / name).is_file()), path)

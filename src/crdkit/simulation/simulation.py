@@ -134,6 +134,11 @@ class Simulation:
                 self.setup_warnings[problem.description] = None
                 self._tolerated.add(problem.subject)
 
+    async def become_ready(self, seconds: float, *, skip_delays: bool = False) -> bool:
+        """Wait for the programs' pods, but only briefly for their webhooks. Return whether all work in time."""
+        programs = self.cluster().programs
+        return programs is None or await programs.become_ready(seconds, skip_delays=skip_delays)
+
     async def wait_after_early_resources(self) -> None:
         """Wait again for programs that did not become ready without the custom resources, which now exist.
 

@@ -15,6 +15,7 @@ from crdkit.apiserver.endpoints.messages import JSON
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.apiserver.test_hooks.matching import RequestMatcher
 from crdkit.checkers.dry_run import kubectl_apply
+from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import needs_operator
 from crdkit.testing import kinds, manifests, waiting
 from crdkit.testing.backend import Backend, Response
@@ -111,7 +112,7 @@ class Client:
         return applied + self._apply_all(later, namespace, strict=strict)
 
     def _apply_when_ready(
-        self, objects: Sequence[manifests.ManifestObject], namespace: str, *, strict: bool
+        self, objects: Sequence[Document], namespace: str, *, strict: bool
     ) -> builtins.list[JsonObject]:
         try:
             self._backend.run(self._backend.wait_for_programs(), timeout=None)
@@ -125,18 +126,17 @@ class Client:
         self._backend.run(self._backend.wait_for_programs(is_second_attempt=True), timeout=None)
         return applied
 
-    def _apply_all(
-        self, objects: Sequence[manifests.ManifestObject], namespace: str, *, strict: bool
-    ) -> builtins.list[JsonObject]:
+    def _apply_all(self, objects: Sequence[Document], namespace: str, *, strict: bool) -> builtins.list[JsonObject]:
         applied = []
-        for obj, origin in objects:
+        for document in objects:
+            obj = document.value
             try:
                 result = self._apply(obj, obj["metadata"].get("namespace") or namespace, _field_validation(strict))
                 is_crd = obj["apiVersion"] == CUSTOM_RESOURCE_DEFINITION.api_version
                 applied.append(self._established_crd(obj["metadata"]["name"]) if is_crd else result)
             except Rejected as error:
-                if not origin.startswith("<"):
-                    error.add_note(f"while applying {origin}")
+                if not document.file.startswith("<"):
+                    error.add_note(f"while applying {document.file}:{document.source.first_line}")
                 raise error.with_traceback(None) from None
         return applied
 

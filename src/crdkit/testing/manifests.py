@@ -6,10 +6,9 @@ import os
 import textwrap
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Final, NamedTuple, TypeAlias
+from typing import Any, Final, TypeAlias
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents, loading
 from crdkit.checkers.manifests.hooks import is_installed
@@ -20,14 +19,7 @@ Manifest: TypeAlias = "str | bytes | os.PathLike[str] | Mapping[str, Any] | Sequ
 _APPLY_ORDER: Final = {"CustomResourceDefinition": 0, "Namespace": 1}
 
 
-class ManifestObject(NamedTuple):
-    """A Kubernetes object read from a manifest. ``origin`` is its ``file:line``, for error messages."""
-
-    value: JsonObject
-    origin: str
-
-
-def read(manifest: Manifest, options: Callable[[], ReadOptions], *, strict: bool) -> list[ManifestObject]:
+def read(manifest: Manifest, options: Callable[[], ReadOptions], *, strict: bool) -> list[documents.Document]:
     """Return a manifest's objects in the order in which to apply them: CRDs, Namespaces, then all other kinds.
 
     Paths are read as by the commands, with the result of ``options``, which is not called for other manifests. Raises
@@ -82,11 +74,11 @@ def _parse(data: bytes, file: str) -> Iterator[documents.Document]:
     return documents.parsed(documents.parse(data, file))
 
 
-def _checked(document: documents.Document, *, strict: bool) -> ManifestObject:
+def _checked(document: documents.Document, *, strict: bool) -> documents.Document:
     origin = f"{document.file}:{document.source.first_line}"
     for field, expected in (("apiVersion", str), ("kind", str), ("metadata", dict)):
         if not isinstance(document.value.get(field), expected):
             raise ManifestError(f"{origin}: {field} is missing or invalid")
     if strict and document.duplicates:
         raise ManifestError(f"{document.file}:{document.duplicates[0].line}: {document.duplicates[0].message}")
-    return ManifestObject(document.value, origin)
+    return document

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -13,6 +14,7 @@ from tests.support.checkers.hooks import ACCOUNT, CART, CONFIG_MAP, CRD, JOB, Ma
 from tests.support.checkers.repository import obj, write
 from tests.support.programs import needs_helm, needs_kubectl, require_user_namespaces
 from tests.support.simulation.programs import ADMINISTRATOR, CHECKED, FOREVER, WEBHOOK, operator, shell, workload
+from tests.support.testing.crd_creator import MONITOR, SCRIPT, SHOP
 from tests.support.waiting import TIMEOUT
 
 pytestmark = [needs_helm, needs_kubectl]
@@ -159,3 +161,12 @@ def test_the_output_of_a_failed_hook_is_shown() -> None:
     assert result.returncode == 2
     assert "no database" in result.stderr
     assert "An --exec matches this hook" in result.stderr
+
+
+@pytest.mark.slow
+def test_custom_resources_wait_for_the_crds_that_a_program_creates() -> None:
+    require_user_namespaces()
+    write(chart("c", ADMINISTRATOR, workload("manager", shell(SCRIPT)), CART, SHOP) | {"monitor.yaml": MONITOR})
+    assert written(*PROGRAMS, "c", kinds="carts,shops") == ["a", "a"]
+    result = run(*PROGRAMS, "c", "monitor.yaml")
+    assert (result.returncode, re.findall(r"not applied: no CRD for (\w+)", result.stderr)) == (2, ["ServiceMonitor"])

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
+from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.explore.plans import copies, drift, names
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
-from crdkit.explore.scenario import Apply, Release, Scenario, Step
+from crdkit.explore.scenario import Apply, Release, Scenario, Step, read
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.verdicts.reference import Reference
@@ -17,7 +20,7 @@ APPLIED = [secret("license"), SAMPLE]
 
 def planned(applied: Objects, watched: str = "") -> tuple[Samples, Reference]:
     """Return the samples of an operator that creates the Secret ``tls``, and watches one namespace or all."""
-    scenario = Scenario("scenario.yaml", [[secret("web-login")]])
+    scenario = Scenario("scenario.yaml", [read(secret("web-login"), Path(), ReadOptions())])
     scenario.steps.append(Step("apply", Apply(applied)))
     requests = [request("watch", make("Kite", metadata={"namespace": watched})), request("create", secret("tls"), 201)]
     reference = evaluator_of([trace(ReferenceRun(0), step([*applied, secret("tls")], requests=requests))]).reference

@@ -194,14 +194,14 @@ class TargetCluster:
         obj = without_metadata(obj, "uid", "resourceVersion", "creationTimestamp", "managedFields")
         return ValidationResult(response.code, obj, [], request.warnings, unknown_field_paths(request.warnings))
 
-    async def delete(self, resource: Resource, manifest: JsonObject) -> None:
-        """Delete an object like ``kubectl delete``, and wait for its finalizers. Raises `StatusError`."""
+    async def delete(self, resource: Resource, manifest: JsonObject, *, wait: bool = True) -> None:
+        """Delete an object like ``kubectl delete``, and ``wait`` for its finalizers. Raises `StatusError`."""
         key = _storage_key(resource, manifest)
         client = Client(self._registry, DEFAULT_DEPLOYER.field_manager)
         with ignore_concurrent_changes():
             await client.delete(resource, key, {"propagationPolicy": "Background"}, DEFAULT_DEPLOYER.user)
         self._last_applied.pop(key, None)
-        while entry := self._stored(resource, manifest):
+        while wait and (entry := self._stored(resource, manifest)):
             if "deletionTimestamp" not in json.decode(entry.value)["metadata"]:  # A controller has created it again.
                 return
             await asyncio.sleep(0.02)

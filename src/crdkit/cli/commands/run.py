@@ -15,13 +15,16 @@ from crdkit.apiserver import process
 from crdkit.apiserver.run import Address, Server
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report import formats
+from crdkit.checkers.report.findings import Report
+from crdkit.checkers.report.unchecked import Reason
 from crdkit.cli import inputs, options, reporting, serving
-from crdkit.cli.installation import Installer
 from crdkit.cli.server_options import TEST_OPTIONS, ServerFlags, temporary_server_options
 from crdkit.simulation.supervision.command import run_in_foreground
 from crdkit.simulation.supervision.environment import client_environment
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 from crdkit.system import SYSTEM
+from crdkit.testing.installation.unattended import HookFailed, NotApplied, UnattendedInstaller
 from crdkit.testing.traces import files, summary
 from crdkit.testing.traces.live import Capture, LiveSection
 
@@ -99,7 +102,7 @@ def run(  # noqa: PLR0913 (one parameter per option)
         section = LiveSection(server.trace, settings, simulation, str(Path.cwd()), first_number=0)
         if kind:
             await kind.install(address.kubeconfig)
-        if not await _prepare(Installer(server.registry, simulation, paths), simulation, manifests):
+        if not await _prepare(server, simulation, manifests, paths):
             if simulation and simulation.programs:  # Without programs, the findings above say it all.
                 _explain(await section.capture(), flags.trace_file)
             return reporting.EXIT_CANNOT_RUN
@@ -168,20 +171,48 @@ def _explain(capture: Capture, trace_file: Path | None) -> None:
     _report("\n".join([summary.TITLE, *summary.render(capture.summarize(), footer)]))
 
 
-async def _prepare(installer: Installer, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
+async def _prepare(
+    server: Server, simulation: Simulation | None, manifests: Sequence[Input], paths: Sequence[str]
+) -> bool:
     """Install the manifests. Return whether the command can run, after reporting why if it cannot."""
     if not (simulation and simulation.programs):
-        return not manifests or await installer.install(manifests)
+        return not manifests or await _install(server, simulation, manifests, paths)
     from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
 
     try:
-        return await installer.install(manifests)
+        return await _install(server, simulation, manifests, paths)
     except NotReady as error:
         reporting.warn(f"crdkit run: the programs cannot become ready, so the command was not run:\n{error}")
         return False
     finally:
         for line in simulation.setup_warnings:
             reporting.warn(f"crdkit run: warning: {line}")
+
+
+async def _install(
+    server: Server, simulation: Simulation | None, manifests: Sequence[Input], paths: Sequence[str]
+) -> bool:
+    """Install the manifests, report their problems, and return whether that has succeeded. Raises `NotReady`."""
+    try:
+        await UnattendedInstaller(server.registry, simulation, _print_findings, _warn).install(manifests, paths)
+    except NotApplied:
+        reporting.warn("crdkit: not all manifests could be applied, so the command was not run")
+        return False
+    except HookFailed as error:
+        _warn(str(error))
+        return False
+    return True
+
+
+def _warn(message: str) -> None:
+    reporting.warn(f"crdkit run: {message}")
+
+
+def _print_findings(report: Report) -> None:
+    if report.findings:
+        reporting.write(formats.render(report, formats.Output.TEXT), err=True)
+    if any(cause.reason is Reason.NO_CRD for cause in report.skip_reasons.values()):
+        reporting.warn("crdkit: name the missing CRDs as more manifests, or leave the objects out with --exclude")
 
 
 async def _run_command(command: Sequence[str], kubeconfig: Path, in_cluster: bool | None, *, is_temporary: bool) -> int:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Final, Literal
@@ -43,7 +43,12 @@ class Cluster:
         with ExitStack() as cleanup:
             try:
                 cleanup.enter_context(self.server)
-                self._install(setup)
+                if setup.scenario.pods:
+                    self.server.simulation.add_rules([{"behavior": setup.scenario.pods}])
+                self.server.simulation.add_rules(setup.scenario.rules)
+                # The namespaces of later steps are left out, since an earlier step may create them.
+                samples = [obj for step in setup.scenario.steps[:2] for obj in step.applied]
+                self.prepared = self.server.prepare(release.documents, samples)
                 self.command = self._command(setup, cleanup) if release.command else None
             except (Rejected, ValueError, OSError) as error:
                 raise ExploreError(f"the setup failed: {error}") from error
@@ -72,26 +77,6 @@ class Cluster:
             except Rejected as error:
                 if error.code != 404:  # The operator or the garbage collector may have been faster.
                     raise
-
-    def _install(self, setup: Setup) -> None:
-        """Add the simulation rules, and apply the objects that must exist before the operator starts."""
-        if setup.scenario.pods:
-            self.server.simulation.add_rules([{"behavior": setup.scenario.pods}])
-        self.server.simulation.add_rules(setup.scenario.rules)
-        objects = self.release.prerequisites(setup.kube)
-        try:
-            if objects:
-                self.server.apply(objects)
-        except Rejected as error:
-            raise ValueError("\n".join(dict.fromkeys([str(error), *self._rejections(objects)]))) from error
-
-    def _rejections(self, objects: Sequence[JsonObject]) -> Iterator[str]:
-        """Apply each of some objects by itself, and yield the server's errors, so that the user can fix all at once."""
-        for obj in objects:
-            try:
-                self.server.apply(obj)
-            except Rejected as error:
-                yield str(error)
 
     def _command(self, setup: Setup, cleanup: ExitStack) -> RestartableCommand:
         """Return the runner of the operator's command, as the scenario's ServiceAccount or as an administrator."""

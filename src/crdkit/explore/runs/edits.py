@@ -76,7 +76,7 @@ class _EditAttempt(Attempt):
             objects = [self.edit.edited if self._is_sample(obj) else obj for obj in objects]
         if self.namespace:
             objects = [with_metadata(obj, namespace=self.namespace) for obj in objects]
-        run.server.apply(objects)
+        run.apply(objects)
 
     def advance(self) -> bool:
         """Begin the next step of the run with the edit. Return False if there is none. Raises as `create` does."""

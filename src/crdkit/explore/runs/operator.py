@@ -65,11 +65,9 @@ class Operator:
         return self.fault is not None and self.fault.hits > 0
 
     def start(self, release: Release) -> None:
-        """Start a release. Raises `Rejected`."""
+        """Start the command of a release, or expect the programs that the installer is about to start."""
         if self._cluster.command:
             self._cluster.command.start(release.command)
-        elif objects := release.starters(self._setup.kube):
-            self._cluster.server.apply(objects)
         self._note_start()
 
     def kill(self) -> None:
@@ -78,12 +76,7 @@ class Operator:
         self.programs.kill()
 
     def stop(self) -> None:
-        """Stop the cluster's release, so that another can start. Raises `Rejected` or `ExploreError`."""
-        for obj in self._cluster.release.starters(self._setup.kube):
-            if obj["kind"] in ("Deployment", "StatefulSet"):  # Not deleted, so that a rejected update is found.
-                self._cluster.server.apply(obj | {"spec": obj["spec"] | {"replicas": 0}})
-            elif "webhooks" not in obj:
-                self._cluster.delete([obj])
+        """Stop the programs, whose workloads must have been scaled down. Raises `ExploreError`."""
         deadline = time.monotonic() + _START_SECONDS
         while self.programs.process_ids() or (not self._cluster.command and self.programs.exit_status() is not None):
             if time.monotonic() > deadline:

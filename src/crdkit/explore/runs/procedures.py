@@ -135,15 +135,8 @@ def _switch(run: Run) -> None:
     kept = set(map(object_key, release.manifests))
     removed = [obj for obj in run.cluster.release.manifests if object_key(obj) not in kept]
     run.cluster.delete([obj for obj in removed if group_kind(obj) not in _KEPT_BY_UPGRADES])
-    # Built-in objects are applied while the old operator still runs, since its webhooks may have to admit them. CRDs
-    # and custom resources wait until it has stopped, so that only the new program converts stored objects.
-    prerequisites = release.prerequisites(run.setup.kube)
-    for obj in sorted(prerequisites, key=lambda obj: group_kind(obj) != keys.NAMESPACE):
-        if group_kind(obj) != keys.CRD and not needs_operator(obj, run.setup.kube):
-            run.server.apply(obj)
+    run.installer.begin_upgrade(release.documents)
     run.operator.stop()
-    if prerequisites:
-        run.server.apply(prerequisites)
     run.start(release)
 
 

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from tempfile import TemporaryFile
 from typing import Final
 
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore import scenario
 from crdkit.explore.runs.cluster import Cluster
 from crdkit.explore.runs.journal import Activity
@@ -14,6 +15,7 @@ from crdkit.explore.runs.operator import Operator
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
 from crdkit.simulation.supervision.command import Command
+from crdkit.testing.installation.supervised import SupervisedInstaller
 
 _STEP_SECONDS: Final = 60.0
 """How long objects may keep changing after a step, unless the recovery timeout is longer."""
@@ -40,6 +42,7 @@ class Run:
         self.server.reset()
         self.journal.begin()
         self.operator = Operator(cluster, setup)
+        self.installer = SupervisedInstaller(cluster.prepared, self)
         self.is_idle = True
         """Whether the operator had stopped writing and computing at the end of the last `settle`."""
         self.is_settled = True
@@ -53,7 +56,7 @@ class Run:
             case None:
                 self.start(self.cluster.release)
             case scenario.Apply(objects):
-                server.apply(objects)
+                self.apply(objects)
             case scenario.Delete(objects, namespace):
                 self.cluster.delete(objects, namespace)
             case scenario.DeleteByName(kind, name, namespace):
@@ -66,11 +69,26 @@ class Run:
                 self._run_script(script)
 
     def start(self, release: Release) -> None:
-        """Start a release, and apply those of its manifests that need it. Raises `Rejected` too."""
-        self.operator.start(release)
-        if objects := release.dependents(self.setup.kube):
-            self.settle(self.setup.timing.quiet)
-            self.server.apply(objects)
+        """Start a release and complete its installation. Then raise one `Rejected` for all that is not installed."""
+        try:
+            self.installer.install(lambda: self.operator.start(release))
+        except ExploreError:
+            self.installer.raise_rejections()  # These are the likely cause.
+            raise
+
+    def apply(self, objects: Sequence[JsonObject]) -> None:
+        """Apply objects, with their namespaces and once their CRDs exist. Raises one `Rejected` for all failures."""
+        self.installer.apply(objects)
+
+    def wait_for_operator(self, is_done: Callable[[], bool]) -> None:
+        """Wait until the operator is at rest. Unless ``is_done`` by then, allow for a pause, or for a recovery."""
+        timing = self.setup.timing
+        self.settle(timing.quiet)
+        deadline = time.monotonic() + (timing.recovery if self.operator.has_met_fault else timing.reference_quiet)
+        while not is_done() and time.monotonic() < deadline:
+            if self.operator.has_met_fault:
+                self.operator.stays_down = False
+            self.settle(timing.quiet)
 
     def poll(self, pause: float = 0) -> Activity:
         """Sleep, take in what has happened, and restart the operator if need be."""

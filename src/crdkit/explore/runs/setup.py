@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import glob
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import NamedTuple
@@ -11,6 +12,7 @@ from typing import NamedTuple
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.checkers.manifests.documents import Document
 from crdkit.explore.scenario import ExploreError, Release, Scenario
 
 
@@ -53,20 +55,22 @@ class Setup(NamedTuple):
 
 
 def previous_pods(
-    manifests: Sequence[JsonObject], current: Release, programs: Sequence[str]
+    documents: Sequence[Document], current: Release, programs: Sequence[str]
 ) -> tuple[Release, list[str]]:
     """Return the previous release, and ``--exec`` values that run its ``programs`` in its own images only.
 
     The image decides which program a pod runs. So an image that both releases name, as with the tag ``latest``, is
     renamed in the previous release. Raises `ExploreError`.
     """
-    manifests = deep_copy(list(manifests))
+    previous = Release([replace(document, value=deep_copy(document.value)) for document in documents])
     current_images = {container.get("image") for container in _containers(current.manifests)}
     rules = []
     for program in programs:
         pattern, _, command = program.partition("=")
         matching = [
-            container for container in _containers(manifests) if fnmatchcase(container.get("image", ""), pattern)
+            container
+            for container in _containers(previous.manifests)
+            if fnmatchcase(container.get("image", ""), pattern)
         ]
         if not matching:
             raise ExploreError(f"no container of the previous release has an image that matches {pattern}")
@@ -74,7 +78,7 @@ def previous_pods(
             if container["image"] in current_images:
                 container["image"] += "-previous"
             rules.append(f"{glob.escape(container['image'])}={command}")
-    return Release(manifests), rules
+    return previous, rules
 
 
 def _containers(manifests: Sequence[JsonObject]) -> Iterator[JsonObject]:

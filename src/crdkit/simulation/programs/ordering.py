@@ -25,7 +25,6 @@ def follow_their_webhook(
     manifests need not be valid.
     """
     kinds = {(kind.api_version, kind.kind): kind for kind in all_kinds(kube)}
-    patterns = [split_pattern(pattern)[0] for pattern, _ in programs.commands]
     rules = [rule for configuration in installed for rule in _rules(configuration)]
     results = []
     for manifest in manifests:
@@ -37,7 +36,7 @@ def follow_their_webhook(
         elif kind:
             admitted = [kind, POD] if kind in WORKLOADS else [kind]
             is_covered = any(_covers(rule, admitted_kind) for rule in rules for admitted_kind in admitted)
-        results.append(is_covered and not _has_program(obj, patterns))
+        results.append(is_covered and not has_program(obj, programs))
     return results
 
 
@@ -52,7 +51,9 @@ def _covers(rule: JsonObject, kind: BuiltinKind) -> bool:
     return has_group and any(name in ("*", "*/*", kind.plural) for name in _items(rule, "resources"))
 
 
-def _has_program(obj: JsonObject, patterns: Sequence[str]) -> bool:
+def has_program(obj: JsonObject, programs: Programs) -> bool:
+    """Return whether a manifest, which need not be valid, has a container with the image of a program."""
+    patterns = [split_pattern(pattern)[0] for pattern, _ in programs.commands]
     spec = obj.get("spec")
     for field in ("jobTemplate", "template"):
         if isinstance(spec, dict) and isinstance(spec.get(field), dict):

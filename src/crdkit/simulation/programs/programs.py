@@ -69,11 +69,11 @@ class RunningPrograms:
         startup = Startup(self.kubelet, self._requests, self._settle)
         return await startup.wait_until_ready(tolerated, skip_delays=skip_delays)
 
-    async def become_ready(self, seconds: float) -> bool:
+    async def become_ready(self, seconds: float, *, skip_delays: bool) -> bool:
         """Wait for the programs' pods, but only briefly for their webhooks. Return whether all work in time."""
         try:
             async with asyncio.timeout(seconds):
-                return await Startup(self.kubelet, self._requests, self._settle).become_ready()
+                return await Startup(self.kubelet, self._requests, self._settle).become_ready(skip_delays=skip_delays)
         except TimeoutError:
             return False
 

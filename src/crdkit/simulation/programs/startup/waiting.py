@@ -72,9 +72,9 @@ class Startup:
                     return [*problems, Problem(description, 0, is_fatal=False, subject="busy")]
                 await self._sample()
 
-    async def become_ready(self) -> bool:
+    async def become_ready(self, *, skip_delays: bool) -> bool:
         """Wait for the programs' pods, but only briefly for their webhooks and APIs. Return whether all work."""
-        with self._starting(skip_delays=False):
+        with self._starting(skip_delays=skip_delays):
             while problems := await self._problems():
                 if not any(pod_problems(self._kubelet)):
                     problems = [problem._replace(wait_seconds=SHORT_WAIT) for problem in problems]

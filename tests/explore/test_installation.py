@@ -1,0 +1,131 @@
+"""How ``crdkit explore`` finds the samples, and installs them and the operator."""
+
+from __future__ import annotations
+
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from pathlib import Path
+
+import pytest
+
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.explore.runs.cluster import Cluster
+from crdkit.explore.runs.run import Run
+from crdkit.explore.runs.setup import Setup
+from crdkit.explore.scenario import Release, load
+from crdkit.testing import Rejected
+from tests.support.checkers.hooks import CART, CRD, SECRET, Manifest, chart, hook, job
+from tests.support.checkers.repository import obj, stream, write
+from tests.support.programs import needs_helm, needs_kubectl, require_user_namespaces
+from tests.support.simulation.programs import ADMINISTRATOR, CHECKED, WEBHOOK, operator, shell, workload
+from tests.support.testing.crd_creator import MONITOR, SCRIPT, SHOP
+
+pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), needs_kubectl]
+WATCH = "kubectl get secrets --watch"
+MANAGER = workload("manager", shell(SCRIPT))
+
+
+@pytest.fixture(autouse=True)
+def isolated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+def files(*contents: list[Manifest]) -> list[str]:
+    texts = {f"{index}.yaml": stream(*content) for index, content in enumerate(contents)}
+    write(texts)
+    return list(texts)
+
+
+@contextmanager
+def new_run(paths: list[str], script: str = "") -> Iterator[Run]:
+    """Provide a run whose operator is a script, or else the programs in its pods."""
+    scenario = load(paths, ReadOptions())
+    if script:
+        setup = Setup(scenario, Release(scenario.setup, ["sh", "-c", script]))
+    else:
+        require_user_namespaces()
+        setup = Setup(scenario, Release(scenario.setup), programs=["shell:*=sh -c", f"webhook:*={WEBHOOK}"])
+    with closing(Cluster(setup, setup.release)) as cluster:
+        run = Run(setup, cluster, time.sleep)
+        try:
+            yield run
+        finally:
+            run.operator.programs.stop()
+
+
+def follow(run: Run, *steps: int) -> set[str]:
+    """Perform some steps, and return the kinds of the objects that the run has written."""
+    for index in steps:
+        run.perform(index)
+        run.settle(run.setup.timing.quiet)
+    return {written["kind"] for written in run.journal.snapshot().objects}
+
+
+@pytest.mark.parametrize(
+    ("contents", "kinds"),
+    [
+        ([[CRD, MANAGER], [CART], [SHOP]], ["Cart", "Shop"]),
+        ([[MANAGER, MONITOR], [CART, SECRET]], ["Cart", "Secret"]),
+        ([[CRD], [ADMINISTRATOR, MANAGER, MONITOR], [CART]], ["Cart"]),
+        ([[MANAGER], [CART, workload("target", shell(""))]], ["Cart", "Deployment"]),
+        ([[MANAGER, CART]], ["Cart"]),
+        ([[CRD], [CART, CART | {"spec": {}}]], ["Cart", "Cart"]),
+    ],
+)
+def test_samples_are_recognized_without_their_crd(contents: list[list[Manifest]], kinds: list[str]) -> None:
+    assert [sample["kind"] for sample in load(files(*contents), ReadOptions()).steps[1].applied] == kinds
+
+
+def test_namespaces_are_created_before_the_run_and_foreign_owners_are_removed() -> None:
+    owner = {"apiVersion": "v1", "kind": "Secret", "name": "a", "uid": "a"}
+    sample = CART | {"metadata": {"name": "a", "namespace": "hall", "ownerReferences": [owner]}}
+    with new_run(files([CRD, obj("Secret", "a", metadata={"namespace": "attic"})], [sample]), WATCH) as run:
+        assert follow(run, 0, 1) == {"Cart"}
+
+
+@pytest.mark.parametrize("script", [SCRIPT, ""], ids=["command", "exec"])
+def test_the_operator_can_create_crds_and_a_missing_one_is_named(script: str) -> None:
+    with new_run(files([ADMINISTRATOR, MANAGER, MONITOR], [CART, SHOP]), script) as run:
+        with pytest.raises(Rejected, match="no CRD for ServiceMonitor"):
+            run.perform(0)
+        assert follow(run, 1) >= {"Cart", "Shop"}
+
+
+def test_a_crash_does_not_hide_the_rejections_of_the_setup() -> None:
+    paths = files([CRD, obj("Secret", "A"), obj("Secret", "B"), SHOP], [CART])
+    with new_run(paths, "exit 1") as run, pytest.raises(Rejected, match=r'"A" is invalid.*\n.*"B" is invalid'):
+        run.perform(0)
+
+
+@needs_helm
+@pytest.mark.slow
+def test_hooks_supply_the_secret_and_the_ca_bundle_of_an_operator_that_exits_once() -> None:
+    *serving, configuration = operator()
+    del configuration["metadata"]["annotations"]
+    patch = "kubectl annotate validatingwebhookconfiguration hook cert-manager.io/inject-ca-from=default/hook"
+    container = shell(
+        f"kubectl create configmap once || {WATCH}",
+        envFrom=[{"secretRef": {"name": "made"}}],
+        readinessProbe={"exec": {"command": ["true"]}, "initialDelaySeconds": 3600},
+    )
+    hooks = [
+        hook(ADMINISTRATOR, weight=-1),
+        hook(job("create", shell("kubectl create secret generic made"))),
+        hook(job("patch", shell(patch)), "post-install", policy="hook-succeeded"),
+    ]
+    write(chart("c", CRD, *serving, configuration, workload("manager", container), *hooks))
+    with new_run(["c", *files([CART])]) as run:
+        assert follow(run, 0, 1) & {"Cart", "Job", "Secret", CRD["kind"], ADMINISTRATOR["kind"]} == {"Cart"}
+        with pytest.raises(Rejected, match="denied the request"):
+            run.apply([CHECKED])
+
+
+@needs_helm
+@pytest.mark.slow
+def test_an_operator_before_a_chart_with_hooks_starts_with_the_run() -> None:
+    write(chart("c", hook(job())))
+    with new_run([*files([ADMINISTRATOR, MANAGER], [SHOP]), "c"]) as run:
+        assert run.server.list("Deployment") == []
+        assert follow(run, 0, 1) >= {"Deployment", "Job", "Shop"}
