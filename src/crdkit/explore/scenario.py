@@ -185,7 +185,7 @@ class Release(NamedTuple):
 
     def objects_for_samples(self, namespace: str) -> list[JsonObject]:
         """Return the objects in a namespace that a sample may refer to, each of which names that namespace."""
-        objects = _apply([obj for obj in self.manifests if obj["kind"] in _REFERABLE], "default").objects
+        objects = in_namespace([obj for obj in self.manifests if obj["kind"] in _REFERABLE], "default")
         return [obj for obj in objects if obj["metadata"]["namespace"] == namespace]
 
 
@@ -269,7 +269,7 @@ def _from_manifests(paths: Sequence[str], sources: Sequence[list[Document]], rea
     scenario.settings["setup"] = []
     for path, source, remaining in zip(paths, sources, scenario.sources, strict=True):
         scenario.settings["setup"] += [_absolute(path, Path())] if remaining == source else _values(remaining)
-    scenario.steps.append(Step("apply the samples", _apply(samples, "default")))
+    scenario.steps.append(Step("apply the samples", Apply(in_namespace(samples, "default"))))
     # Only custom resources are deleted, since their finalizers may need the other objects, such as a Secret.
     custom = [obj for obj in samples if needs_operator(obj, reading.kube)]
     scenario.steps.append(Step("delete the samples", Delete(custom, "default")))
@@ -302,9 +302,9 @@ def _has(source: Sequence[Document], *kinds: str) -> bool:
     return any(document.value["kind"] in kinds for document in source)
 
 
-def _apply(objects: Sequence[JsonObject], namespace: str) -> Apply:
-    """Return the action that applies objects, in ``namespace`` unless they have their own."""
-    return Apply([obj | {"metadata": {"namespace": namespace} | obj["metadata"]} for obj in objects])
+def in_namespace(objects: Sequence[JsonObject], namespace: str) -> list[JsonObject]:
+    """Return copies of some objects, in ``namespace`` unless they have their own."""
+    return [obj | {"metadata": {"namespace": namespace} | obj["metadata"]} for obj in objects]
 
 
 def _parse(file: str, content: JsonObject, source: documents.Source, reading: ReadOptions) -> Scenario:
@@ -375,7 +375,7 @@ def _parse_step(entry: Any, directory: Path, reading: ReadOptions) -> Step | Con
     title = f"{verb} {_describe(value)}"
     match verb:
         case "apply":
-            return Step(title, _apply(_values(read(value, directory, reading)), namespace))
+            return Step(title, Apply(in_namespace(_values(read(value, directory, reading)), namespace)))
         case "delete" if isinstance(value, str) and value.count("/") == 1 and not (directory / value).exists():
             return Step(title, DeleteByName(*_kind_and_name(value), namespace))
         case "delete":

@@ -119,3 +119,14 @@ def test_an_upgrade_runs_its_own_hooks_and_holds_back_crds(server: MonitoredServ
     at_start = []
     installation.install(lambda: at_start.extend(names(server, "crd")))
     assert CRD["metadata"]["name"] in at_start
+
+
+def test_an_object_is_deleted_before_those_that_its_crd_came_from(server: MonitoredServer) -> None:
+    supervisor = Supervisor(lambda: server.apply(CRD))
+    installation = installer(server, supervisor=supervisor)
+    with pytest.raises(Rejected, match="no CRD for ServiceMonitor"):
+        installation.apply([CART, SECRET, MONITOR])
+    calls: list[object] = []
+    supervisor.work = lambda: calls.append("wait")
+    installation.delete([CART, SECRET, MONITOR], calls.append)
+    assert calls == [[CART], "wait", [SECRET]]

@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver import kubeconfig
 from crdkit.apiserver.auth.user import MASTERS
 from crdkit.apiserver.settings import LOOPBACK
-from crdkit.checkers.manifests.identity import group_kind
+from crdkit.checkers.manifests.identity import object_key
 from crdkit.explore.runs.journal import Journal
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
@@ -63,17 +63,13 @@ class Cluster:
     def delete(
         self,
         objects: Sequence[JsonObject],
-        namespace: str = "default",
         propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
     ) -> None:
-        """Delete the objects that still exist, last first. ``namespace`` is the default. Raises `Rejected`."""
+        """Delete the objects that still exist, last first. Raises `Rejected`."""
         for obj in reversed(objects):
-            metadata = obj["metadata"]
-            own_namespace = metadata.get("namespace") or namespace
+            kind, namespace, name = object_key(obj)
             try:
-                self.server.delete(
-                    str(group_kind(obj)), metadata.get("name", ""), namespace=own_namespace, propagation=propagation
-                )
+                self.server.delete(str(kind), name, namespace=namespace, propagation=propagation)
             except Rejected as error:
                 if error.code != 404:  # The operator or the garbage collector may have been faster.
                     raise

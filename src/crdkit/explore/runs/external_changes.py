@@ -81,7 +81,8 @@ def _samples(attempt: SoleAttempt, last_step: int) -> list[Sequence[JsonObject]]
 
 def _delete_custom_resources(attempt: SoleAttempt, title: str, manifests: Sequence[Sequence[JsonObject]]) -> None:
     with _step(attempt, title, Phase.EXTERNAL_CHANGE, len(manifests)) as run:
-        run.cluster.delete([obj for objects in manifests for obj in objects if needs_operator(obj, run.setup.kube)])
+        custom = [obj for objects in manifests for obj in objects if needs_operator(obj, run.setup.kube)]
+        run.installer.delete(custom, run.cluster.delete)
 
 
 def _patch(run: Run, stored: JsonObject, patch: JsonObject | list[JsonObject]) -> None:

@@ -58,7 +58,7 @@ class Run:
             case scenario.Apply(objects):
                 self.apply(objects)
             case scenario.Delete(objects, namespace):
-                self.cluster.delete(objects, namespace)
+                self.installer.delete(scenario.in_namespace(objects, namespace), self.cluster.delete)
             case scenario.DeleteByName(kind, name, namespace):
                 server.delete(kind, name, namespace=namespace)
             case scenario.Patch(kind, name, namespace, body, subresource):

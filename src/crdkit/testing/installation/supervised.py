@@ -20,7 +20,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import Document, Input, Source
-from crdkit.checkers.manifests.identity import needs_operator, object_key
+from crdkit.checkers.manifests.identity import GroupKind, group_kind, needs_operator, object_key
 from crdkit.checkers.validate.applier import Applier, Outcome
 from crdkit.simulation.completion import wait_for_completion
 from crdkit.simulation.programs.ordering import has_program
@@ -99,6 +99,20 @@ class SupervisedInstaller:
         self._run(self._installation.apply([Document("", obj, Source(b"", 1)) for obj in objects]))
         self.raise_rejections()
 
+    def delete(self, objects: Sequence[JsonObject], delete: Callable[[Sequence[JsonObject]], None]) -> None:
+        """Pass objects to ``delete``, beginning with those that had to wait for their CRD, unless it is missing.
+
+        The operator gets time to finalize those, since it may stop watching their kind once the others are gone.
+        """
+        installation = self._installation
+        awaited = [obj for obj in objects if group_kind(obj) in installation.awaited_kinds]
+        others = [obj for obj in objects if group_kind(obj) not in installation.awaited_kinds]
+        if existing := self._backend.call(installation.existing, awaited):
+            delete(existing)
+            if others:
+                self._supervisor.wait_for_operator(lambda: not self._backend.call(installation.existing, existing))
+        delete(others)
+
     def raise_rejections(self) -> None:
         """Raise `Rejected` if there are problems that have not been raised yet."""
         if rejections := self._installation.rejections:
@@ -141,6 +155,8 @@ class _Installation(Installer):
     def __init__(self, prepared: Prepared) -> None:
         super().__init__(prepared.applier.copy(), prepared.backend.simulation)
         self.rejections = list(prepared.rejections)
+        self.awaited_kinds: set[GroupKind] = set()
+        """The kinds that had no CRD when one of their objects was to be applied."""
         self._backend = prepared.backend
         self._remaining = prepared.remaining
         self._waits: SimpleQueue[_Wait | None] = SimpleQueue()
@@ -208,6 +224,11 @@ class _Installation(Installer):
         """Apply objects that are not part of the release."""
         await self._apply(objects)
 
+    def existing(self, objects: Sequence[JsonObject]) -> list[JsonObject]:
+        """Return the manifests whose objects are stored."""
+        cluster = self._applier.cluster
+        return [obj for obj in objects if (resource := cluster.find(obj)) and cluster.contains(resource, obj)]
+
     def _arrange(self, objects: Sequence[Document], action: str) -> Order:
         position = position_in_list(objects)
         return arrange(objects, position, self._applier.kube, has_programs=self._has_programs, action=action)
@@ -271,6 +292,7 @@ class _Installation(Installer):
     @override
     def _record(self, outcome: Outcome) -> None:
         self.rejections.extend(rejections_in(outcome))
+        self.awaited_kinds.update(group_kind(document.value) for document in outcome.deferred)
 
     @override
     def _fail(self, message: str) -> None:
