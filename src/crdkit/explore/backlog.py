@@ -1,7 +1,8 @@
-"""`Backlog`, which decides the order of the histories that have not been tried.
+"""`Backlog`, which decides from the results so far which history to run next.
 
-The time limit usually ends an exploration before all histories are tried. So the checks take turns, and histories that
-would probably repeat a known difference are put off.
+The time limit usually ends an exploration before all histories are tried. So replays that could confirm a new finding
+come first, then the untried histories, and last the replays that could only add a history to a known finding. Among the
+untried histories, the checks take turns, and those that would probably repeat a known difference are put off.
 """
 
 from __future__ import annotations
@@ -10,56 +11,68 @@ from collections.abc import Collection, Sequence
 from itertools import cycle
 from typing import Final
 
-from crdkit.explore.runs.worker import Job
-from crdkit.explore.traces.histories import Edit, History, PlannedHistory
-from crdkit.explore.traces.trace import Trace
+from crdkit.explore.report import groups
+from crdkit.explore.traces.histories import Edit, History
+from crdkit.explore.verdicts.evaluator import Doubt, Result, Status
 
 _TURNS: Final = ("upgrade", "edits", "faults", "drift", "edits", "names", "faults", "neighbors")
 """The order in which the checks start jobs. Edits and faults get two turns, since they have the most histories."""
+_MAX_RUNS: Final = 2
+"""How often a history is run alone at most. A difference is confirmed once two such runs have shown it."""
+_MAX_RUNS_AT_ERROR: Final = 3
+"""The limit for a history with an unconfirmed error, which may depend on a race."""
 
 
 class Backlog:
-    """The planned histories without a job. Up to ``batch_size`` edits share a job."""
+    """Chooses the histories of the next job. Up to ``batch_size`` edits share one."""
 
-    def __init__(self, histories: Sequence[PlannedHistory], batch_size: int) -> None:
-        self._histories = list(histories)
-        self._batch_size = batch_size
+    def __init__(self, batch_size: int) -> None:
+        self.batch_size = batch_size
         self._turns = cycle(_TURNS)
 
-    def __bool__(self) -> bool:
-        return bool(self._histories)
-
-    def take(self, known_topics: Collection[object]) -> Job:
-        """Remove and return the next job, from the check whose turn it is.
-
-        ``known_topics`` are the topics of the histories that have differed, such as a field that was edited. Further
-        histories with those topics come last.
-        """
-        candidates = [history for history in self._histories if history.topic not in known_topics] or self._histories
-        checks = {history.check for history in candidates}
+    def take(self, results: Sequence[Result], under_way: Collection[History]) -> list[History]:
+        """Return the histories to run next, or an empty list if all that need a run are ``under_way``."""
+        due = [result for result in results if needs_run(result) and result.history not in under_way]
+        untried = [result for result in due if not result.unconfirmed]
+        if replay := _replay_for_new_finding(results, due):
+            return [replay.history]
+        if not untried:
+            return [result.history for result in due[:1]]
+        known_topics = {result.history.topic for result in results if result.confirmed or result.unconfirmed}
+        candidates = [result for result in untried if result.history.topic not in known_topics] or untried
+        checks = {result.history.check for result in candidates}
         check = next(check for check in self._turns if check in checks)
-        first = next(history for history in candidates if history.check == check)
-        chosen = [first]
-        if isinstance(first, Edit) and first.can_be_copied:
-            chosen = [history for history in candidates if _can_share_run(history, first)][: self._batch_size]
-        for history in chosen:
-            self._histories.remove(history)
-        return Job(chosen, in_copies=len(chosen) > 1)
+        first = next(result for result in candidates if result.history.check == check)
+        others = [result for result in candidates if result is not first and _can_share_run(first, result)]
+        return [result.history for result in (first, *others)][: self.batch_size]
 
 
-def rerun_job(traces: Sequence[Trace], batch_size: int) -> Job:
-    """Return a job that repeats the history of the first trace, and as many of the others as can share its run.
+def needs_run(result: Result) -> bool:
+    """Return whether a history is untried, or has a doubt that a further run could remove."""
+    if result.status is Status.NOT_TRIED:
+        return True
+    if result.is_shared:
+        return bool(result.unconfirmed or result.incomplete)
+    if result.history.check == "reference" or set(result.unconfirmed.values()) <= {Doubt.NO_REFERENCE}:
+        return False
+    has_error = any(observation.difference.error for observation in result.unconfirmed)
+    return len(result.verdicts) < (_MAX_RUNS_AT_ERROR if has_error else _MAX_RUNS)
 
-    An edit that was tried in a copy of the samples' namespace is repeated in that copy. In another namespace, every
-    hash of the namespace would differ between the attempts, and look random.
-    """
-    first = traces[0].history
-    if not (traces[0].is_copy and isinstance(first, Edit)):
-        return Job([first])
-    alike = [trace.history for trace in traces if trace.is_copy and _can_share_run(trace.history, first)]
-    return Job(alike[:batch_size], in_copies=True)
+
+def _replay_for_new_finding(results: Sequence[Result], due: Collection[Result]) -> Result | None:
+    """Return one of the ``due`` results for the likeliest finding that is neither confirmed nor being replayed."""
+    by_id = {result.history.id: result for result in results if result.history.check != "reference"}
+    for occurrences in groups.group([*result.confirmed, *result.unconfirmed] for result in by_id.values()):
+        members = {by_id[occurrence.history.id]: occurrence.lead for occurrence in occurrences}
+        doubts = {result.unconfirmed.get(lead) for result, lead in members.items()}
+        candidates = list(filter(needs_run, members))
+        if candidates and doubts.isdisjoint({None, Doubt.NO_REFERENCE}) and set(candidates) <= set(due):
+            return min(candidates, key=lambda result: result.is_shared)
+    return None
 
 
-def _can_share_run(history: History, edit: Edit) -> bool:
-    """Return whether a history is an edit that can run in a copy of the namespace, with the same Jobs kept running."""
-    return isinstance(history, Edit) and history.can_be_copied and history.running_jobs == edit.running_jobs
+def _can_share_run(first: Result, second: Result) -> bool:
+    """Return whether two histories are untried edits that can run in copies, with the same Jobs kept running."""
+    edits = [result.history for result in (first, second) if isinstance(result.history, Edit) and not result.verdicts]
+    jobs = [edit.running_jobs for edit in edits if edit.can_be_copied]
+    return len(jobs) == 2 and jobs[0] == jobs[1]

@@ -261,7 +261,7 @@ def _explore(
             explorer.make_references(deadline)
             reporting.write(text.describe_reference(outcome.evaluator.reference), err=True)
             try:
-                explorer.explore(outcome.evaluator.exploration.only, is_accepted)
+                explorer.explore(is_accepted)
             except KeyboardInterrupt:
                 outcome.is_interrupted = True
     return outcome

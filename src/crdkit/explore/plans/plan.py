@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from crdkit.explore.plans import drift, edits, faults, names
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces.histories import PlannedHistory, Renaming, Upgrade, selects
+from crdkit.explore.traces.histories import PlannedHistory, Renaming, Upgrade, normalized_id, selects
 from crdkit.explore.verdicts.reference import Reference
 
 
@@ -34,7 +35,11 @@ def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
         planned.append(Upgrade(reference.fullest_step()))
     if not only or "edits" in checks:  # This plan takes a while for a large CRD.
         edit_plan = edits.plan(samples, reference, setup.kube)
-        planned += edit_plan.edits
+        # An edit that is named in full is a replay or a regression test, and so runs alone.
+        named = set(map(normalized_id, only))
+        planned += [
+            replace(edit, can_be_copied=False) if normalized_id(edit.id) in named else edit for edit in edit_plan.edits
+        ]
         if not only or "edits" in only:
             unedited = edit_plan.unedited
     planned += drift.plan(samples, reference)

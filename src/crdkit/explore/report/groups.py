@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from crdkit.explore.traces.histories import History, PlannedHistory, Renaming
+from crdkit.explore.traces.histories import History, Renaming
 from crdkit.explore.verdicts.differences import CONVENTIONS, FROM_LOG, Difference, Error, Rule
 from crdkit.explore.verdicts.verdict import Observation
 
@@ -50,7 +50,7 @@ def group(by_history: Iterable[Sequence[Observation]]) -> list[list[Occurrence]]
     for occurrence in occurrences:
         key = _key(occurrence)
         history = occurrence.history
-        if (Rule.CRASH, None) in groups and key == (Rule.CRASH, _topic(history)):
+        if (Rule.CRASH, None) in groups and key == (Rule.CRASH, history.topic):
             key = (Rule.CRASH, None)  # The operator also exits without any history.
         if key not in groups and isinstance(history, Renaming) and not history.is_plain:
             key = (history.topic, occurrence.lead.difference.error)  # One rule for the name fixes all of these.
@@ -110,14 +110,10 @@ def _key(occurrence: Occurrence) -> object:
     if difference.error is Error.CRASH:
         # Without a stack trace, only histories with the same topic, such as edits of one field, share a cause.
         traces = [other.signature for other in occurrence.differences if other.rule in FROM_LOG]
-        return difference.rule, traces[-1] if traces else _topic(occurrence.history)
+        return difference.rule, traces[-1] if traces else occurrence.history.topic
     if difference.error or difference.rule in FROM_LOG:
         return difference.error, difference.symptom
     return occurrence.history.check, difference.rule, difference.key, difference.path[:1]
-
-
-def _topic(history: History) -> object:
-    return history.topic if isinstance(history, PlannedHistory) else None
 
 
 def _likelihood(occurrence: Occurrence) -> tuple[object, ...]:

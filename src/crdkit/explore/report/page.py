@@ -65,7 +65,7 @@ def _index(report: ExplorationReport) -> str:
         del links["unedited"]
     others = " ".join(f'<a href="#{anchor}">{name}</a>' for anchor, name in links.items())
     omissions = [f"Not checked: {omission}." for omission in report.omissions]
-    outcomes = escape("\n".join([*text.outcome_lines(report), *omissions]))
+    outcomes = escape("\n".join([*text.outcome_lines(report), *omissions, report.interference]))
     return f'<nav class="card"><ul>{"".join(entries)}</ul><pre>{outcomes}</pre><p class="links">{others}</p></nav>'
 
 

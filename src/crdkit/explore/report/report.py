@@ -99,6 +99,8 @@ class ExplorationReport:
         self.ignore = evaluator.policy.ignore
         self.results = evaluator.results()
         self._sightings = evaluator.sightings
+        self.interference = _describe_interference(evaluator.interference) if evaluator.interference else ""
+        """A description of how edits that shared a run have affected each other, or an empty string."""
         self.omissions = [*self.exploration.omissions, *_uncompared_objects(self.reference)]
         """A description of each thing that could not be checked, with the reason."""
         if self.reference.is_broken:
@@ -243,12 +245,20 @@ class ExplorationReport:
             severity=severity,
             title=title_of([occurrence.lead for occurrence in occurrences]),
             occurrences=occurrences,
-            runs=self._sightings[lead.identity],
+            runs=self._sightings[lead],
             advice=advice_for(lead.difference.detail, self.exploration) if lead.is_in_fresh_install else "",
             explanation=timeline.decisive_write(lead, self.reference.traces[0]),
             last_words=timeline.last_words(lead, self.reference.traces),
             replay=self._replay(occurrences[0]),
         )
+
+
+def _describe_interference(observation: Observation) -> str:
+    return (
+        "Edits that share a run affect each other, so crdkit has gone on with one edit in each run. "
+        f"{observation.trace.history.id} had this difference only in a copy of its namespace, beside other copies: "
+        f"{observation.difference}"
+    )
 
 
 def reason_of(result: Result) -> str:

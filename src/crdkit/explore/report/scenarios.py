@@ -12,7 +12,7 @@ from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Severity
 from crdkit.explore.report.report import ExplorationReport, FindingGroup, command_line
-from crdkit.explore.traces.histories import History, InjectedFault
+from crdkit.explore.traces.histories import History, InjectedFault, ReferenceRun
 
 _MAX_NAME_LENGTH: Final = 200
 """Where a file name is cut, so that with its suffix it stays within the usual limit of 255 bytes."""
@@ -86,7 +86,7 @@ def _selector(history: History) -> str:
     """
     if isinstance(history, InjectedFault):
         return f"faults:{history.type}:{history.step}"
-    return "reference" if history.check == "reference" else history.id
+    return "reference" if isinstance(history, ReferenceRun) else history.id
 
 
 def _relative(setup: Json, directory: Path) -> Json:

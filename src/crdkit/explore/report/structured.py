@@ -18,6 +18,7 @@ def to_json(report: ExplorationReport) -> str:
     content = formats.report_json(replace(report.as_report(), findings=[*entries, *report.unchecked_errors])) | {
         "groups": list(map(_finding_json, report.findings)),
         "histories": list(map(_result_json, report.results)),
+        "interference": report.interference,
         "gone": report.gone,
         "notChecked": report.omissions,
         "problems": report.reference.problems,

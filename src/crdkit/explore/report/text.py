@@ -138,7 +138,7 @@ class Announcer:
 
 def render(report: ExplorationReport) -> str:
     """Return the findings, what was not confirmed or not checked, and the exemptions that were used."""
-    parts = list(map(describe_finding, report.findings))
+    parts = [*map(describe_finding, report.findings), escaping.terminal(report.interference)]
     if report.gone:
         parts.append(
             _joined(["Accepted in the baseline, but no longer found:", *(f"  {entry}" for entry in report.gone)])
@@ -163,7 +163,7 @@ def render(report: ExplorationReport) -> str:
             example = str(next(iter(differences.values())))[:_MAX_EXAMPLE_LENGTH]
             lines.append(f"  {name}, in {counted(len(differences), 'history')}. For example: {example}")
         parts.append(_joined(lines))
-    return "\n\n".join(parts)
+    return "\n\n".join(filter(None, parts))
 
 
 def describe_finding(finding: FindingGroup) -> str:

@@ -5,8 +5,8 @@ Each run has a cluster of its own, so both can use the same namespace. That make
 operator puts the namespace, or a hash of it, into the objects that it creates.
 
 Several edits can share a pair of runs, each with a *copy* of the samples in a namespace of its own. That works only
-while everything that the operator does can be attributed to one copy. Otherwise the batch raises `Inseparable`, and the
-explorer tries the remaining edits in smaller batches.
+while everything that the operator does can be attributed to one copy. Otherwise the batch ends. An edit that has
+differed in a shared run, or was not finished there, is tried again alone.
 """
 
 from __future__ import annotations
@@ -37,13 +37,6 @@ _LOG_DELAY_SECONDS: Final = 0.25
 """How long to wait for a failed webhook's panic to appear in the output."""
 _FRESH_WAIT_SECONDS: Final = 10.0
 """How long a fresh create gets for a ``wait`` between two steps. With some edits, that wait never ends."""
-
-
-class Inseparable(Exception):
-    """Something cannot be attributed to one edit. The unfinished edits need new runs, with at most ``size`` in each."""
-
-    def __init__(self, size: int) -> None:
-        self.size = size
 
 
 class _EditAttempt(Attempt):
@@ -145,41 +138,36 @@ class _EditAttempt(Attempt):
 
 
 class EditBatch:
-    """Some edits in one pair of runs. With ``in_copies``, each has its own namespace. Otherwise there is one edit."""
+    """Some edits in one pair of runs. If there are several, each has its own namespace."""
 
-    def __init__(
-        self, edits: Sequence[Edit], updated: Run, fresh: Run, supervisor: Supervisor, *, in_copies: bool
-    ) -> None:
+    def __init__(self, edits: Sequence[Edit], updated: Run, fresh: Run, supervisor: Supervisor) -> None:
+        self._is_shared = len(edits) > 1
         self._updated = updated
         self._fresh = fresh
         self._supervisor = supervisor
         self._timing = updated.setup.timing
         self._last_step = edits[0].step
         self._rules = list(map(_rule_to_keep_running, edits[0].running_jobs))
-        self._open = [_EditAttempt(edit, updated, fresh, is_copy=in_copies) for edit in edits]
+        self._open = [_EditAttempt(edit, updated, fresh, is_copy=self._is_shared) for edit in edits]
         self._namespaces = {attempt.namespace for attempt in self._open}
-        self._is_shared = len(edits) > 1
-        self._in_copies = in_copies
         self._start_times: dict[Run, float] = {}
         """When each operator was ready, in seconds since the start of its run."""
         self._webhook_output: set[Line] = set()
         """The output from around each failure of a webhook. A panic in it belongs to the edit that was rejected."""
 
     def perform(self, usual_origins: Collection[str]) -> None:
-        """Try the edits, and deliver the trace of each. Raises `Inseparable`, or `ExploreError` before any edit.
+        """Try the edits, and deliver the trace of each. Raises `ExploreError` if a failure belongs to no one edit.
 
         ``usual_origins`` are the functions that raise exceptions in the references too. Their exceptions need not be
-        attributed to an edit. If the operator crashes, a shared batch is halved, until one edit is left to blame.
+        attributed to an edit.
         """
         try:
             self._create_fresh()
             if self._open:
                 self._edit(usual_origins)
         except Crashed as error:
-            if not self._start_times:
+            if self._is_shared or not self._start_times:
                 raise
-            if self._is_shared:
-                raise Inseparable((len(self._open) + 1) // 2) from error
             attempt = self._open[0]
             is_fresh = self._updated.operator.programs.exit_status() is None
             self._fail(attempt, attempt.fresh_recorder if is_fresh else attempt.recorder, error)
@@ -241,29 +229,22 @@ class EditBatch:
             ended = wait_for_any(self._open, runs, self._supervisor, self._timing.edit_quiet)
 
     def _advance(self, attempt: _EditAttempt) -> None:
-        """Begin the next step of an attempt, or finish the attempt. If its copy does not work, raise `Inseparable`."""
-        step = attempt.recorder.steps[-1]
-        if self._in_copies and step.phase is Phase.SCENARIO:
-            lacks_job = step.index == self._last_step and attempt.edit.lacks_running_job(step.snapshot.compared)
-            if step.timed_out or lacks_job:
-                raise Inseparable(1)  # In another namespace, the samples do not work or their Jobs have other names.
+        """Begin the next step of an attempt, or finish the attempt."""
         try:
             if not attempt.advance():
                 self._finish(attempt)
         except Crashed:
             raise
         except (Rejected, ValueError, ExploreError) as error:
-            if self._in_copies and attempt.recorder.steps[-1].phase is Phase.SCENARIO:
-                raise Inseparable(1) from error
             self._fail(attempt, attempt.recorder, error)
 
     def _check_separation(self, usual_origins: Collection[str]) -> None:
-        """Raise `Inseparable` if the operator has written or failed outside the copies of the samples.
+        """Raise `ExploreError` if the operator has written or failed outside the copies of the samples.
 
         Each trace has only the requests and lines about its own namespace. So a write to a cluster-scoped object, even
         a rejected one, or a panic that names no copy, would be in no trace, and every edit would pass.
         """
-        if not self._in_copies:
+        if not self._is_shared:
             return
         for run, since in self._start_times.items():
             written = {
@@ -274,7 +255,7 @@ class EditBatch:
             ignore = Ignore(run.setup.ignore)
             failures = [line for line in run.journal.output if _is_failure(line, since, ignore)]
             if written - self._namespaces or not all(self._is_explained(line, usual_origins) for line in failures):
-                raise Inseparable((len(self._open) + 1) // 2)
+                raise ExploreError("in a run with other edits, the operator has written or failed outside their copies")
 
     def _is_explained(self, line: Line, usual_origins: Collection[str]) -> bool:
         """Return whether a logged failure belongs to a rejected edit, to every run, or to a copy that it names."""

@@ -16,7 +16,7 @@ from crdkit.apiserver.process import GC_THRESHOLDS
 from crdkit.explore.runs import external_changes, faults, procedures
 from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
 from crdkit.explore.runs.cluster import Cluster
-from crdkit.explore.runs.edits import EditBatch, Inseparable
+from crdkit.explore.runs.edits import EditBatch
 from crdkit.explore.runs.run import Run
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
@@ -35,10 +35,9 @@ from crdkit.testing import Rejected
 
 
 class Job(NamedTuple):
-    """One history, or several edits. With ``in_copies``, each edit gets a copy of the samples' namespace."""
+    """One history, or several edits, each of which gets a copy of the samples' namespace."""
 
     histories: Sequence[History]
-    in_copies: bool = False
     usual_origins: frozenset[str] = frozenset()
     """The functions that also raise exceptions in the references, so that no edit is their cause."""
 
@@ -56,8 +55,6 @@ class JobEnded(NamedTuple):
     error: str = ""
     """Why the histories without a trace could not be tried."""
     is_internal_error: bool = False
-    batch_size: int = 0
-    """If it is not 0, the histories without a trace must be tried again, in jobs of at most this size."""
 
 
 Message = Question | Trace | JobEnded
@@ -106,11 +103,9 @@ class Worker:
             edits = [history for history in job.histories if isinstance(history, Edit)]
             if edits:
                 with self._run(self._setup.release) as fresh, self._run(self._setup.release) as updated:
-                    EditBatch(edits, updated, fresh, self, in_copies=job.in_copies).perform(job.usual_origins)
+                    EditBatch(edits, updated, fresh, self).perform(job.usual_origins)
             else:
                 self._perform_alone(job.histories[0])
-        except Inseparable as error:
-            return JobEnded(batch_size=max(1, error.size))
         except (ExploreError, Rejected, StillBusy) as error:
             return JobEnded(str(error) or type(error).__name__)
         except (EOFError, ConnectionError):

@@ -63,6 +63,7 @@ class ReferenceRun(_History):
     """One of the runs that follow the scenario and nothing else."""
 
     check: ClassVar[str] = "reference"
+    topic: ClassVar[object] = None
     number: int
 
     @property
@@ -79,6 +80,7 @@ class TimeoutReference(_History):
     """A reference that waits for the whole recovery timeout after a step. It shows what changes by itself."""
 
     check: ClassVar[str] = "reference"
+    topic: ClassVar[object] = None
     step: int
 
     @property
@@ -103,7 +105,7 @@ class Edit(_History):
     edited: JsonObject = field(compare=False)
     """The manifest of the sample with the change."""
     can_be_copied: bool = True
-    """Whether the edited object is in the namespace of the samples, so that a copy of that has it too."""
+    """Whether the edit may share a run, in a copy of the samples' namespace."""
     running_jobs: frozenset[ObjectKey] = frozenset()
     """The Jobs that are kept running, since they would otherwise be deleted before the edit."""
 

@@ -31,6 +31,6 @@ Terms:
   cannot undo it, as with a crash.
 - A *timeout reference* is a reference run that waits for the whole recovery timeout too. It shows what the operator
   changes by itself in that time, for example on a timer.
-- An observation is *confirmed* once it has lasted. A crash or a warning must also be seen in two runs, and a warning
-  that could go away must be absent from the timeout reference. Only confirmed observations make a finding.
+- An observation is *confirmed* once two runs of its history alone have shown it, and it has lasted in one. A warning
+  that could go away must also be absent from the timeout reference. Only confirmed observations make a finding.
 """

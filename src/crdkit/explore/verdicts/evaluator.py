@@ -12,9 +12,8 @@ from __future__ import annotations
 
 import enum
 import logging
-from collections import Counter
-from collections.abc import Callable, Sequence
-from dataclasses import field
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import field, replace
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
@@ -26,6 +25,7 @@ from crdkit.explore.verdicts.differences import Error, Rule
 from crdkit.explore.verdicts.reference import Reference, learn_masks
 from crdkit.explore.verdicts.state import Masks
 from crdkit.explore.verdicts.verdict import Observation, Policy, Verdict, evaluate, evaluate_reference
+from crdkit.testing.traces.facts import grouped
 
 logger = logging.getLogger(__name__)
 
@@ -51,6 +51,7 @@ class Status(enum.StrEnum):
 class Doubt(enum.StrEnum):
     """Why an observation is not confirmed."""
 
+    SHARED = "seen only in a run with other edits"
     NO_WAIT = "no run has waited for the whole recovery timeout"
     ONCE = "seen only once"
     NOT_ALWAYS = "only some fresh installs have this"
@@ -63,9 +64,15 @@ class Result:
 
     history: History
     verdicts: list[Verdict] = field(default_factory=list)
+    """The verdicts on the runs that the history has had alone or, until it has had one, on its shared run."""
     confirmed: list[Observation] = field(default_factory=list)
     unconfirmed: dict[Observation, Doubt] = field(default_factory=dict)
     is_accepted: bool = False
+
+    @property
+    def is_shared(self) -> bool:
+        """Whether the history is an edit that has only been tried together with others."""
+        return any(verdict.trace.is_copy for verdict in self.verdicts)
 
     @property
     def incomplete(self) -> str:
@@ -76,7 +83,7 @@ class Result:
 
     @property
     def doubtful(self) -> dict[Observation, Doubt]:
-        """The unconfirmed observations that are worth a rerun, and a mention as "not confirmed".
+        """The unconfirmed observations that are worth a replay, and a mention as "not confirmed".
 
         An unconfirmed warning in a step with a confirmed error is not among them. It is probably a consequence of the
         error, like a missing Service after a rejected create, and is shown as a detail of that finding.
@@ -132,8 +139,10 @@ class Evaluator:
         self._verdicts: dict[str, list[Verdict]] = {}
         self.lasting: set[object] = set()
         """The wait keys of the differences that have lasted for the whole recovery timeout in some run."""
-        self.sightings: Counter[object] = Counter()
-        """The number of runs that have shown each identity, as of the last call of `results`."""
+        self.sightings: dict[Observation, int] = {}
+        """How many runs of its history have shown each observation, as of the last call of `results`."""
+        self.interference: Observation | None = None
+        """An observation that an edit has had together with others but not alone, as of the last call of `results`."""
         self.internal_errors: list[str] = []
         """The errors in crdkit itself that have left histories inconclusive."""
         self.revision = 0
@@ -190,39 +199,52 @@ class Evaluator:
             logger.exception("crdkit: internal error in %s", trace.history.id)
             self.internal_errors.append(f"{type(error).__name__}: {error}")
             return Verdict(trace, incomplete=f"an internal error: {self.internal_errors[-1]}")
-        self._note_lasting(verdict)
+        self.lasting |= lasting_keys([verdict])
         return verdict
 
     def _masks(self, trace: Trace) -> Masks:
         """Return the names and fields that count as random in a trace.
 
         An edit can bring new random values, such as the password of a component that it turns on. They are learned by
-        comparing the fresh installs of the edited sample in several attempts. Attempts in a copy of the namespace are
-        not compared with attempts in the original, or every hash of the namespace would look random.
+        comparing the fresh installs of the edited sample in several attempts. An attempt in a copy of the namespace is
+        left out, or every hash of the namespace would look random.
         """
         if not isinstance(trace.history, Edit):
             return self.reference.masks
         others = [other for other in self.attempts(trace.history.id) if other is not trace]
-        alike = [other for other in (trace, *others) if other.is_copy == trace.is_copy]
+        alike = [other for other in (trace, *others) if not other.is_copy]
         runs = [other.fresh[-1:] for other in alike if other.fresh and not other.fresh[-1].failure]
         return learn_masks(self.reference.masks, runs) if len(runs) > 1 else self.reference.masks
 
-    def _note_lasting(self, verdict: Verdict) -> None:
-        self.lasting.update(observation.wait_key for observation in verdict.observations if observation.has_lasted)
-
-    def verdicts(self, history_id: str) -> list[Verdict]:
-        """Return the verdict on each finished attempt at a planned history."""
+    def verdicts(self, history_id: str, *, shared: bool = False) -> list[Verdict]:
+        """Return the verdict on each finished run that a planned history has had alone, or has ``shared``."""
         if history_id not in self._verdicts:
             self._verdicts[history_id] = list(map(self.evaluate, self.attempts(history_id)))
-        return self._verdicts[history_id]
+        return [verdict for verdict in self._verdicts[history_id] if verdict.trace.is_copy == shared]
+
+    def _only_when_shared(self) -> Iterator[Observation]:
+        """Yield the lasting observations of shared runs that the same edits do not have when they run alone."""
+        for history in self.exploration.plan:
+            alone = [verdict for verdict in self.verdicts(history.id) if not verdict.incomplete]
+            symptoms = {observation.difference.symptom for observation in _observations(alone)}
+            symptoms |= {difference.symptom for verdict in alone for _, difference in verdict.exempted}
+            for observation in _observations(self.verdicts(history.id, shared=True)):
+                if alone and observation.has_lasted and observation.difference.symptom not in symptoms:
+                    yield observation
+
+    def _shared_verdicts(self, history_id: str) -> list[Verdict]:
+        """Return the verdict on an edit's shared run. If edits affect each other, a pass there proves nothing."""
+        verdicts = self.verdicts(history_id, shared=True)
+        if self.interference:
+            return [replace(verdict, incomplete="it has only been tried with other edits") for verdict in verdicts]
+        return verdicts
 
     def _reference_verdicts(self) -> list[Verdict]:
         """Return the verdict on each reference run. Those with which histories are compared come first."""
         traces = [*self.reference.traces, *self.reference.other_traces]
         if len(self._verdicts.get("reference", ())) != len(traces):
             self._verdicts["reference"] = [evaluate_reference(trace, self.reference, self.policy) for trace in traces]
-            for verdict in self._verdicts["reference"]:
-                self._note_lasting(verdict)
+            self.lasting |= lasting_keys(self._verdicts["reference"])
         return self._verdicts["reference"]
 
     def results(self) -> list[Result]:
@@ -231,6 +253,8 @@ class Evaluator:
         Each observation is confirmed, or unconfirmed with a doubt, or dropped because a later attempt has shown that
         the operator was only slow.
         """
+        self.interference = next(self._only_when_shared(), None)
+        self.sightings.clear()
         results = [Result(history) for history in self.exploration.plan]
         references = self._reference_verdicts()
         if any(verdict.observations for verdict in references):
@@ -241,40 +265,41 @@ class Evaluator:
             elif isinstance(result.history, ReferenceRun):
                 result.verdicts = references
             else:
-                result.verdicts = self.verdicts(result.history.id)
-        self.sightings = Counter(
-            observation.identity for result in results for observation in _observations(result.verdicts)
-        )
-        for result in results:
-            for observation in _distinct(_observations(result.verdicts)):
-                doubt = self._doubt(observation)
+                result.verdicts = self.verdicts(result.history.id) or self._shared_verdicts(result.history.id)
+            for alike in grouped((observation.identity, observation) for observation in _observations(result.verdicts)):
+                observation = max(alike, key=lambda other: other.has_lasted or other.is_in_fresh_install)
+                self.sightings[observation] = len(alike)
+                doubt = self._doubt(observation, result)
                 if doubt is None:
                     result.confirmed.append(observation)
                 elif not _has_gone_away(observation, result.verdicts[-1]):
                     result.unconfirmed[observation] = doubt
         return results
 
-    def _doubt(self, observation: Observation) -> Doubt | None:
-        """Return why an observation is not confirmed, or None if it is.
+    def _doubt(self, observation: Observation, result: Result) -> Doubt | None:
+        """Return why an observation in a result is not confirmed, or None if it is.
 
-        Every difference must have lasted. That means that this run, or another run with the same wait key, has waited
-        for the whole recovery timeout, and the difference was still there. The further conditions are these:
+        Only the runs that the finding's replay command makes are evidence: the references, and the history alone. One
+        of them must have waited for the whole recovery timeout. The further conditions are these:
 
-        - An error needs nothing more, except that a crash must be seen twice.
+        - An error must be seen twice. In the references, once is enough for all but a crash.
         - A warning about a fresh install must be in every reference run.
         - Any other warning must be seen twice. If it could go away, a timeout reference must also have run, since that
           shows whether the operator does the same without the history.
         """
+        if result.is_shared:
+            return Doubt.SHARED
         difference = observation.difference
-        sightings = self.sightings[observation.identity]
+        sightings = self.sightings[observation]
         # If the reference is broken, no later run can wait for the recovery timeout. A failed request then counts as
         # having lasted, since the reference run has already waited for a retry.
         is_settled_request = self.reference.is_broken and difference.rule in _FAILED_REQUESTS
-        if observation.wait_key not in self.lasting and not is_settled_request:
+        if observation.wait_key not in lasting_keys(result.verdicts) and not is_settled_request:
             return Doubt.NO_WAIT
         if difference.error:
             # On a busy machine, a webhook can time out, and an operator can lose its Lease or fail its liveness probe.
-            return Doubt.ONCE if difference.error is Error.CRASH and sightings < 2 else None
+            needs_replay = difference.error is Error.CRASH or result.history.check != "reference"
+            return Doubt.ONCE if needs_replay and sightings < 2 else None
         if observation.is_in_fresh_install:
             return None if self._is_in_every_reference(observation) else Doubt.NOT_ALWAYS
         if sightings < 2:
@@ -293,7 +318,7 @@ class Evaluator:
 def _has_gone_away(observation: Observation, last: Verdict) -> bool:
     """Return whether an observation was only a delay: its run did not wait, and the last attempt lacks it.
 
-    An incomplete attempt proves no absence. Nor does a reference run, since it is not a rerun of the others.
+    An incomplete attempt proves no absence. Nor does a reference run, since it is not a replay of the others.
     """
     if observation.has_lasted or last.incomplete or last.trace.history.check == "reference":
         return False
@@ -304,9 +329,6 @@ def _observations(verdicts: Sequence[Verdict]) -> list[Observation]:
     return [observation for verdict in verdicts for observation in verdict.observations]
 
 
-def _distinct(observations: Sequence[Observation]) -> list[Observation]:
-    """Return the first observation with each identity."""
-    first: dict[object, Observation] = {}
-    for observation in observations:
-        first.setdefault(observation.identity, observation)
-    return list(first.values())
+def lasting_keys(verdicts: Sequence[Verdict]) -> set[object]:
+    """Return the wait keys of the observations that some verdicts show not to go away."""
+    return {observation.wait_key for observation in _observations(verdicts) if observation.has_lasted}

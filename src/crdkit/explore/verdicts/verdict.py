@@ -63,10 +63,10 @@ class Observation:
 
     @property
     def scope(self) -> str:
-        """The value of ``--only`` that selects the histories in which this difference counts as the same observation.
+        """The value of ``--only`` that selects the histories in which a baseline accepts this difference.
 
-        It is usually the ID of the history, so that only a rerun of that history can confirm the difference. It is the
-        whole check, such as ``faults``, where the particular history is a matter of chance:
+        It is usually the ID of the history. It is the whole check, such as ``faults``, where the particular history is
+        a matter of chance:
 
         - Which fault leads to a difference often depends on a race.
         - So does which name or deletion shows an error. The error of an edit does belong to the edited field.
@@ -92,7 +92,7 @@ class Observation:
 
     @property
     def wait_key(self) -> object:
-        """A key that similar observations share, so that only one run has to wait for the recovery timeout.
+        """A key that similar observations share, so that not every first run has to wait for the recovery timeout.
 
         For example, once the Deployment's image has stayed wrong for the whole timeout after one fault, a run with
         another fault and the same wrong field stops early. Warnings share a key within their check, and errors within

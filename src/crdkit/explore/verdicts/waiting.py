@@ -3,7 +3,8 @@
 Whenever the operator is at rest, a run asks whether its current step may end. A step without differences may. A step
 with differences should wait for the whole recovery timeout, since the operator may only be backing off. To do that in
 every run would be too slow. So if one run has waited in vain, other runs with similar differences (the same
-`Observation.wait_key`) stop as soon as they are *stalled*, which means that their objects have stopped changing.
+`Observation.wait_key`) stop as soon as they are *stalled*, which means that their objects have stopped changing. That
+only raises a suspicion, so the replay of such a history does wait.
 
 A reference run has nothing to be compared with, and waits until the install looks complete.
 """
@@ -18,7 +19,7 @@ from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import Phase, Snapshot, StepTrace, Trace
 from crdkit.explore.verdicts import activity, fresh_install, soundness
-from crdkit.explore.verdicts.evaluator import Evaluator
+from crdkit.explore.verdicts.evaluator import Evaluator, lasting_keys
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.explore.verdicts.verdict import Verdict
 
@@ -86,7 +87,8 @@ class Waiting:
         """Return whether the last ``step`` of a trace may end, and note which differences have gone away.
 
         Without a difference that could go away, it may end unless a retry is due. With such differences, it must have
-        stalled, and each difference must have lasted in some run and gone away in none.
+        stalled, and each difference must have lasted in some run and gone away in none. In a replay, that must be a
+        run of the same history.
         """
         history = trace.history
         if isinstance(history, ReferenceRun) or step.phase is Phase.PREVIOUS_RELEASE:
@@ -105,9 +107,11 @@ class Waiting:
         if not all(observation.difference.error for observation in observations):
             self.needed_references.add(step.index)
         self._pending[history.id, len(trace.steps)] = pending
-        has_waited = any(observation.step.timed_out for observation in verdict.observations)
-        if has_waited and history.check != "reference" and not self._evaluator.verdicts(history.id):
-            return True  # The history has to be run again anyway, and that run will wait in this step.
+        if history.check != "reference":
+            if earlier := self._evaluator.verdicts(history.id):
+                return pending <= lasting_keys([*earlier, verdict]) - self._passing
+            if any(observation.step.timed_out for observation in verdict.observations):
+                return True  # The history has to be replayed anyway, and that run will wait in this step.
         return pending <= self._evaluator.lasting - self._passing
 
     def _verdict(self, trace: Trace) -> Verdict:
