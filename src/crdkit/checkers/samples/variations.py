@@ -60,6 +60,8 @@ class Variation(NamedTuple):
     value: Json
     rank: int = 0
     is_enum: bool = False
+    is_guess: bool = False
+    """Whether the value is made up, such as ``edited``, so that an operator may well reject it."""
 
     @property
     def field(self) -> str:
@@ -176,13 +178,15 @@ def _vary(sampler: Sampler, node: Node, value: Json, path: FieldPath) -> Iterato
         if isinstance(usual, dict) and usual | value != value:
             yield Variation(path, usual | value, _USUAL)
         elif usual is None and node.schema.values and node.values and not node.values.schema.int_or_string:
-            yield Variation(path / _NEW, next(iter(value.values()), _new_value(sampler, node.values)), _ADDED)
+            yield Variation(
+                path / _NEW, next(iter(value.values()), _new_value(sampler, node.values)), _ADDED, is_guess=True
+            )
         yield from _vary_fields(sampler, node, value, path)
     elif isinstance(value, list):
         if isinstance(usual, list):
             yield Variation(path, value + usual, _USUAL)
         elif node.items and not node.items.properties:
-            yield Variation(path, [*value, _new_value(sampler, node.items)], _ADDED)
+            yield Variation(path, [*value, _new_value(sampler, node.items)], _ADDED, is_guess=True)
         if len(value) > 1:
             yield Variation(path / (len(value) - 1), ABSENT, _REMOVED)
         for index, item in enumerate(value[:_MAX_ITEMS]):
@@ -193,7 +197,7 @@ def _vary(sampler: Sampler, node: Node, value: Json, path: FieldPath) -> Iterato
         step = -1 if path[-2:] in _REQUESTS else 1
         changed = _changed(node, value, step)
         if changed == f"{value}-edited":
-            yield Variation(path, changed, _GUESSED)
+            yield Variation(path, changed, _GUESSED, is_guess=True)
         elif changed is not None:
             yield Variation(path, changed, _CHANGED)
 
@@ -218,7 +222,7 @@ def _add_fields(
     is_part_of_pod = not _POD_FIELDS.isdisjoint(node.properties)
     for key in keys:
         for variation in _add(sampler, node.properties[key], path / key, parents):
-            if variation.rank != _GUESSED or not is_part_of_pod:
+            if not (variation.is_guess and is_part_of_pod):
                 yield variation
 
 
@@ -241,7 +245,7 @@ def _add(sampler: Sampler, node: Node, path: FieldPath, parents: int) -> Iterato
         if (value := _changed(node, _implied(sampler, node))) is not None:
             yield Variation(path, value, _ADDED)
     elif schema.type in ("string", "array") or schema.values or schema.int_or_string:
-        yield Variation(path, _new_value(sampler, node), _GUESSED)
+        yield Variation(path, _new_value(sampler, node), _GUESSED, is_guess=True)
 
 
 def _enum_values(node: Node, current: Json, path: FieldPath) -> Iterator[Variation]:

@@ -95,8 +95,8 @@ def _before_the_samples(samples: Samples, reference: Reference) -> Iterator[Plan
     step = samples.last_step
     for dependency in (*samples.dependencies(), *samples.referenced()):
         yield LateDependency(step, samples.stored_key(dependency), dependency)
-    if manifests := copies.in_other_namespace(samples):
-        yield NamespaceDeletion(step, copies.OTHER_NAMESPACE, manifests)
+    if copy := copies.in_other_namespace(samples):
+        yield NamespaceDeletion(step, copies.OTHER_NAMESPACE, *copy)
     state = reference.states[step]
     if len(state.of_kind(keys.POD)) > len(reference.states[0].of_kind(keys.POD)):
         workloads = [key.group_kind for key in children(reference, step) if keys.has_rollouts(state.first(key))]

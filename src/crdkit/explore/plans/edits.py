@@ -160,7 +160,9 @@ def _edit(samples: Samples, name: str, variation: Variation, edited: JsonObject)
     verb = "remove" if variation.value is ABSENT else "set"
     history_id = f"edits:{name}:{verb}:{variation.field}"
     is_at_home = key.namespace == samples.namespace_to_copy()
-    return Edit(history_id, samples.last_step, key, variation.path, description, edited, is_at_home)
+    return Edit(
+        history_id, samples.last_step, key, variation.path, description, edited, is_at_home, is_guess=variation.is_guess
+    )
 
 
 def _data_variations(manifest: JsonObject) -> Iterator[tuple[Variation, JsonObject]]:

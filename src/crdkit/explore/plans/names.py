@@ -19,10 +19,10 @@ from crdkit.simulation.objects import name_of, with_labels
 
 _NAMES: Final = {
     "plain": ("", "other"),
-    "long": ("63 characters", "-".join("long" * 8)),
+    "long": ("63 characters with hyphens", "-".join("long" * 8)),
     "dot": ("a dot", "with.dot"),
     "digit": ("a leading digit", "1st"),
-    "longer": ("68 characters", "xx-x-" + "-".join("long" * 8)),
+    "longer": ("68 characters with hyphens", "xx-x-" + "-".join("long" * 8)),
 }
 """The names to try, by their label in an ID, each after a description of what is unusual about it.
 
@@ -51,9 +51,9 @@ def neighbors(samples: Samples, reference: Reference) -> Iterator[PlannedHistory
     taken = set(map(name_of, samples.custom))
     number = next(number for number in count(2) if taken.isdisjoint(f"{name}{number}" for name in taken))
     new_names = {name: f"{name}{number}" for name in taken}
-    yield Neighbor(step, "name", copies.renamed(samples, new_names, created))
-    if manifests := copies.in_other_namespace(samples, created):
-        yield Neighbor(step, "namespace", manifests)
+    yield Neighbor(step, "name", *copies.renamed(samples, new_names, created))
+    if copy := copies.in_other_namespace(samples, created):
+        yield Neighbor(step, "namespace", *copy)
     yield from _existing_objects(created, reference, step)
 
 
@@ -85,9 +85,9 @@ def renamings(samples: Samples) -> Iterator[Renaming]:
     firsts = list(by_kind.values())
     for label, (description, name) in _NAMES.items():
         for sample, name_in_id in zip(firsts, samples.names_in_ids(firsts), strict=True):
-            manifests = copies.renamed(samples, {name_of(sample): name})
+            copy = copies.with_name(samples, sample, name)
             key = samples.stored_key(sample)
-            yield Renaming(f"names:{name_in_id}:{label}", samples.last_step, key, name, description, manifests)
+            yield Renaming(f"names:{name_in_id}:{label}", samples.last_step, key, name, description, *copy)
 
 
 def _without_origin(obj: JsonObject) -> JsonObject:

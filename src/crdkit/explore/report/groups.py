@@ -11,7 +11,9 @@ from collections.abc import Iterable, Sequence
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from crdkit.explore.traces.histories import History, Renaming
+from crdkit.explore.traces.histories import Edit, History, Renaming
+from crdkit.explore.traces.output import logged_errors
+from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.differences import CONVENTIONS, FROM_LOG, Difference, Error, Rule
 from crdkit.explore.verdicts.verdict import Observation
 
@@ -58,6 +60,23 @@ def group(by_history: Iterable[Sequence[Observation]]) -> list[list[Occurrence]]
     return sorted(groups.values(), key=lambda members: _likelihood(members[0]))
 
 
+def is_of_failed_guess(observation: Observation) -> bool:
+    """Return whether a warning follows a guessed value with which the operator cannot make a fresh install either.
+
+    For example, ``secretName: edited`` names no Secret. The fresh install then has fewer objects than the original
+    sample, or a new error in the log, and is a poor standard of comparison.
+    """
+    trace = observation.trace
+    is_comparison = not observation.difference.error and observation.difference.rule is not Rule.PANIC
+    is_guess = isinstance(trace.history, Edit) and trace.history.is_guess
+    if not (is_guess and is_comparison and observation.step.phase is Phase.EDIT) or trace.fresh[-1].failure:
+        return False
+    fresh = trace.fresh[-1]
+    original = trace.steps[fresh.index]
+    has_new_error = not logged_errors(fresh.output).keys() <= logged_errors(original.output).keys()
+    return has_new_error or len(fresh.snapshot.compared) < len(original.snapshot.compared)
+
+
 def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
     """Yield the occurrences for the observations of one history.
 
@@ -85,15 +104,14 @@ def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
             yield Occurrence(others[0], others[1:])
 
 
-def _simplicity(occurrence: Occurrence) -> tuple[bool, bool, int, bool]:
-    """Return a sort key that puts first the history which asks the least of the operator, and has waited longest."""
+def _simplicity(occurrence: Occurrence) -> tuple[bool, bool, int]:
+    """Return a sort key that puts first the history which asks the least of the operator."""
     lead = occurrence.lead
     is_plain = isinstance(occurrence.history, Renaming) and occurrence.history.is_plain
     return (
         not lead.is_in_fresh_install,
         not is_plain,
         _BY_SIMPLICITY.index(occurrence.history.check),
-        not lead.has_lasted,
     )
 
 
@@ -105,6 +123,8 @@ def _key(occurrence: Occurrence) -> object:
     """
     lead = occurrence.lead
     difference = lead.difference
+    if is_of_failed_guess(lead):
+        return "guess"
     if difference.rule in _ONE_REMEDY:
         return difference.error, difference.rule
     if difference.error is Error.CRASH:
@@ -120,8 +140,8 @@ def _likelihood(occurrence: Occurrence) -> tuple[object, ...]:
     """Return a sort key that puts errors first, and then the warnings that have most often been bugs.
 
     Findings in a fresh install come first, led by those from its log. Then come panics. Broken conventions, differences
-    in a status and unusual names come last. Among equals, fewer differing objects come first: if many differ, the
-    operator has probably stopped on purpose at an input that it declines.
+    in a status, unusual names and failed guesses come last. Among equals, fewer differing objects come first: if many
+    differ, the operator has probably stopped on purpose at an input that it declines.
     """
     lead = occurrence.lead
     difference = lead.difference
@@ -129,6 +149,7 @@ def _likelihood(occurrence: Occurrence) -> tuple[object, ...]:
     objects = {other.key for other in occurrence.differences if not other.is_record}
     return (
         difference.error is None,
+        is_of_failed_guess(lead),
         not lead.is_in_fresh_install,
         not is_logged_in_fresh_install,
         difference.rule is not Rule.PANIC,

@@ -243,7 +243,7 @@ class ExplorationReport:
         return FindingGroup(
             label="",
             severity=severity,
-            title=title_of([occurrence.lead for occurrence in occurrences]),
+            title=title_of([occurrence.lead for occurrence in occurrences], self.results),
             occurrences=occurrences,
             runs=self._sightings[lead],
             advice=advice_for(lead.difference.detail, self.exploration) if lead.is_in_fresh_install else "",

@@ -122,7 +122,7 @@ class Announcer:
     def __init__(self) -> None:
         self._announced: set[object] = set()
 
-    def notices(self, results: Iterable[Result]) -> Iterator[str]:
+    def notices(self, results: Sequence[Result]) -> Iterator[str]:
         """Yield two lines for each finding with an error that has not been announced."""
         errors = (
             [observation for observation in result.confirmed if observation.difference.error] for result in results
@@ -132,7 +132,7 @@ class Announcer:
             identities = {lead.identity for lead in leads}
             if self._announced.isdisjoint(identities):
                 detail = leads[0].difference if leads[0].is_in_fresh_install else leads[0].trace.history
-                yield _joined([f"Found an error: {title_of(leads)}.", f"  {detail}"])
+                yield _joined([f"Found an error: {title_of(leads, results)}.", f"  {detail}"])
             self._announced |= identities
 
 

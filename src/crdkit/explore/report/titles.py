@@ -6,9 +6,12 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from crdkit.apimachinery.meta.paths import format_path
+from crdkit.explore.report.groups import is_of_failed_guess
 from crdkit.explore.traces import histories, keys
 from crdkit.explore.traces.trace import Phase
+from crdkit.explore.verdicts.comparison import IN_FRESH_CREATE
 from crdkit.explore.verdicts.differences import Error, Rule
+from crdkit.explore.verdicts.evaluator import Result
 from crdkit.explore.verdicts.verdict import Observation
 
 _OUTCOMES: Final = {
@@ -69,26 +72,41 @@ _LISTED: Final = 3
 """The most fields or objects that a title names, so that it stays short. `_listed` counts the rest."""
 
 
-def title_of(observations: Sequence[Observation]) -> str:
+def title_of(observations: Sequence[Observation], results: Sequence[Result]) -> str:
     """Return the title of a finding, without a period. The first of its ``observations`` has the simplest history.
 
-    A title has an *occasion* and an *outcome*: "After an edit of spec.size" and "the operator crashes".
+    A title has an *occasion* and an *outcome*: "After an edit of spec.size" and "the operator crashes". ``results`` are
+    those of the whole exploration.
     """
     first = observations[0]
-    # Only the observations with the same occasion as the first add their fields and objects to the title.
-    alike = [other for other in observations if _occasion(other) == _occasion(first)]
-    occasion = _occasion(first).format(inputs=_listed(map(_input, alike), "or"))
-    return f"{occasion}, {_outcome(alike)}"
+    if is_of_failed_guess(first):
+        fields = _listed(map(_input, observations), "or")
+        return f"With a guessed value for {fields}, even a fresh install logs an error or lacks objects"
+    # Only the observations that the same sentence describes add their fields and objects to the title.
+    alike = [other for other in observations if _sentence(other, results) == _sentence(first, results)]
+    return _sentence(first, results).format(
+        inputs=_listed(map(_input, alike), "or"),
+        subjects=_listed((other.difference.subject for other in alike), "and"),
+        fields=_listed((format_path(other.difference.path) for other in alike), "and"),
+    )
 
 
-def _occasion(observation: Observation) -> str:
+def _sentence(observation: Observation, results: Sequence[Result]) -> str:
+    """Return the format string of a title for one observation."""
+    subject = observation.difference.subject.replace("{", "{{").replace("}", "}}")
+    return f"{_occasion(observation, results)}, {_outcome(observation)}".replace("{subject}", subject)
+
+
+def _occasion(observation: Observation, results: Sequence[Result]) -> str:
     """Return the beginning of a title, in which ``{inputs}`` stands for the edited fields or the sorts of name."""
     if observation.is_in_fresh_install:
         return "In a fresh install"
     match observation.trace.history:
         case histories.Edit() if observation.step.phase is Phase.UNDO:
             return "After an edit of {inputs} is undone"
-        case histories.Edit() if observation.trace.fresh[-1].failure:
+        case histories.Edit() if (
+            observation.trace.fresh[-1].failure or IN_FRESH_CREATE in observation.difference.detail
+        ):
             return "If the sample is created with a change to {inputs}"
         case histories.Edit():
             return "After an edit of {inputs}"
@@ -96,13 +114,21 @@ def _occasion(observation: Observation) -> str:
             return _FAULTS[name]
         case histories.CascadingDeletion(topic=cascade):
             return f"In a deletion with --cascade={cascade}"
-        case histories.Renaming(is_plain=True, step=step):
-            is_deletion = observation.step is not observation.trace.steps[min(step, len(observation.trace.steps) - 1)]
-            return "When the samples are deleted together" if is_deletion else "If a sample has any other name"
-        case histories.Renaming(sample=sample):
-            return f"If the name of a {sample.group_kind.kind} has {{inputs}}"
+        case histories.Renaming() as history if _is_due_to_name(observation, history, results):
+            return f"If the name of a {history.sample.group_kind.kind} has {{inputs}}"
+        case histories.Renaming() as history:
+            others = " and other objects changed to match" if history.changes else ""
+            return f"In a run with the name {history.name} for a {history.sample.group_kind.kind}{others}"
         case history:
             return _OCCASIONS[type(history)]
+
+
+def _is_due_to_name(observation: Observation, history: histories.Renaming, results: Sequence[Result]) -> bool:
+    """Return whether a history has changed only a name, and a complete run with a plain name lacks its symptom."""
+    plain = [result for result in results if result.history.id == f"{history.id.rpartition(':')[0]}:plain"]
+    verdicts = [verdict for result in plain for verdict in result.verdicts if not verdict.incomplete]
+    symptoms = {other.difference.symptom for verdict in verdicts for other in verdict.observations}
+    return bool(verdicts) and not history.changes and observation.difference.symptom not in symptoms
 
 
 def _input(observation: Observation) -> str:
@@ -113,19 +139,16 @@ def _input(observation: Observation) -> str:
     return history.description if isinstance(history, histories.Renaming) else ""
 
 
-def _outcome(observations: Sequence[Observation]) -> str:
-    """Return the end of a title, which says what has followed, by the rule of the first observation."""
-    differences = [observation.difference for observation in observations]
-    first = differences[0]
-    if first.rule is Rule.EXTRA and first.key and keys.is_pattern(first.key):
-        return f"there are more of {first.subject} than in a fresh install"
-    if first.rule is Rule.MISSING and isinstance(observations[0].trace.history, histories.Renaming):
-        return f"{first.subject} has no counterpart"
-    if first.error is Error.DELETED_DATA:
-        return f"{first.subject} is deleted with its data"
-    subjects = _listed((difference.subject for difference in differences), "and")
-    fields = _listed((format_path(difference.path) for difference in differences), "and")
-    return _OUTCOMES[first.rule].format(subject=first.subject, subjects=subjects, fields=fields)
+def _outcome(observation: Observation) -> str:
+    """Return the end of a title, which says what has followed, with the placeholders of `_OUTCOMES`."""
+    difference = observation.difference
+    if difference.rule is Rule.EXTRA and difference.key and keys.is_pattern(difference.key):
+        return "there are more of {subject} than in a fresh install"
+    if difference.rule is Rule.MISSING and isinstance(observation.trace.history, histories.Renaming):
+        return "{subject} has no counterpart"
+    if difference.error is Error.DELETED_DATA:
+        return "{subject} is deleted with its data"
+    return _OUTCOMES[difference.rule]
 
 
 def _listed(items: Iterable[str], conjunction: str) -> str:

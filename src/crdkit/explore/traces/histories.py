@@ -108,6 +108,8 @@ class Edit(_History):
     """Whether the edit may share a run, in a copy of the samples' namespace."""
     running_jobs: frozenset[ObjectKey] = frozenset()
     """The Jobs that are kept running, since they would otherwise be deleted before the edit."""
+    is_guess: bool = False
+    """Whether crdkit has made up the value, such as ``edited``, knowing only its schema."""
 
     @property
     def topic(self) -> object:
@@ -194,8 +196,8 @@ class Addition(_History):
 
     def __str__(self) -> str:
         if self.added == "container":
-            return "Another client adds a container to the operator's pod templates."
-        return "Another client annotates the operator's objects and pod templates, as kubectl rollout restart does."
+            return "Another client adds a container to the operator's pod templates, and annotates the samples."
+        return "Another client annotates the operator's objects, their pod templates and the samples."
 
 
 @record
@@ -222,9 +224,12 @@ class NamespaceDeletion(_History):
     step: int
     namespace: str
     manifests: list[list[JsonObject]] = field(compare=False)
+    changes: list[str] = field(compare=False, default_factory=list)
+    """A phrase for each other field in which the manifests differ from the user's."""
 
     def __str__(self) -> str:
-        return f"The samples are created in the namespace {self.namespace}, which is then deleted."
+        sentence = f"The samples are created in the namespace {self.namespace}, which is then deleted."
+        return _with_changes(sentence, self.changes)
 
 
 @record
@@ -298,7 +303,10 @@ class ExistingObject(_History):
         return f"neighbors:existing:{_name_in_id(self.key)}"
 
     def __str__(self) -> str:
-        return f"A user already has {describe(self.key)}. The samples are created and deleted."
+        return (
+            f"A user already has {describe(self.key)}, without the operator's labels, annotations and owners, and with "
+            f"another {format_path(self.path)}. The samples are created and deleted."
+        )
 
 
 @record
@@ -313,6 +321,8 @@ class Neighbor(_History):
     differs_in: str
     manifests: list[list[JsonObject]] = field(compare=False)
     """The copies of the objects that each step applies."""
+    changes: list[str] = field(compare=False, default_factory=list)
+    """A phrase for each field in which the manifests differ from the user's, apart from the namespace."""
 
     @property
     def id(self) -> str:
@@ -327,7 +337,7 @@ class Neighbor(_History):
     def __str__(self) -> str:
         first = key_of(self.custom_resources[0])
         copy = f"A copy of the samples, with {describe(first)}, is created and deleted twice"
-        return f"{copy}: first it is older than the samples, and then younger."
+        return _with_changes(f"{copy}: first it is older than the samples, and then younger.", self.changes)
 
 
 @record
@@ -345,6 +355,8 @@ class Renaming(_History):
     description: str
     """The unusual property of the name, such as ``a dot``, or an empty string."""
     manifests: list[list[JsonObject]] = field(compare=False)
+    changes: list[str] = field(compare=False, default_factory=list)
+    """A phrase for each other field in which the manifests differ from the user's."""
 
     @property
     def topic(self) -> object:
@@ -358,7 +370,8 @@ class Renaming(_History):
 
     def __str__(self) -> str:
         sample = f"{self.sample.group_kind.kind} {self.sample.name}"
-        return f"The samples are created, with the name {self.name} for {sample}, and then deleted together."
+        sentence = f"The samples are created, with the name {self.name} for {sample}, and then deleted together."
+        return _with_changes(sentence, self.changes)
 
 
 @record
@@ -421,6 +434,10 @@ def selects(selector: str, history_id: str) -> bool:
     """Return whether a value of ``--only`` is the ID of a history, or its beginning up to a colon or a slash."""
     prefix = normalized_id(selector)
     return f"{normalized_id(history_id)}:".startswith((f"{prefix}:", f"{prefix}/"))
+
+
+def _with_changes(sentence: str, changes: list[str]) -> str:
+    return f"{sentence} To go with that, {', '.join(changes)}." if changes else sentence
 
 
 def _name_in_id(key: ObjectKey) -> str:

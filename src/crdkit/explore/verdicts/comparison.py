@@ -26,6 +26,8 @@ from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import State, TraceStates
 from crdkit.simulation.objects import uid_of
 
+IN_FRESH_CREATE: Final = "in a fresh install of the edited sample"
+"""The end of the detail of a difference that is not in the run with the edit."""
 _SIGNS_OF_NO_CREATE: Final = (Rule.MISSING, Rule.NOT_READY, Rule.UNFINISHED)
 """The rules which show that the operator has not finished creating the objects for a sample."""
 
@@ -116,10 +118,7 @@ class Comparison:
             for request, seconds in activity.failed_requests(step, self.expected).items():
                 if request.is_write and request.code == 403 and seconds >= REPEATS:
                     found.append(activity.request_difference(request, self.expected))
-        return [
-            difference._replace(detail=f"{difference.detail}, in a fresh install of the edited sample")
-            for difference in found
-        ]
+        return [difference._replace(detail=f"{difference.detail}, {IN_FRESH_CREATE}") for difference in found]
 
     def _violations(self) -> list[Difference]:
         """Return the violations of invariants at the end of the step, without the leftovers that are allowed.
