@@ -76,8 +76,8 @@ def _finding(finding: FindingGroup, report: ExplorationReport) -> str:
         _lines(map(str, first.differences)),
         f"<p>{escape(finding.advice)} {escape(finding.explanation)}</p>",
     ]
-    if finding.last_words:
-        parts.append(f"<h3>The operator's last words</h3>{_lines(finding.last_words)}")
+    sections = {"Conditions": finding.conditions, "The operator's last words": finding.last_words}
+    parts += [f"<h3>{title}</h3>{_lines(lines)}" for title, lines in sections.items() if lines]
     if others:
         details = [_details(escape(str(other.history)), _lines(map(str, other.differences))) for other in others]
         parts.append(f"<h3>Also seen in</h3>{''.join(details)}")

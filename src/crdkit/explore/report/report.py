@@ -55,6 +55,9 @@ class FindingGroup:
     """For a finding in a fresh install, its likely cause, if that is known."""
     explanation: str
     """The write that best explains the differences, or that there was none."""
+    writes: list[str]
+    conditions: list[str]
+    """The last writes to the finding's own objects, and their conditions at the end of the step."""
     last_words: list[str]
     replay: str
 
@@ -240,6 +243,7 @@ class ExplorationReport:
 
     def _finding(self, severity: Severity, occurrences: list[Occurrence]) -> FindingGroup:
         lead = occurrences[0].lead
+        own = timeline.own_objects(occurrences[0], self.reference)
         return FindingGroup(
             label="",
             severity=severity,
@@ -248,7 +252,9 @@ class ExplorationReport:
             runs=self._sightings[lead],
             advice=advice_for(lead.difference.detail, self.exploration) if lead.is_in_fresh_install else "",
             explanation=timeline.decisive_write(lead, self.reference.traces[0]),
-            last_words=timeline.last_words(lead, self.reference.traces),
+            writes=list(map(str, timeline.last_writes(lead.trace, lead.step, own))),
+            conditions=list(timeline.conditions(lead.step, own)),
+            last_words=timeline.last_words(lead, self.reference.traces, own),
             replay=self._replay(occurrences[0]),
         )
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import escaping, formats
-from crdkit.explore.report import baseline, text, timeline
+from crdkit.explore.report import baseline, text
 from crdkit.explore.report.report import ExplorationReport, FindingGroup, reason_of
 from crdkit.explore.verdicts.evaluator import Result
 
@@ -41,7 +41,8 @@ def _finding_json(finding: FindingGroup) -> JsonObject:
         "decisiveWrite": finding.explanation,
         "runs": finding.runs,
         "histories": list(dict.fromkeys(occurrence.history.id for occurrence in finding.occurrences)),
-        "writes": list(map(str, timeline.last_writes(first.lead.trace, first.lead.step))),
+        "writes": finding.writes,
+        "conditions": finding.conditions,
         "output": finding.last_words,
         "replay": finding.replay,
         "ignore": finding.accepting_entries,

@@ -12,7 +12,7 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate, counted
-from crdkit.explore.report import groups, timeline
+from crdkit.explore.report import groups
 from crdkit.explore.report.advice import advice_for
 from crdkit.explore.report.groups import Occurrence
 from crdkit.explore.report.report import UNCHECKED, ExplorationReport, FindingGroup
@@ -174,9 +174,9 @@ def describe_finding(finding: FindingGroup) -> str:
     lines += [f"  {text}" for text in (finding.advice, finding.explanation) if text]
     if finding.severity is Severity.NOTE:
         lines.append("  The run that wrote the baseline did not finish this history.")
-    writes = timeline.last_writes(first.lead.trace, first.lead.step)
     sections = {
-        "Last writes (time in the run, status, request)": list(map(str, writes)),
+        "Last writes (time in the run, status, request)": finding.writes,
+        "Conditions": _shortened(finding.conditions),
         "The operator's last words": finding.last_words,
         "Also seen in": _other_occurrences(first, others),
     }

@@ -1,18 +1,23 @@
-"""Selects the writes and the output of the operator that explain a finding."""
+"""Selects the writes, the conditions and the output that explain a finding."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import groupby
 from typing import Final
 
+from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces.keys import describe, fits
+from crdkit.explore.report.groups import Occurrence
+from crdkit.explore.traces.histories import Edit
+from crdkit.explore.traces.keys import describe, fits, has_name, is_custom, key_of
 from crdkit.explore.traces.output import describe_line, logged_errors, signature_of_message, summarize
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace, requests_in
 from crdkit.explore.verdicts.differences import FROM_LOG, Rule
+from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.state import State
 from crdkit.explore.verdicts.verdict import Observation
 
 _LAST_WRITES: Final = 8
@@ -31,21 +36,52 @@ def notable(requests: Iterable[Request]) -> list[Request]:
     return [next(same) for _, same in groupby(shown, lambda request: (request.target, request.code, request.fault))]
 
 
-def last_writes(trace: Trace, step: StepTrace) -> list[Request]:
-    """Return the last writes of a step. The request that met the fault is put first if it is not among them."""
-    writes = notable(step.requests)[-_LAST_WRITES:]
+def own_objects(occurrence: Occurrence, reference: Reference) -> set[ObjectKey]:
+    """Return the objects that an occurrence is about: those that differ, their owners, and the edited sample.
+
+    If no custom resource is among them, the result also has those that they are named after, or else the only one. If
+    nothing names an object, as with a crash after a fault, the result is all objects of the step.
+    """
+    step = occurrence.lead.step
+    states = [State(step.snapshot, reference.masks), reference.states[step.index]]
+    own = {difference.key for difference in occurrence.differences if difference.key}
+    if isinstance(occurrence.history, Edit):
+        own.add(occurrence.history.sample)
+    if not own:
+        return states[0].keys | {request.key for request in step.requests}
+    for state in states:
+        own |= {key_of(owner) for key in own & state.keys for owner in state.owners(state.first(key))}
+    custom = set(filter(is_custom, states[0].keys))
+    if custom.isdisjoint(own):
+        own |= {key for key in custom if len(custom) == 1 or any(has_name(other.name, key.name) for other in own)}
+    return own
+
+
+def conditions(step: StepTrace, own: Collection[ObjectKey]) -> Iterator[str]:
+    """Describe each condition that some objects have at the end of a step, beginning with the custom resources."""
+    objects = [obj for obj in step.snapshot.objects if any(fits(key_of(obj), key) for key in own)]
+    for obj in sorted(objects, key=lambda obj: not is_custom(key_of(obj))):
+        for condition in items_at(obj, "status", "conditions"):
+            state = f"{string_at(condition, 'type')}={value_at(condition, 'status')}"
+            parts = [describe(key_of(obj)), state, string_at(condition, "reason"), string_at(condition, "message")]
+            yield summarize(": ".join(filter(None, parts)))
+
+
+def last_writes(trace: Trace, step: StepTrace, own: Collection[ObjectKey]) -> list[Request]:
+    """Return a step's last writes to some objects. The request that met the fault is first, unless it is among them."""
+    writes = notable(request for request in step.requests if any(map(request.may_concern, own)))[-_LAST_WRITES:]
     faults = [request for request in requests_in(trace.steps) if request.fault]
     if faults and faults[0] not in writes:
         return [faults[0], *writes]
     return writes
 
 
-def last_words(observation: Observation, references: Sequence[Trace]) -> list[str]:
+def last_words(observation: Observation, references: Sequence[Trace], own: Collection[ObjectKey]) -> list[str]:
     """Return the log lines and status messages that are the likeliest to explain an observation.
 
     These are the last errors that the step has logged, preferring those that the references lack. If there is no error,
-    or the step has failed, they are its last lines. Up to two messages from a status or an Event follow, which the
-    references lack. Sentences are preferred to single words such as ``Pending``.
+    or the step has failed, they are its last lines. Up to two messages about the ``own`` objects follow, from a status
+    or an Event, which the references and the conditions lack. Sentences are preferred to single words.
     """
     step = observation.step
     if observation.is_in_fresh_install and observation.difference.rule in FROM_LOG:
@@ -63,6 +99,8 @@ def last_words(observation: Observation, references: Sequence[Trace]) -> list[st
     words = list(map(describe_line, lines))
     usual_messages = {signature_of_message(message) for usual_step in usual for message in usual_step.messages}
     messages = [message for message in step.messages if signature_of_message(message) not in usual_messages]
+    shown = "\n".join(conditions(step, own))
+    messages = [message for message in messages if message.key in own and message.text not in shown]
     for message in sorted(messages, key=lambda message: " " in message.text)[-_LAST_MESSAGES:]:
         source = "An Event about" if message.is_event else "The status of"
         words.append(f"{source} {describe(message.key)}: {summarize(message.text)}")
