@@ -73,6 +73,8 @@ def _selected(planned: Sequence[PlannedHistory], only: Sequence[str]) -> list[Pl
 
 def _omissions(samples: Samples, reference: Reference, only: Sequence[str]) -> Iterator[str]:
     """Yield each thing that this scenario does not allow to be checked, with the reason, for the report."""
+    if not any(step.has_writes for step in reference.traces[0].steps[1:]):
+        yield "The operator's results, since it writes only Events, which are not compared"
     if not samples.custom:
         return
     if not only and all(samples.stored_key(obj) in reference.states[-1].objects for obj in samples.custom):

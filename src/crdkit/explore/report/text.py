@@ -12,14 +12,14 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate, counted
-from crdkit.explore.report import groups
+from crdkit.explore.report import groups, timeline
 from crdkit.explore.report.advice import advice_for
 from crdkit.explore.report.groups import Occurrence
 from crdkit.explore.report.report import UNCHECKED, ExplorationReport, FindingGroup
 from crdkit.explore.report.titles import title_of
 from crdkit.explore.traces.fields import TIME, sorted_fields, without_times
 from crdkit.explore.traces.histories import CHECKS
-from crdkit.explore.traces.keys import JOB, describe, key_of
+from crdkit.explore.traces.keys import JOB, describe, is_custom, key_of
 from crdkit.explore.traces.output import describe_line, logged_errors
 from crdkit.explore.traces.trace import Exploration, Phase, requests_in
 from crdkit.explore.verdicts.differences import CONVENTIONS, Rule
@@ -57,6 +57,7 @@ def describe_reference(reference: Reference) -> str:
             ),
         }
         lines += [f"    {verb} {abbreviate(names, _SHOWN_OBJECTS)}" for verb, names in changes.items() if names]
+        lines += _indented(_shortened(list(timeline.conditions(step, list(filter(is_custom, state.keys))))))
         before = (before - deleted) | state.keys
     for key, fields in varying_fields(reference).items():
         lines.append(f"  Varies between runs: {key}: {abbreviate(fields, _SHOWN_FIELDS)}")
@@ -92,8 +93,8 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
     The log is taken from a reference run that has failed, if there is one.
     """
     problems = list(reference.problems)
-    if not reference.has_children and all(len(trace.steps) > 1 for trace in reference.traces):
-        problems.append("the operator has created no object for the samples")
+    if not reference.has_acted and all(len(trace.steps) > 1 for trace in reference.traces):
+        problems.append("the operator has done nothing for the samples: no object, status, finalizer or Event")
     trace = max(reference.traces, key=lambda trace: bool(trace.steps[-1].failure))
     output = [line for step in trace.steps for line in step.output]
     errors = [describe_line(lines[-1]) for lines in logged_errors(output).values()][:_SHOWN]

@@ -80,6 +80,8 @@ class Journal:
         """The time in the run of the last call of `update`."""
         self.requests: list[Request] = []
         """The operator's requests, apart from the allowed ones about Events and locks."""
+        self.last_event = 0.0
+        """The time in the run at which the operator last wrote an Event."""
         self.changes: list[Change] = []
         self.messages: dict[tuple[ObjectKey, str], Message] = {}
         """The first time of each message, by its object and text."""
@@ -181,6 +183,8 @@ class Journal:
         """Record a request of the operator, unless it is about an Event or a lock and is allowed."""
         info = target_of(recorded)
         if info.resource == "events" and recorded.denial is None:
+            if recorded.changed:
+                self.last_event = self.seconds
             return
         kind = self._kind_of(info.resource, info.group)
         namespace = "" if kind == keys.NAMESPACE else info.namespace

@@ -83,6 +83,7 @@ class Recorder:
                 if self._is_own(message.seconds, message.key.namespace)
             ],
             changes=list(Counter(self._moved_key(change.key) for change in changes).items()),
+            has_events=journal.last_event > step.began,
             exits=[status for seconds, status in self.run.operator.exits if seconds > step.began],
             unmet=[str(condition) for condition in self._conditions if not condition.is_met(self.run.server)],
             is_idle=self.run.is_idle,

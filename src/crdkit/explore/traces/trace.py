@@ -119,6 +119,8 @@ class StepTrace:
     """The objects at the end."""
     requests: list[Request] = field(default_factory=list)
     """The operator's requests, apart from those about Events and locks."""
+    has_events: bool = False
+    """Whether the operator has written an Event."""
     output: list[Line] = field(default_factory=list)
     messages: list[Message] = field(default_factory=list)
     """The messages about custom resources that first appeared in this step, even if a status has dropped them since."""

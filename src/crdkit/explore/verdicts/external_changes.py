@@ -222,7 +222,8 @@ def why_untested(states: TraceStates, reference: Reference) -> str:
     usual = _writes(reference.traces[0].steps[1 : history.step + 1])
     if any(request.is_create for request in usual) and not any(request.is_create for request in for_copy):
         return "the operator has created nothing for the copy of the samples"
-    return "" if for_copy else "the operator has not acted on the copy of the samples"
+    has_events = any(step.has_events for step in states.trace.steps[1 : history.step + 1])
+    return "" if for_copy or has_events else "the operator has not acted on the copy of the samples"
 
 
 def _mentions_any(value: Json, names: Iterable[str]) -> bool:

@@ -42,7 +42,8 @@ class Reference:
         problems = [soundness.problems_of(trace, step, ignore) for trace in traces for step in trace.steps]
         self.problems = list(dict.fromkeys(problem.description for in_step in problems for problem in in_step))
         """The problems of the setup, each with its remedy."""
-        self.has_children = any(_has_children(trace) for trace in traces)
+        self.has_acted = any(_has_acted(step) for trace in traces for step in trace.steps[1:])
+        """Whether the operator has reacted to the scenario at all."""
         self.timeout_steps: set[int] = set()
         """The steps for which there is a `TimeoutReference`."""
         self.places: dict[object, set[str | None]] = {}
@@ -57,7 +58,7 @@ class Reference:
     @property
     def is_broken(self) -> bool:
         """Whether there is no working fresh install that other runs could be compared with."""
-        return bool(self.problems) or not self.has_children
+        return bool(self.problems) or not self.has_acted
 
     def has_symptom(self, difference: Difference) -> bool:
         """Return whether the references have the same finding by themselves, for any object of the same kind."""
@@ -157,10 +158,16 @@ class Reference:
         return states[0]
 
 
-def _has_children(trace: Trace) -> bool:
-    """Return whether the steps have made the operator create an object, or change one that is no custom resource."""
-    requests = [request for request in requests_in(trace.steps[1:]) if request.changed]
-    return any(request.is_create or not keys.is_custom(request.key) for request in requests)
+def _has_acted(step: StepTrace) -> bool:
+    """Return whether the operator has changed an object or written an Event in a step.
+
+    kopf records a failed handler in the custom resource and in an Event, which is no work of the operator.
+    """
+    if State(step.snapshot, Masks()).unfinished_handlers():
+        return any(
+            request.is_create or (request.changed and not keys.is_custom(request.key)) for request in step.requests
+        )
+    return step.has_writes or step.has_events
 
 
 def learn_masks(masks: Masks, runs: Sequence[Sequence[StepTrace]]) -> Masks:
