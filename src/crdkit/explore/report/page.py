@@ -121,7 +121,7 @@ def _cell(request: Request | None, *, is_marked: bool) -> str:
 
 
 def _open_results(report: ExplorationReport) -> list[Result]:
-    return [result for result in report.results if result.doubtful or result.status is Status.INCONCLUSIVE]
+    return [result for result in report.results if result.unconfirmed or result.status is Status.INCONCLUSIVE]
 
 
 def _inconclusive(report: ExplorationReport) -> str:

@@ -54,7 +54,7 @@ class FindingGroup:
     advice: str
     """For a finding in a fresh install, its likely cause, if that is known."""
     explanation: str
-    """The write that best explains the differences, or that there was none."""
+    """A sentence if the operator has changed nothing in the object that differs."""
     writes: list[str]
     conditions: list[str]
     """The last writes to the finding's own objects, and their conditions at the end of the step."""
@@ -227,7 +227,7 @@ class ExplorationReport:
         be new.
         """
         findings = []
-        for occurrences in groups.group(result.reported for result in self.results):
+        for occurrences in groups.group(result.confirmed for result in self.results):
             severity = Severity.WARNING
             if occurrences[0].lead.difference.error:
                 severity = Severity.ERROR
@@ -251,8 +251,8 @@ class ExplorationReport:
             occurrences=occurrences,
             runs=self._sightings[lead],
             advice=advice_for(lead.difference.detail, self.exploration) if lead.is_in_fresh_install else "",
-            explanation=timeline.decisive_write(lead, self.reference.traces[0]),
-            writes=list(map(str, timeline.last_writes(lead.trace, lead.step, own))),
+            explanation=timeline.absent_write(lead),
+            writes=timeline.last_writes(lead, own),
             conditions=list(timeline.conditions(lead.step, own)),
             last_words=timeline.last_words(lead, self.reference.traces, own),
             replay=self._replay(occurrences[0]),

@@ -38,7 +38,7 @@ def _finding_json(finding: FindingGroup) -> JsonObject:
         "step": first.lead.step.title,
         "waited": finding.waited,
         "differences": list(map(str, first.differences)),
-        "decisiveWrite": finding.explanation,
+        "absentWrite": finding.explanation,
         "runs": finding.runs,
         "histories": list(dict.fromkeys(occurrence.history.id for occurrence in finding.occurrences)),
         "writes": finding.writes,

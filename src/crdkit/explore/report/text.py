@@ -249,10 +249,10 @@ def _conclusion(report: ExplorationReport) -> str:
         conclusion += f", but less than half of the {' and '.join(unchecked)} could be checked"
         if report.with_status(Status.NOT_TRIED):
             conclusion += ": raise --time-limit"
-    unconfirmed = [result for result in report.results if result.doubtful]
+    unconfirmed = [result for result in report.results if result.unconfirmed]
     if unconfirmed:
         conclusion += f". The differences of {counted(len(unconfirmed), 'history')} were not confirmed"
-    if any(observation.difference.error for result in unconfirmed for observation in result.doubtful):
+    if any(observation.difference.error for result in unconfirmed for observation in result.unconfirmed):
         conclusion += ", and may include an error"
     return conclusion
 
@@ -279,7 +279,9 @@ def _unconfirmed_lines(report: ExplorationReport) -> Iterator[str]:
     shown: set[object] = set()
     repeating = []
     for result in report.results:
-        for (title, doubt), entries in groupby(result.doubtful.items(), lambda entry: (entry[0].step.title, entry[1])):
+        for (title, doubt), entries in groupby(
+            result.unconfirmed.items(), lambda entry: (entry[0].step.title, entry[1])
+        ):
             differences = [observation.difference for observation, _ in entries]
             places = frozenset(difference.place for difference in differences)
             if places in shown:

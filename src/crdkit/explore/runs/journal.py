@@ -12,7 +12,6 @@ from functools import cache
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.run import ADMIN
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS, target_of
@@ -26,7 +25,7 @@ from crdkit.explore.traces.output import is_panic, last_lines, panic_origin
 from crdkit.explore.traces.requests import Request, Target
 from crdkit.explore.traces.secrets import decoded
 from crdkit.explore.traces.stack_traces import logged_exceptions
-from crdkit.explore.traces.trace import OUTDATED, Line, Message, Snapshot
+from crdkit.explore.traces.trace import OUTDATED, Line, Snapshot, WarningEvent
 from crdkit.simulation.objects import digest, is_ready
 from crdkit.simulation.programs.containers.output import plain_text
 from crdkit.testing import Rejected
@@ -36,8 +35,8 @@ _MAX_LINE_LENGTH: Final = 2000
 """Where a line or a message is cut. The limits here only bound the memory that a noisy operator can take."""
 _MAX_LINES: Final = 20_000
 """How many of the last lines of output are kept. `last_lines` also keeps some earlier panics and exceptions."""
-_MAX_MESSAGES: Final = 2000
-"""How many different messages from statuses and Events are kept. Later ones are dropped."""
+_MAX_EVENTS: Final = 2000
+"""How many different warning Events are kept. Later ones are dropped."""
 _MAX_STACK_LINES: Final = 60
 """How many earlier lines are searched again when output arrives, since a stack trace can come in pieces.
 
@@ -83,8 +82,8 @@ class Journal:
         self.last_event = 0.0
         """The time in the run at which the operator last wrote an Event."""
         self.changes: list[Change] = []
-        self.messages: dict[tuple[ObjectKey, str], Message] = {}
-        """The first time of each message, by its object and text."""
+        self.events: dict[tuple[ObjectKey, str], WarningEvent] = {}
+        """The latest warning Event for each object and message."""
         self.output: list[Line] = []
         """The end of the operator's output, and earlier panics."""
         self.locks: set[ObjectKey] = set()
@@ -220,9 +219,8 @@ class Journal:
     def _on_change(self, storage_key: str, stored: JsonObject | None) -> bool:
         """Store an object, or remove it. Return whether more than a timestamp or an ignored field has changed."""
         old = self.objects.pop(storage_key, None)
-        if stored:
-            self._note_messages(stored)
         if stored and keys.is_event(stored):
+            self._note_event(stored)
             return False
         new = _reduced(stored) if stored else None
         if new:
@@ -244,21 +242,13 @@ class Journal:
         self.changes.append(Change(self.seconds, key))
         return True
 
-    def _note_messages(self, obj: JsonObject) -> None:
-        """Note the strings in a custom resource's status, or the message of a warning Event about a custom resource."""
-        key = key_of(obj)
-        texts = []
-        if keys.is_event(obj) and obj.get("type") != "Normal":
-            subject = obj.get("involvedObject") or obj.get("regarding") or {}
-            key = ObjectKey(group_kind(subject), subject.get("namespace", ""), subject.get("name", ""))
-            texts = [obj.get("message") or obj.get("note") or ""]
-        elif keys.is_custom(key):
-            strings = [value for _, value in paths.scalars(obj.get("status")) if isinstance(value, str)]
-            texts = [text for text in strings if not text[:1].isdigit()]  # Timestamps would crowd out the rest.
-        for text in texts:
-            if keys.is_custom(key) and len(self.messages) < _MAX_MESSAGES:
-                message = Message(self.seconds, key, text[:_MAX_LINE_LENGTH], keys.is_event(obj))
-                self.messages.setdefault((key, message.text), message)
+    def _note_event(self, event: JsonObject) -> None:
+        """Keep an Event unless its type is Normal. Those of both API groups are stored as core/v1."""
+        subject = event.get("involvedObject") or {}
+        key = ObjectKey(group_kind(subject), subject.get("namespace", ""), subject.get("name", ""))
+        text = event.get("message", "")[:_MAX_LINE_LENGTH]
+        if event.get("type") != "Normal" and len(self.events) < _MAX_EVENTS:
+            self.events[key, text] = WarningEvent(self.seconds, key, text)
 
     def _note_write(self, storage_key: str, old: JsonObject | None, new: JsonObject | None) -> None:
         """Note an object for snapshots. If it is from the setup, also keep it as it was before its first write."""

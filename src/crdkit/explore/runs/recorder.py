@@ -9,17 +9,17 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import replace
-from typing import Final
+from dataclasses import fields, replace
+from typing import Any, Final, TypeVar, cast
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import Condition
 from crdkit.explore.traces.output import last_lines
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import Failure, Phase, Snapshot, StepTrace
+
+T = TypeVar("T")
 
 _MAX_LINES: Final = 2000
 """How many of a step's last lines of output a trace keeps. It only bounds the size of a trace."""
@@ -71,18 +71,13 @@ class Recorder:
             ended=journal.seconds,
             unobserved=journal.seconds - journal.last_update,
             last_change=changes[-1].seconds if changes else step.began,
-            snapshot=self._moved_snapshot(journal.snapshot(self.namespace)),
-            requests=[self._moved_request(request) for request in _both_ends(requests)],
-            output=[
-                line._replace(text=self._moved(line.text), exception=self._moved(line.exception))
-                for line in last_lines(output, _MAX_LINES)
-            ],
-            messages=[
-                message._replace(key=self._moved_key(message.key), text=self._moved(message.text))
-                for message in journal.messages.values()
-                if self._is_own(message.seconds, message.key.namespace)
-            ],
-            changes=list(Counter(self._moved_key(change.key) for change in changes).items()),
+            snapshot=self._moved(journal.snapshot(self.namespace)),
+            requests=self._moved(_both_ends(requests)),
+            output=self._moved(last_lines(output, _MAX_LINES)),
+            events=self._moved(
+                [event for event in journal.events.values() if self._is_own(event.seconds, event.key.namespace)]
+            ),
+            changes=self._moved(list(Counter(change.key for change in changes).items())),
             has_events=journal.last_event > step.began,
             exits=[status for seconds, status in self.run.operator.exits if seconds > step.began],
             unmet=[str(condition) for condition in self._conditions if not condition.is_met(self.run.server)],
@@ -94,43 +89,31 @@ class Recorder:
         """End the last step, which could not be completed."""
         self._conditions = ()
         self.capture()
-        self.steps[-1].failure = failure._replace(message=self._moved(failure.message))
+        self.steps[-1].failure = self._moved(failure)
 
     def _is_own(self, seconds: float, namespace: str) -> bool:
         """Return whether something that happened at a time and in a namespace belongs to the current step."""
         return seconds > self.steps[-1].began and self.namespace in ("", namespace)
 
-    def _moved(self, text: str) -> str:
-        """Return a text with the name of the original namespace in place of the name of the copy."""
+    def _moved(self, value: T) -> T:
+        """Return a part of a trace with the name of the original namespace in place of the name of the copy."""
         if not self.namespace:
-            return text
-        return text.replace(self.namespace, self.run.journal.aliases[self.namespace])
+            return value
+        return cast("T", _replaced(value, self.namespace, self.run.journal.aliases[self.namespace]))
 
-    def _moved_key(self, key: ObjectKey) -> ObjectKey:
-        return ObjectKey(key.group_kind, self._moved(key.namespace), self._moved(key.name))
 
-    def _moved_request(self, request: Request) -> Request:
-        if not self.namespace:
-            return request
-        key = self._moved_key(request.key)
-        target = request.target._replace(namespace=key.namespace, name=key.name)
-        return request._replace(key=key, target=target, message=self._moved(request.message))
-
-    def _moved_objects(self, objects: list[JsonObject]) -> list[JsonObject]:
-        moved: list[JsonObject] = json.decode(self._moved(json.encode(objects).decode()).encode())
-        return moved
-
-    def _moved_snapshot(self, snapshot: Snapshot) -> Snapshot:
-        if not self.namespace:
-            return snapshot
-        return replace(
-            snapshot,
-            objects=self._moved_objects(snapshot.objects),
-            compared=frozenset(map(self._moved_key, snapshot.compared)),
-            deleted=self._moved_objects(snapshot.deleted),
-            with_status=frozenset(map(self._moved_key, snapshot.with_status)),
-            scripted=frozenset(map(self._moved_key, snapshot.scripted)),
-        )
+def _replaced(value: Any, old: str, new: str) -> Any:
+    """Return a part of a trace with one text in place of another, in all its strings."""
+    if isinstance(value, str):
+        return value.replace(old, new)
+    if isinstance(value, dict):
+        return json.decode(json.encode(value).replace(old.encode(), new.encode()))
+    if isinstance(value, Snapshot):
+        return Snapshot(*(_replaced(getattr(value, field.name), old, new) for field in fields(value)))
+    if isinstance(value, list | frozenset | tuple):
+        make = getattr(value, "_make", type(value))  # A named tuple takes an iterable only through _make.
+        return make(_replaced(item, old, new) for item in value)
+    return value
 
 
 def _both_ends(requests: list[Request]) -> list[Request]:

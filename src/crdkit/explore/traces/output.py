@@ -8,8 +8,7 @@ from collections.abc import Iterable, Sequence
 from itertools import takewhile
 from typing import Final
 
-from crdkit.explore.traces.keys import has_name
-from crdkit.explore.traces.trace import Failure, Line, Message
+from crdkit.explore.traces.trace import Failure, Line
 
 _ERROR_LEVEL: Final = re.compile(
     r"\b(?:ERROR|SEVERE|CRITICAL|FATAL)\b|^(?:error|fail|crit):|\[error *+\]|^Exception in thread"
@@ -76,14 +75,6 @@ def signature_of(text: str) -> str:
     For example, "retry 3 failed after 20ms" and "retry 4 failed after 41ms" both give "retry failed after".
     """
     return " ".join(_WORD.findall(_VARYING.sub("", _UUID.sub("", summarize(text)))))
-
-
-def signature_of_message(message: Message) -> str:
-    """Return the `signature_of` a message, without the words that have the name or the namespace of its object."""
-    words = message.text.split()
-    for name in (message.key.name, message.key.namespace):
-        words = [word for word in words if not has_name(word, name)]
-    return signature_of(" ".join(words))
 
 
 def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:

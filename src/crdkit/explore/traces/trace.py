@@ -58,13 +58,12 @@ class Line(NamedTuple):
         return name in self.text or name in self.exception
 
 
-class Message(NamedTuple):
-    """A text in the status of a custom resource, or in an Event about it whose type is not Normal."""
+class WarningEvent(NamedTuple):
+    """The message of an Event about the object ``key``, if its type is not Normal."""
 
     seconds: float
     key: ObjectKey
     text: str
-    is_event: bool = False
 
 
 class Failure(NamedTuple):
@@ -120,10 +119,10 @@ class StepTrace:
     requests: list[Request] = field(default_factory=list)
     """The operator's requests, apart from those about Events and locks."""
     has_events: bool = False
-    """Whether the operator has written an Event."""
+    """Whether the operator has written an Event of any type."""
     output: list[Line] = field(default_factory=list)
-    messages: list[Message] = field(default_factory=list)
-    """The messages about custom resources that first appeared in this step, even if a status has dropped them since."""
+    events: list[WarningEvent] = field(default_factory=list)
+    """The warning Events that were written in this step."""
     changes: list[tuple[ObjectKey, int]] = field(default_factory=list)
     """How often each object has changed in more than its timestamps."""
     unmet: list[str] = field(default_factory=list)

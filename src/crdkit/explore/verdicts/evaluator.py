@@ -81,28 +81,6 @@ class Result:
             return ""
         return self.verdicts[-1].incomplete if self.verdicts else "not tried"
 
-    @property
-    def doubtful(self) -> dict[Observation, Doubt]:
-        """The unconfirmed observations that are worth a replay, and a mention as "not confirmed".
-
-        An unconfirmed warning in a step with a confirmed error is not among them. It is probably a consequence of the
-        error, like a missing Service after a rejected create, and is shown as a detail of that finding.
-        """
-        failed_steps = {observation.step.title for observation in self.confirmed if observation.difference.error}
-        return {
-            observation: doubt
-            for observation, doubt in self.unconfirmed.items()
-            if observation.difference.error
-            or observation.step.title not in failed_steps
-            or observation.is_in_fresh_install
-        }
-
-    @property
-    def reported(self) -> list[Observation]:
-        """The observations that findings show: all that are confirmed, and the warnings beside a confirmed error."""
-        doubtful = self.doubtful
-        return [*self.confirmed, *(observation for observation in self.unconfirmed if observation not in doubtful)]
-
     def accept(self, is_accepted: Callable[[Observation], bool]) -> None:
         """Remove the observations that the user has accepted. An incomplete history stays inconclusive."""
         accepted = list(filter(is_accepted, (*self.confirmed, *self.unconfirmed)))
