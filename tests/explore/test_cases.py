@@ -12,7 +12,7 @@ from crdkit.explore.report import text
 from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.traces import archive
 from crdkit.explore.verdicts.evaluator import Evaluator, Status
-from tests.support.explore.kites import CASES, LINES, RECORDINGS, Case, record, run_explore
+from tests.support.explore.kites import CASES, LINES, RECORDINGS, TWO_EDITS, Case, record, run_explore
 from tests.support.programs import require_user_namespaces
 
 
@@ -82,8 +82,8 @@ def test_the_scenario_of_a_finding_fails_until_the_operator_is_fixed(name: str, 
 @pytest.mark.timeout(600)
 @pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
 def test_an_exception_that_names_no_namespace_is_traced_to_its_edit(tmp_path: Path) -> None:
-    only = f"{LINES} edits:Kite/a:set:spec.color"
-    (finding,) = report_of(record(Case("throws-later", only, [], ""), tmp_path)).findings
+    only = "edits:Kite/a:set"
+    (finding,) = report_of(record(Case("throws-later", only, [], "", TWO_EDITS), tmp_path)).findings
     assert (finding.occurrences[0].history.id, "KeyError" in finding.last_words[0]) == (LINES, True)
 
 
@@ -102,7 +102,7 @@ def test_an_ignored_field_hides_no_other() -> None:
 
 def test_a_declined_edit_is_a_warning_with_the_status() -> None:
     (finding,) = recorded("refuses").findings
-    assert finding.last_words == ["The status of Kite.example.com default/a: the number of lines cannot be changed"]
+    assert finding.conditions == ["Kite.example.com default/a: status.message: the number of lines cannot be changed"]
     assert str(finding.lead.difference) == 'ConfigMap default/a: data.lines: "1", but "2" in a fresh install'
 
 

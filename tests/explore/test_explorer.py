@@ -176,11 +176,11 @@ def test_the_reference_waits_for_a_slow_finalizer(scenario: Path) -> None:
         ("idle", 2, "Not checked:\n  All histories"),
     ],
 )
-def test_without_a_child_there_is_nothing_to_explore(scenario: Path, bug: str, status: int, message: str) -> None:
+def test_without_a_write_there_is_nothing_to_explore(scenario: Path, bug: str, status: int, message: str) -> None:
     scenario.write_text(SCENARIO)
     result = explore(bug, "--recovery-timeout=30s")
     assert (result.returncode, message in result.stdout) == (status, True), result.stdout + result.stderr
-    assert "the operator has created no object for the samples" in result.stderr
+    assert "the operator has done nothing for the samples" in result.stderr
 
 
 @pytest.mark.slow

@@ -16,7 +16,6 @@ from crdkit.cli.main import main
 from crdkit.explore.report import text
 from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.report.text import summary
-from crdkit.explore.report.timeline import decisive_write
 from crdkit.explore.traces import archive
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Failure
@@ -29,7 +28,6 @@ from tests.support.explore.builders import (
     fault,
     kite,
     make,
-    request,
     step,
     trace,
 )
@@ -208,20 +206,6 @@ def test_the_summary_says_how_many_changes_were_only_rejected() -> None:
     source.add(rejected)
     outcomes = summary(ExplorationReport(source))
     assert outcomes.startswith("edits: 1 passed (1 passed because the change was rejected)\n")
-
-
-@pytest.mark.parametrize(
-    ("verbs", "explanation"),
-    [
-        ("create delete create", "A write that the fresh install lacks: 0.0s 200 delete configmaps default/a"),
-        ("", "A write that only the fresh install has: create configmaps default/a"),
-        ("create update", "Last write to ConfigMap default/a: 0.0s 200 update configmaps default/a"),
-    ],
-)
-def test_the_decisive_write_is_the_first_that_the_reference_lacks(verbs: str, explanation: str) -> None:
-    faulty = fault([config("2")], requests=[request(verb, config("2")) for verb in verbs.split()])
-    reference = trace(faulty.history, step([config("1")], requests=[request("create", config("1"))]))
-    assert decisive_write(evaluator([config("1")]).evaluate(faulty).observations[0], reference) == explanation
 
 
 @pytest.mark.parametrize(

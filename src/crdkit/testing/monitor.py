@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from typing_extensions import override
@@ -21,6 +22,8 @@ from crdkit.testing.backend import Backend
 from crdkit.testing.installation import supervised
 from crdkit.testing.kinds import RESTMapping
 from crdkit.testing.server import Server
+from crdkit.testing.traces import summary
+from crdkit.testing.traces.live import LiveSection
 
 if TYPE_CHECKING:
     from crdkit.simulation.programs.kubelet import ProgramKubelet
@@ -68,6 +71,7 @@ class Monitor:
         self._backend, self._simulation = backend, backend.simulation
         self._cache = backend.server.registry.cache
         self._entries: list[AnyEntry] = []
+        self._keeps_trace = False
         backend.call(self._subscribe)
 
     def _subscribe(self) -> None:
@@ -84,7 +88,8 @@ class Monitor:
         def take() -> tuple[list[AnyEntry], bool]:
             entries = self._entries.copy()
             self._entries.clear()
-            self._backend.trace.clear()
+            if not self._keeps_trace:
+                self._backend.trace.clear()
             has_work = any(controller.queue.is_busy for controller in self._simulation.cluster().controllers)
             return entries, has_work or bool(self._backend.in_flight)
 
@@ -93,6 +98,18 @@ class Monitor:
         changes = [(event.key, json.decode(event.value) if event.value else None) for event in events]
         requests = [entry for entry in entries if isinstance(entry, RequestEntry) and entry.origin is Origin.NETWORK]
         return Observation(changes, requests, is_busy)
+
+    @contextmanager
+    def summarizing(self) -> Iterator[list[str]]:
+        """Provide a list that gets the summary of a failed test when the block ends, for what has happened in it."""
+        section = LiveSection(self._backend.trace, self._backend.settings, self._simulation, "")
+        lines: list[str] = []
+        self._keeps_trace = True
+        try:
+            yield lines
+        finally:
+            self._keeps_trace = False
+            lines += summary.render(self._backend.run(section.capture()).summarize())
 
     @property
     def revision(self) -> int:

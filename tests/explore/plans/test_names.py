@@ -9,7 +9,7 @@ from crdkit.explore.plans import copies, drift, names
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import Apply, Release, Scenario, Step, read
-from crdkit.explore.traces.histories import ReferenceRun
+from crdkit.explore.traces.histories import ReferenceRun, Renaming
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.verdicts.reference import Reference
 from tests.support.explore.builders import Objects, evaluator_of, make, request, secret, step, trace
@@ -65,7 +65,7 @@ def test_a_neighbor_never_has_the_name_of_a_sample() -> None:
 def test_a_neighbor_gets_another_prefix_for_the_names_of_its_children() -> None:
     spec = {"namePrefix": "team", "nameOverride": "other", "type": "team"}
     samples, _ = planned([make("Kite", "web", spec=spec)])
-    (copy,) = copies.renamed(samples, {"other": "other2"}, [key_of(secret("team-config"))])[0]
+    (copy,) = copies.renamed(samples, {"other": "other2"}, [key_of(secret("team-config"))]).manifests[0]
     assert copy["spec"] == spec | {"namePrefix": "team2"}
 
 
@@ -96,4 +96,30 @@ def test_a_custom_resource_that_a_sample_names_can_arrive_late() -> None:
 
 def test_the_copy_of_a_namespace_has_its_annotations() -> None:
     samples, _ = planned([make("Namespace", "default", {"annotations": {"team": "a"}}), SAMPLE])
-    assert copies.in_other_namespace(samples)[0][0]["metadata"]["annotations"] == {"team": "a"}
+    assert copies.in_other_namespace(samples).manifests[0][0]["metadata"]["annotations"] == {"team": "a"}
+
+
+def with_dot(*applied: dict) -> Renaming:
+    return next(history for history in names.renamings(planned(applied)[0]) if history.name == "with.dot")
+
+
+def test_a_new_name_changes_nothing_that_works_without_a_change() -> None:
+    sample = make("Kite", "a", spec={"serviceName": "a", "secret": "a-key", "nodePort": 30000})
+    others = [secret("a"), secret("a-key"), make("Kite", "a-large", spec={"nodePort": 30001})]
+    history = with_dot(sample, *others)
+    assert history.manifests == [[sample | {"metadata": sample["metadata"] | {"name": "with.dot"}}, *others]]
+    assert history.changes == []
+
+
+def test_a_history_with_a_new_name_lists_its_other_changes() -> None:
+    history = with_dot(make("Kite", "web"), make("Kite", "backup", spec={"of": "web"}))
+    assert str(history).endswith(
+        'To go with that, metadata.name of Secret web-login is "with.dot-login", spec.of of Kite backup is "with.dot".'
+    )
+
+
+def test_each_copy_lists_its_changes() -> None:
+    arguments = planned([make("Kite", spec={"nodePort": 30000})])
+    histories = {history.id: str(history) for history in (*names.neighbors(*arguments), *drift.plan(*arguments))}
+    listing = [history_id for history_id, text in histories.items() if "spec.nodePort of Kite a is 30037" in text]
+    assert listing == ["neighbors:name", "neighbors:namespace", "drift:namespace"]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 import pytest
 
@@ -10,7 +11,7 @@ from crdkit.explore.report import text
 from crdkit.explore.report.report import ExplorationReport
 from crdkit.explore.traces.histories import Renaming
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Failure, Line, Message, Phase, Trace
+from crdkit.explore.traces.trace import Failure, Line, Phase, Trace, WarningEvent
 from tests.support.explore.builders import (
     config,
     edit,
@@ -37,7 +38,7 @@ def titles(*traces: Trace) -> list[str]:
 
 
 def renamed(description: str, *, is_stuck: bool) -> Trace:
-    history = Renaming(f"names:Kite/a:{description or 'plain'}", 1, key_of(kite()), "b", description, [])
+    history = Renaming(f"names:Kite/a:{description or 'plain'}", 1, key_of(kite()), f"b{description}", description, [])
     left = [make("Kite", description, {"deletionTimestamp": "2027-01-15T08:00:00Z"})] if is_stuck else []
     return trace(history, step(OLD, Phase.EXTERNAL_CHANGE), step(left, Phase.EXTERNAL_CHANGE, timed_out=True))
 
@@ -45,7 +46,7 @@ def renamed(description: str, *, is_stuck: bool) -> Trace:
 @pytest.mark.parametrize(
     ("is_stuck", "title"),
     [
-        (True, "When the samples are deleted together, the deletion of Kite.example.com default/ does not end"),
+        (True, "In a run with the name b for a Kite, the deletion of Kite.example.com default/ does not end"),
         (False, "If the name of a Kite has dots or digits, the deletion of Kite.example.com default/dots and Kite"),
     ],
 )
@@ -53,6 +54,30 @@ def test_an_error_is_about_names_only_if_the_plain_name_lacks_it(is_stuck: bool,
     unusual = [renamed(description, is_stuck=True) for description in ("dots", "digits")]
     (finding,) = titles(*unusual, renamed("", is_stuck=is_stuck))
     assert finding.startswith(f"error: {title}")
+
+
+def test_a_title_does_not_blame_a_name_before_a_plain_one_has_worked() -> None:
+    (finding,) = titles(renamed("dots", is_stuck=True))
+    assert finding.startswith("error: In a run with the name bdots for a Kite, ")
+
+
+def test_a_title_does_not_blame_a_name_if_more_has_changed() -> None:
+    unusual = renamed("dots", is_stuck=True)
+    unusual.history = replace(unusual.history, changes=['spec.of of Kite c is "b"'])
+    (finding,) = titles(unusual, renamed("", is_stuck=False))
+    assert finding.startswith("error: In a run with the name bdots for a Kite and other objects changed to match, ")
+
+
+def test_guesses_that_fail_in_a_fresh_install_too_make_one_finding_at_the_end() -> None:
+    guesses = [
+        edit(OLD, [kite()], OLD, field="spec.secret", timed_out=True),
+        edit(OLD, step(NEW, output=[Line(1, "ERROR no such mode")]), OLD, field="spec.mode", timed_out=True),
+        edit(OLD, NEW, OLD, field="spec.title", timed_out=True),
+    ]
+    assert titles(*(replace(own, history=replace(own.history, is_guess=True)) for own in guesses)) == [
+        "warning: After an edit of spec.title, ConfigMap default/a differs from a fresh install in data.value",
+        "warning: With a guessed value for spec.secret or spec.mode, even a fresh install logs an error or lacks objects",
+    ]
 
 
 def test_differences_are_grouped_by_object_and_field_and_the_likeliest_come_first() -> None:
@@ -97,16 +122,20 @@ def test_crashes_with_one_exception_in_one_function_are_one_error(exception: str
 def test_a_difference_says_what_was_done_how_long_crdkit_waited_and_what_the_operator_said() -> None:
     details = {
         "output": [Line(1, "INFO looking"), Line(2, "ERROR the Book is not found")],
-        "messages": [Message(2, key_of(kite()), "no such Book", is_event=True)],
+        "events": [WarningEvent(2, key_of(kite()), "no such Book")],
+        "requests": [],
     }
     edited = edit(OLD, NEW, OLD, timed_out=True, began=10, ended=85, **details)
     report = ExplorationReport(explored(evaluator(OLD), timeout_reference(OLD), edited, edited))
     description = text.describe_finding(report.findings[0])
-    assert description.splitlines()[1:8] == [
+    assert description.splitlines()[1:11] == [
         "  An edit of Kite a: set spec.size.",
         "  75 s after edit, seen in 2 runs:",
         '    ConfigMap default/a: data.value: "1", but "2" in a fresh install',
         "  The operator did not write ConfigMap default/a in that time.",
+        "  Last writes (time in the run, status, request):",
+        "    after step 1:",
+        "      0.0s 201 create kites default/a",
         "  The operator's last words:",
         "    ERROR the Book is not found",
         "    An Event about Kite.example.com default/a: no such Book",
@@ -124,9 +153,9 @@ def test_a_difference_that_was_seen_once_is_shown() -> None:
     assert text.summary(report).endswith("could be checked. The differences of 1 history were not confirmed")
 
 
-def test_an_error_shows_the_other_differences_of_its_step_without_a_second_run() -> None:
+def test_an_error_shows_the_other_differences_of_its_step() -> None:
     rejected = edit(OLD, NEW, OLD, requests=[request("update", config("2"), 422)], timed_out=True)
-    report = ExplorationReport(explored(evaluator(OLD), rejected))
+    report = ExplorationReport(explored(evaluator(OLD), timeout_reference(OLD), rejected, rejected))
     assert [difference.rule.value for difference in report.findings[0].occurrences[0].differences] == [
         "rejected",
         "different",

@@ -7,7 +7,8 @@ from unittest.mock import Mock
 import pytest
 
 from crdkit.apimachinery.meta.paths import SPEC
-from crdkit.explore.runs.edits import EditBatch, Inseparable
+from crdkit.explore.runs.edits import EditBatch
+from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import Edit
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.requests import Request
@@ -20,14 +21,14 @@ def check_separation(sent: Request) -> None:
     """Check a batch whose operator has sent one request since its start."""
     run = Mock(setup=Mock(ignore=()), journal=Mock(aliases={}, requests=[sent], output=[]))
     history = Edit("edits:Kite/a:remove:spec", 1, key_of(kite()), SPEC, "remove spec", kite())
-    batch = EditBatch([history], run, run, Mock(), in_copies=True)
+    batch = EditBatch([history, history], run, run, Mock())
     batch._start_times[run] = 0
     batch._check_separation(usual_origins=())
 
 
 @pytest.mark.parametrize("code", [201, 403, 422])
 def test_a_write_outside_the_copies_splits_the_batch_even_if_it_is_rejected(code: int) -> None:
-    with pytest.raises(Inseparable):
+    with pytest.raises(ExploreError, match="outside their copies"):
         check_separation(request("create", OUTSIDE, code, seconds=1))
 
 

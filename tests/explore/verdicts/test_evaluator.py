@@ -38,6 +38,10 @@ REJECTED = edit(BEFORE, FRESH, BEFORE, requests=[request("update", config("2"), 
 NO_WAIT = "no run has waited for the whole recovery timeout"
 
 
+def shared(alone: Trace) -> Trace:
+    return replace(alone, is_copy=True)
+
+
 def statuses(*traces: Trace) -> list[str]:
     return [result.status for result in explored(evaluator(BEFORE), *traces).results()]
 
@@ -49,7 +53,14 @@ def statuses(*traces: Trace) -> list[str]:
         ([WAITED, HURRIED, WAITING_REFERENCE], "differed", ""),
         ([HURRIED, WAITED, WAITING_REFERENCE], "differed", ""),
         ([HURRIED, PASSED], "passed", ""),
-        ([REJECTED], "failed", ""),
+        ([REJECTED, REJECTED], "failed", ""),
+        ([REJECTED, PASSED], "not confirmed", "seen only once"),
+        ([shared(PASSED)], "passed", ""),
+        ([shared(REJECTED), shared(REJECTED)], "not confirmed", "seen only in a run with other edits"),
+        ([shared(REJECTED), PASSED], "passed", ""),
+        ([shared(WAITED), WAITED, WAITING_REFERENCE], "not confirmed", "seen only once"),
+        ([shared(WAITED), HURRIED, HURRIED, WAITING_REFERENCE], "not confirmed", NO_WAIT),
+        ([shared(WAITED), HURRIED, WAITED, WAITING_REFERENCE], "differed", ""),
         ([CRASHED, PASSED, CRASHED], "failed", ""),
         ([CRASHED, PASSED, PASSED], "not confirmed", "seen only once"),
         ([WAITED, PASSED, WAITING_REFERENCE], "not confirmed", "seen only once"),
@@ -75,10 +86,20 @@ def test_a_history_without_a_trace_is_not_tried() -> None:
     assert [result.status for result in source.results()] == ["not tried"]
 
 
-def test_another_edit_with_the_same_difference_needs_a_second_run_but_no_wait() -> None:
+def test_another_edit_with_the_same_difference_needs_its_own_wait() -> None:
     other = edit(BEFORE, FRESH, BEFORE, field="spec.other")
-    assert statuses(WAITED, HURRIED, other, WAITING_REFERENCE) == ["differed", "not confirmed"]
-    assert statuses(WAITED, HURRIED, other, other, WAITING_REFERENCE) == ["differed", "differed"]
+    assert statuses(WAITED, HURRIED, other, other, WAITING_REFERENCE) == ["differed", "not confirmed"]
+
+
+@pytest.mark.parametrize(
+    ("together", "alone", "status"),
+    [(WAITED, PASSED, "inconclusive"), (WAITED, HURRIED, "passed"), (HURRIED, PASSED, "passed")],
+)
+def test_a_pass_in_a_shared_run_counts_unless_edits_affect_each_other(
+    together: Trace, alone: Trace, status: str
+) -> None:
+    other = shared(edit(BEFORE, FRESH, FRESH, field="spec.other"))
+    assert statuses(other, shared(together), alone)[0] == status
 
 
 def test_each_difference_of_a_history_must_be_seen_twice() -> None:
@@ -88,10 +109,10 @@ def test_each_difference_of_a_history_must_be_seen_twice() -> None:
     assert [own.difference.subject for own in result.unconfirmed] == ["Service default/a"]
 
 
-def test_a_difference_after_a_fault_is_confirmed_by_another_fault() -> None:
+def test_a_difference_after_a_fault_is_confirmed_only_by_the_same_fault() -> None:
     first, second = (fault([kite()], name, timed_out=True) for name in ("kill", "lost"))
     assert statuses(first, WAITING_REFERENCE) == ["not confirmed"]
-    assert statuses(first, second, WAITING_REFERENCE) == ["differed", "differed"]
+    assert statuses(first, second, first, WAITING_REFERENCE) == ["differed", "not confirmed"]
 
 
 @pytest.mark.parametrize(
@@ -101,10 +122,10 @@ def test_a_difference_after_a_fault_is_confirmed_by_another_fault() -> None:
 def test_a_field_that_also_differs_before_any_fault_is_not_put_down_to_one(has_waited: bool, expected: list) -> None:
     faults = [fault(FRESH, name, timed_out=True) for name in ("kill", "lost")]
     untouched = replace(fault(BEFORE, "error"), steps=[step(index=0), step(FRESH, timed_out=has_waited)])
-    assert statuses(*faults, untouched, WAITING_REFERENCE) == expected
+    assert statuses(*faults, *faults, untouched, WAITING_REFERENCE) == expected
 
 
-@pytest.mark.parametrize(("is_copy", "status"), [(False, "passed"), (True, "differed")])
+@pytest.mark.parametrize(("is_copy", "status"), [(False, "passed"), (True, "not confirmed")])
 def test_a_value_that_only_the_edit_creates_is_random_if_two_fresh_creates_differ(is_copy: bool, status: str) -> None:
     first, second = (
         edit(BEFORE, [*BEFORE, secret(key=key)], [*BEFORE, secret(key="z")], timed_out=True) for key in "xy"
@@ -125,10 +146,3 @@ def test_an_error_in_one_evaluation_leaves_only_that_history_inconclusive() -> N
     source = explored(evaluator(BEFORE), replace(fault(BEFORE), steps=[step(index=7)]), PASSED)
     assert [result.status for result in source.results()] == ["inconclusive", "passed"]
     assert source.internal_errors == ["IndexError: list index out of range"]
-
-
-@pytest.mark.parametrize(("in_fresh_install", "status"), [({}, "differed"), ({"note": "new"}, "not confirmed")])
-def test_a_field_that_is_added_to_a_status_is_confirmed_by_another_edit(in_fresh_install: dict, status: str) -> None:
-    fresh = [kite(**in_fresh_install), config("1")]
-    edits = [edit(BEFORE, fresh, [kite(note="edited"), config("1")], field=name, timed_out=True) for name in "ab"]
-    assert statuses(*edits, WAITING_REFERENCE) == [status, status]

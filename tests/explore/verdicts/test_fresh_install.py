@@ -167,7 +167,6 @@ def test_two_exceptions_are_accepted_and_kept_as_tests_separately(tmp_path: Path
     assert len(set(scenarios.write(both, tmp_path))) == 2
     (other,) = report(failed, ignore=tuple(both.findings[0].accepting_entries)).findings
     assert other.lead.difference == both.findings[1].lead.difference
-    assert "is not set" in both.findings[0].advice
 
 
 def test_a_crash_in_one_reference_neither_stops_the_exploration_nor_hides_another_crash() -> None:

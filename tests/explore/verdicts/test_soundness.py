@@ -12,6 +12,7 @@ from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import Line
 from tests.support.explore.builders import (
+    RETRYING,
     Objects,
     config,
     evaluator_of,
@@ -29,7 +30,8 @@ CRASHING = pod(
     initContainerStatuses=[{"name": "init", "restartCount": 3, "state": {"waiting": {"reason": "CrashLoopBackOff"}}}],
 )
 UNSCHEDULABLE = pod(
-    "Pending", conditions=[{"type": "PodScheduled", "reason": "Unschedulable", "message": "0/1 nodes."}]
+    "Pending",
+    conditions=[{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "0/1 nodes."}],
 )
 MONITOR = request("create", make("Monitor"), 404)
 UNKNOWN = [
@@ -47,8 +49,8 @@ def problems(objects: Objects, *ignore: str, **details: Any) -> list[str]:
 @pytest.mark.parametrize(
     ("objects", "details", "message", "entry"),
     [
-        ([CRASHING], {}, "Pod default/a-0 crashes in the container init", "Pod default/a-0"),
-        ([UNSCHEDULABLE], {}, "Pod default/a-0 is unschedulable: 0/1 nodes. Add Nodes", "Pod default/a-0"),
+        ([CRASHING], {}, "Pod default/a-0 crashes. If --exec", "Pod default/a-0"),
+        ([UNSCHEDULABLE], {}, "Pod default/a-0 is unschedulable. Add Nodes", "Pod default/a-0"),
         ([], {"requests": UNKNOWN}, "the operator needs the CRD monitors", "monitors"),
     ],
 )
@@ -67,20 +69,21 @@ def test_a_pod_may_fail_if_a_rule_says_so() -> None:
 def test_all_problems_are_listed_at_once_with_the_errors_and_the_advice_for_each() -> None:
     output = [thrown("OSError: Connection refused"), Line(2, "ERROR a is forbidden: User b"), Line(3, "bye")]
     failed = step([UNSCHEDULABLE], requests=UNKNOWN, output=output, unmet=["Ready"])
-    source = evaluator_of([trace(ReferenceRun(0), failed, missing_rules=['no exec handler is registered for "ls"'])])
+    source = evaluator_of(
+        [trace(ReferenceRun(0), failed, missing_rules=['no exec handler is registered for "ls"'], summary=["Stuck:"])]
+    )
     failed.requests = [*UNKNOWN, request("create", UNSCHEDULABLE, 101, subresource="exec")]
     lines = text.describe_problems(source.reference, source.exploration).splitlines()
     assert [line[:40] for line in lines] == [
         "crdkit: there is nothing to explore, sin",
         "  the operator needs the CRD monitors. A",
         '  no exec handler is registered for "ls"',
-        "  Pod default/a-0 is unschedulable: 0/1 ",
+        "  Pod default/a-0 is unschedulable. Add ",
         "  after step 1, the wait for Ready has t",
-        "The operator has asked for these resourc",
-        "  monitors",
+        "What the API server saw:",
+        "  Stuck:",
         "Likely causes:",
         "  It cannot reach a host. Allow a server",
-        "  The operator's role lacks that permiss",
         "The operator's last output:",
         "  ERROR the handler failed OSError: Conn",
         "  ERROR a is forbidden: User b",
@@ -89,15 +92,28 @@ def test_all_problems_are_listed_at_once_with_the_errors_and_the_advice_for_each
 
 
 @pytest.mark.parametrize(
-    ("write", "has_children"),
-    [(request("patch", kite()), False), (request("patch", config("1")), True), (request("create", kite(), 201), True)],
+    ("sample", "requests", "has_events", "is_broken"),
+    [
+        (kite(), [request("patch", kite())], False, False),
+        (kite(), [request("patch", kite(), subresource="status")], False, False),
+        (kite(), [], True, False),
+        (kite(), [request("get", kite())], False, True),
+        (RETRYING, [request("patch", kite())], True, True),
+        (RETRYING, [request("create", config("1"), 201)], True, False),
+    ],
 )
-def test_an_operator_that_only_writes_to_the_samples_has_no_children(write: Request, has_children: bool) -> None:
-    reference = evaluator_of([trace(ReferenceRun(0), step([kite()], requests=[write]))]).reference
-    assert (reference.problems, reference.is_broken) == ([], not has_children)
+def test_any_write_but_the_record_of_a_failed_handler_makes_an_operator_worth_exploring(
+    sample: dict, requests: list[Request], has_events: bool, is_broken: bool
+) -> None:
+    applied = step([sample], requests=requests, has_events=has_events)
+    reference = evaluator_of([trace(ReferenceRun(0), applied)]).reference
+    assert (reference.problems, reference.is_broken) == ([], is_broken)
 
 
 def test_a_pod_that_waits_for_a_claim_needs_no_nodes() -> None:
     message = "pod has unbound immediate PersistentVolumeClaims."
-    waiting = pod("Pending", conditions=[{"type": "PodScheduled", "reason": "Unschedulable", "message": message}])
-    assert "Add the claim or its StorageClass" in problems([waiting])[0]
+    waiting = pod(
+        "Pending",
+        conditions=[{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message}],
+    )
+    assert "Add its claim or the StorageClass" in problems([waiting])[0]

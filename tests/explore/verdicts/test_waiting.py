@@ -76,6 +76,15 @@ def test_a_history_waits_for_a_later_step_only_in_its_rerun() -> None:
     assert not may_end(Waiting(source), first)
 
 
+@pytest.mark.parametrize("has_waited", [True, False])
+def test_a_replay_relies_on_no_wait_of_another_history(has_waited: bool) -> None:
+    source = evaluator(RIGHT)
+    waiting = Waiting(source)
+    time_out(waiting)
+    source.add(fault(WRONG, "error", timed_out=has_waited))
+    assert may_end(waiting, fault(WRONG, "error")) == has_waited
+
+
 def test_a_step_waits_to_see_whether_a_rejected_write_is_repeated(waiting: Waiting) -> None:
     assert not may_end(waiting, fault(RIGHT, requests=[request("update", config("1"), 422, 19)]))
     assert may_end(waiting, fault(RIGHT, requests=[request("update", config("1"), 422, 10)]))

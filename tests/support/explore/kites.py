@@ -111,6 +111,7 @@ FILES = {
     "crd.yaml": CRD,
     "kite.yaml": "{apiVersion: example.com/v1, kind: Kite, metadata: {name: a}, spec: {lines: 1, color: red}}",
     "scenario.yaml": "{setup: [crd.yaml], steps: [apply: kite.yaml]}",
+    "two-edits.yaml": "{setup: [crd.yaml], steps: [apply: kite.yaml], ignore: ['edits:*:set:spec.annotations', 'edits:*:set:spec.nodeSelector']}",
     "again.yaml": "{setup: [crd.yaml], steps: [apply: kite.yaml, delete: kite.yaml, apply: kite.yaml]}",
     "old-crd.yaml": _WITHOUT_STATUS,
     "growing-crd.yaml": _WITHOUT_STATUS.replace("required: [lines]", _GROWING),
@@ -118,6 +119,8 @@ FILES = {
     "install.yaml": "\n---\n".join([CRD, json.dumps(DEPLOYMENT), json.dumps(_BINDING)]),
 }
 LINES = "edits:Kite/a:set:spec.lines"
+TWO_EDITS = ("two-edits.yaml",)
+"""The arguments with which ``--only edits:Kite/a:set`` edits the lines and the color, in a shared run."""
 
 
 class Case(NamedTuple):
@@ -242,15 +245,17 @@ CASES = {
     "no-updates": Case("", LINES, [], "edits: 1 inconclusive", ["crd.yaml", "no-updates.yaml", "kite.yaml"]),
     "crashes": Case(
         "crashes",
-        f"{LINES} edits:Kite/a:set:spec.color",
+        "edits:Kite/a:set",
         ["error: If the sample is created with a change to spec.lines, the operator crashes"],
-        "edits: 1 failed, 1 passed",
+        "edits: 1 failed, 1 passed, 2 accepted",
+        TWO_EDITS,
     ),
     "leaks": Case(
         "leaks",
-        f"{LINES} edits:Kite/a:set:spec.color",
+        "edits:Kite/a:set",
         ["warning: After an edit of spec.lines is undone, Namespace leak exists, unlike in a fresh install"],
-        "edits: 1 differed, 1 passed",
+        "edits: 1 differed, 1 passed, 2 accepted",
+        TWO_EDITS,
     ),
     "loops": Case(
         "loops",
@@ -331,8 +336,8 @@ CASES = {
         "",
         "edits drift neighbors names",
         "edits: 1 differed, 2 passed; drift: 16 passed; neighbors: 7 passed; names: 4 differed, 1 passed",
-        "warning: After an edit of spec.keySecret, ConfigMap default/desk-settings exists, unlike in a fresh install",
-        "warning: If the name of a Lamp has 63 characters, a dot or 2 more, ConfigMap default/desk-settings has no counterpart",
+        "warning: With a guessed value for spec.keySecret, even a fresh install logs an error or lacks objects",
+        "warning: If the name of a Lamp has 63 characters with hyphens, a dot or 2 more, ConfigMap default/desk-settings has no counterpart",
     ),
     "lamp-leftover": lamp(
         "leftover",

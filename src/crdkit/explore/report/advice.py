@@ -9,8 +9,6 @@ from crdkit.explore.traces.trace import Exploration
 
 _POD_FILES: Final = ("kubernetes.io/serviceaccount", "kubernetes.default.svc")
 """The texts in a client's error which show that it has looked for a pod's in-cluster configuration."""
-_ABSENT_VALUES: Final = ("KeyError", "NoneType", "read properties of", "nil pointer", "NullPointer", "NullReference")
-"""How Python, Node.js, Go, Java and .NET report the use of a value that is not there."""
 _NETWORK_ERRORS: Final = (
     "dial tcp",
     "dial udp",
@@ -59,8 +57,4 @@ def advice_for(error: str, exploration: Exploration) -> str:
                 "It cannot reach a host. Allow a server outside the cluster with --exec-allow HOST:PORT. Simulated "
                 "pods run no application, so keep them unready with the rule {behavior: unready, container: NAME}."
             )
-    if " is forbidden: User " in error:
-        return "The operator's role lacks that permission."
-    if any(text in error for text in _ABSENT_VALUES):
-        return "The code probably reads a field, a label, an annotation or a variable that is not set."
     return ""

@@ -21,7 +21,7 @@ from crdkit.explore.traces.fields import TIME, sorted_fields, without_times
 from crdkit.explore.traces.histories import CHECKS
 from crdkit.explore.traces.keys import JOB, describe, is_custom, key_of
 from crdkit.explore.traces.output import describe_line, logged_errors
-from crdkit.explore.traces.trace import Exploration, Phase, requests_in
+from crdkit.explore.traces.trace import Exploration, Phase
 from crdkit.explore.verdicts.differences import CONVENTIONS, Rule
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.reference import Reference
@@ -88,9 +88,9 @@ def varying_fields(reference: Reference) -> dict[str, list[str]]:
 
 
 def describe_problems(reference: Reference, exploration: Exploration) -> str:
-    """Return all reasons why the references are no working fresh install, with the operator's errors and advice.
+    """Return all reasons why the references are no working fresh install, with what the server and the operator say.
 
-    The log is taken from a reference run that has failed, if there is one.
+    Those parts are taken from a reference run that has failed, if there is one.
     """
     problems = list(reference.problems)
     if not reference.has_acted and all(len(trace.steps) > 1 for trace in reference.traces):
@@ -99,13 +99,10 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
     output = [line for step in trace.steps for line in step.output]
     errors = [describe_line(lines[-1]) for lines in logged_errors(output).values()][:_SHOWN]
     last_lines = [text for text, _ in groupby(map(describe_line, output))][-_SHOWN_OUTPUT:]
-    requests = [request for request in requests_in(trace.steps) if request.is_for_unknown_kind]
     advice = [advice_for(text, exploration) for text in (*problems, *errors, *last_lines[-_SHOWN_FIELDS:])]
     sections = {
         "crdkit: there is nothing to explore, since the fresh install does not work": problems,
-        "The operator has asked for these resources. If it needs one, add its CRD to the setup": [
-            f"{request.target.resource}.{request.target.group}".rstrip(".") for request in requests
-        ],
+        "What the API server saw": trace.summary,
         "Likely causes": list(filter(None, advice)),
         "The operator's earlier errors": [error for error in errors if error not in last_lines],
         "The operator's last output": last_lines,

@@ -125,7 +125,8 @@ class Worker:
                 match history:
                     case ReferenceRun():
                         attempt = procedures.ReferenceAttempt(history, run, self)
-                        procedures.follow_scenario(attempt, history)
+                        with run.cluster.monitor.summarizing() as attempt.summary:
+                            procedures.follow_scenario(attempt, history)
                     case TimeoutReference():
                         attempt.follow(history.step)  # `Waiting` lets the last step end only with the timeout.
                     case Deletion():

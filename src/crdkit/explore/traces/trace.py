@@ -173,6 +173,8 @@ class Trace:
     """For a reference, the CRDs of the samples. Snapshots have only a hash of each schema."""
     cpu_seconds: float = 0
     """For a reference, the CPU time that the operator has used after its start."""
+    summary: list[str] = field(default_factory=list)
+    """For a reference, the lines with which a failed test would report what the server saw."""
 
     @property
     def lacks_fault(self) -> bool:

@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at, mapping_at
+from crdkit.checkers.comparison import show
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe, key_of
@@ -18,10 +19,23 @@ from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import StepTrace, Trace
 from crdkit.explore.verdicts import activity
 from crdkit.explore.verdicts.state import Masks, State
-from crdkit.simulation.objects import condition_of, is_deleted
+from crdkit.simulation.objects import is_deleted
+from crdkit.testing.traces.stuck import fault_of
 
 REPEAT_SECONDS: Final = 15.0
 """How long to wait for the operator to repeat a failure. It may only have been checking what it can do."""
+_CRASHES: Final = (
+    "crashes. If --exec must not apply to a container, add the rule {{behavior: succeed, container: NAME}}."
+)
+_POD_REMEDIES: Final = {
+    "persistentvolumeclaim": "is unschedulable. Add its claim or the StorageClass to the setup.",
+    "node affinity/selector": "is unschedulable. Add a Node that fits its affinity and nodeSelector {selector}.",
+    "unschedulable": "is unschedulable. Add Nodes to the setup.",
+    "createcontainerconfigerror": "cannot start. Add the Secret or ConfigMap that it lacks to the setup.",
+    "crashloopbackoff": _CRASHES,
+    " exited with ": _CRASHES,
+}
+"""The faults of a pod that are problems, by a text in its status. The summary of the run has the details."""
 
 
 class Problem(NamedTuple):
@@ -101,32 +115,14 @@ def _failing_pods(step: StepTrace, state: State, ignore: Ignore) -> Iterator[Pro
         key = key_of(pod)
         if key in step.snapshot.scripted or is_deleted(pod) or ignore.matches(key):
             continue
-        if trouble := _trouble_of(pod):
+        fault = fault_of(pod)
+        if remedies := [remedy for sign, remedy in _POD_REMEDIES.items() if sign in fault.lower()]:
             name = describe(Masks().stable_key(pod))
-            is_crashing = any(status["restartCount"] >= REPEATS for status in _container_statuses(pod))
-            yield Problem(
-                f"{name} {trouble} If the pod is meant not to run, pass --ignore '{name}'.", is_final or is_crashing
-            )
-
-
-def _trouble_of(pod: JsonObject) -> str:
-    """Describe why a pod crashes or cannot start, with a remedy, or return an empty string if it does neither."""
-    scheduled = condition_of(pod["status"], "PodScheduled")
-    if scheduled.get("reason") == "Unschedulable":
-        message = scheduled.get("message", "")
-        # kube-scheduler gives the cause only in its message, as in "pod has unbound immediate PersistentVolumeClaims".
-        lacking = "the claim or its StorageClass" if "persistentvolumeclaim" in message.lower() else "Nodes"
-        return f"is unschedulable: {message} Add {lacking} to the setup."
-    for status in _container_statuses(pod):
-        waiting = status["state"].get("waiting", {})
-        has_failed = status["state"].get("terminated", {}).get("exitCode", 0) != 0
-        if has_failed or waiting.get("reason") == "CrashLoopBackOff":
-            rule = f"{{behavior: succeed, container: {status['name']}}}"
-            return f"crashes in the container {status['name']}. If --exec must not apply to it, add the rule {rule}."
-        if waiting.get("reason") == "CreateContainerConfigError":
-            return f"cannot start: {waiting.get('message', '')}. Add that to the setup."
-    return ""
-
-
-def _container_statuses(pod: JsonObject) -> list[JsonObject]:
-    return [*pod["status"].get("initContainerStatuses", ()), *pod["status"].get("containerStatuses", ())]
+            remedy = remedies[0].format(selector=show(mapping_at(pod, "spec", "nodeSelector")))
+            statuses = [
+                *items_at(pod, "status", "initContainerStatuses"),
+                *items_at(pod, "status", "containerStatuses"),
+            ]
+            is_crashing = any(status["restartCount"] >= REPEATS for status in statuses)
+            description = f"{name} {remedy} If the pod is meant not to run, pass --ignore '{name}'."
+            yield Problem(description, is_final or is_crashing)

@@ -112,7 +112,7 @@ class _Pods:
             seconds = self._ends.get(uid, self._end) - change.time
             if _is_ready(pod):
                 findings[workload] = {other: earlier[other] for other in earlier if not self._is_replaced(other, uid)}
-            elif cause := _fault(pod) or (seconds >= _STARTING_SECONDS and self._delay(uid, pod)):
+            elif cause := fault_of(pod) or (seconds >= _STARTING_SECONDS and self._delay(uid, pod)):
                 state = "a pod was not ready when it was deleted" if uid in self._ends else "a pod is not ready"
                 earlier[uid] = _Finding(workload, cause, f"{state}: {cause}", change)
         return (list(by_pod.values())[-1] for by_pod in findings.values() if by_pod)
@@ -152,7 +152,7 @@ def _is_ready(pod: JsonObject) -> bool:
     return is_ready or string_at(pod, "status", "phase") == "Succeeded"
 
 
-def _fault(pod: JsonObject) -> str:
+def fault_of(pod: JsonObject) -> str:
     """Return what the status of a pod says is wrong with it, or the empty string."""
     for condition in items_at(pod, "status", "conditions"):
         if string_at(condition, "type") == "PodScheduled" and _has_status(condition, "False"):

@@ -1,0 +1,69 @@
+"""The writes, conditions and Events that a finding shows."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from crdkit.explore.report.report import ExplorationReport, FindingGroup
+from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.trace import Failure, WarningEvent
+from tests.support.explore.builders import (
+    Objects,
+    config,
+    evaluator,
+    explored,
+    fault,
+    kite,
+    make,
+    owned,
+    request,
+    timeout_reference,
+)
+
+OTHER = make("Kite", "other", status={"conditions": [{"type": "Ready", "status": "True"}]})
+
+
+def finding_of(expected: Objects, actual: Objects, **details: Any) -> FindingGroup:
+    faulty = fault(actual, timed_out=True, **details)
+    (finding,) = ExplorationReport(explored(evaluator(expected), timeout_reference(expected), faulty, faulty)).findings
+    return finding
+
+
+def test_only_the_object_that_differs_and_its_owner_are_shown() -> None:
+    sample = kite(message="out of string")
+    child = owned(make("Service", "web"), sample)
+    unrelated = [request("update", make("Secret", f"other-{number}")) for number in range(20)]
+    finding = finding_of(
+        [sample, child, OTHER],
+        [sample, OTHER],
+        requests=[request("delete", child), request("update", sample), *unrelated],
+        events=[WarningEvent(1, key_of(sample), "no wind"), WarningEvent(2, key_of(OTHER), "too much wind")],
+    )
+    assert finding.writes == [
+        "after step 1:",
+        "  0.0s 200 delete services default/web",
+        "  0.0s 200 update kites default/a",
+    ]
+    assert finding.conditions == ["Kite.example.com default/a: status.message: out of string"]
+    assert finding.last_words == ["An Event about Kite.example.com default/a: no wind"]
+
+
+def test_an_outdated_condition_is_shown_with_its_status() -> None:
+    condition = {"type": "Ready", "status": "False", "reason": "Calm", "message": "no wind"}
+    current, outdated = (kite(conditions=[condition | {"observedGeneration": number}]) for number in (2, 1))
+    assert finding_of([current, OTHER], [outdated, OTHER]).conditions == [
+        "Kite.example.com default/a: Ready=False: Calm: no wind"
+    ]
+
+
+def test_the_request_with_the_fault_is_shown_whatever_its_object() -> None:
+    failed = request("update", OTHER, 500)._replace(fault="error")
+    finding = finding_of([kite(), config("1"), OTHER], [kite(), OTHER], requests=[failed])
+    assert finding.writes[1:] == ["  0.0s 500 update kites default/other  <- the injected fault"]
+    assert finding.explanation == "The operator did not write ConfigMap default/a in that time."
+
+
+def test_a_crash_shows_the_last_writes_to_any_object() -> None:
+    crash = Failure("the operator exited with status 2", is_crash=True)
+    finding = finding_of([kite()], [kite()], failure=crash, requests=[request("delete", config("1"))])
+    assert finding.writes[1:] == ["  0.0s 200 delete configmaps default/a"]
