@@ -17,14 +17,14 @@ def main(names: Iterable[str]) -> None:
     """Record some cases again."""
     for name in names:
         with tempfile.TemporaryDirectory() as directory:
-            exploration = archive.load(record(CASES[name], Path(directory)))
+            (exploration,) = archive.load(record(CASES[name], Path(directory)))
         # These name paths on this machine.
         exploration.paths = ["scenario.yaml"]
         exploration.options = []
         exploration.settings["setup"] = ["crd.yaml"]
         exploration.command = ["operator", *CASES[name].bugs.split()]
         path = RECORDINGS / f"{name}.json.gz"
-        archive.save(exploration, path)
+        archive.save([exploration], path)
         path.write_bytes(gzip.compress(gzip.decompress(path.read_bytes()).replace(f"{ROOT}/".encode(), b"")))
         print(name, flush=True)
 

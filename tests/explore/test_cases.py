@@ -17,7 +17,7 @@ from tests.support.programs import require_user_namespaces
 
 
 def report_of(path: Path, *ignore: str, disabled: str = "") -> ExplorationReport:
-    evaluator = Evaluator(archive.load(path), list(ignore), frozenset(disabled.split()))
+    evaluator = Evaluator(archive.load(path)[0], list(ignore), frozenset(disabled.split()))
     return ExplorationReport(evaluator)
 
 
@@ -102,7 +102,7 @@ def test_an_ignored_field_hides_no_other() -> None:
 
 def test_a_declined_edit_is_a_warning_with_the_status() -> None:
     (finding,) = recorded("refuses").findings
-    assert finding.conditions == ["Kite.example.com default/a: status.message: the number of lines cannot be changed"]
+    assert finding.conditions == ["Kite.example.com default/a: status.error: the number of lines cannot be changed"]
     assert str(finding.lead.difference) == 'ConfigMap default/a: data.lines: "1", but "2" in a fresh install'
 
 

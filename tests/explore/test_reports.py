@@ -86,9 +86,9 @@ def test_a_write_that_changes_nothing_is_not_called_missing() -> None:
 
 
 def test_an_entry_that_ignores_nothing_is_reported(tmp_path: Path) -> None:
-    exploration = archive.load(RECORDINGS / "leftover.json.gz")
+    (exploration,) = archive.load(RECORDINGS / "leftover.json.gz")
     exploration.only = []
-    archive.save(exploration, tmp_path / "traces")
+    archive.save([exploration], tmp_path / "traces")
     result = CliRunner().invoke(
         main, ["explore", f"--load={tmp_path}/traces", "--ignore=service/a", "--ignore=Service"]
     )

@@ -16,10 +16,13 @@ from typing import Final, NamedTuple
 
 import psutil
 
+from crdkit.checkers.report.baseline import Baseline
 from crdkit.checkers.report.progress import Progress
 from crdkit.explore.backlog import Backlog, needs_run
 from crdkit.explore.plans import plan
 from crdkit.explore.pool import Pool, WorkerProcess
+from crdkit.explore.report import text
+from crdkit.explore.report.baseline import Accepted
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message, Question
 from crdkit.explore.scenario import ExploreError
@@ -27,7 +30,6 @@ from crdkit.explore.traces.histories import History, PlannedHistory, ReferenceRu
 from crdkit.explore.traces.trace import Trace
 from crdkit.explore.verdicts.differences import Error
 from crdkit.explore.verdicts.evaluator import Doubt, Evaluator, Result
-from crdkit.explore.verdicts.verdict import Observation
 from crdkit.explore.verdicts.waiting import Waiting
 
 logger = logging.getLogger(__name__)
@@ -62,7 +64,7 @@ class Jobs(NamedTuple):
 class Explorer:
     """Makes the runs of an exploration, and adds their traces to an evaluator.
 
-    ``on_results`` gets the results so far, each time that they have changed. Call `close` afterwards.
+    ``announce`` gets a notice for each new error, so that the user need not wait. Call `close` afterwards.
     """
 
     def __init__(
@@ -71,20 +73,21 @@ class Explorer:
         evaluator: Evaluator,
         jobs: Jobs,
         progress: Progress,
-        on_results: Callable[[list[Result]], None],
+        announce: Callable[[str], None],
     ) -> None:
         self._setup = setup
         self._evaluator = evaluator
         self._jobs = jobs
         self._progress = progress
-        self._on_results = on_results
+        self._announce = announce
+        self._announced: set[object] = set()
         self._pool = Pool(setup)
         self._waiting = Waiting(evaluator)
         self._references: deque[History] = deque()
         """The reference runs that have yet to start."""
         self._backlog = Backlog(batch_size=1)
         self._usual_origins: frozenset[str] = frozenset()
-        self._is_accepted: Callable[[Observation], bool] | None = None
+        self._accepted: Accepted | None = None
         self._results: list[Result] = []
         self._deadline = float("inf")
         self._next_load_check = 0.0
@@ -106,12 +109,12 @@ class Explorer:
         if self._under_way():
             raise ExploreError("the reference runs did not end within the --time-limit")
 
-    def explore(self, is_accepted: Callable[[Observation], bool] | None = None) -> None:
+    def explore(self, baseline: Baseline | None) -> None:
         """Plan and try the histories, unless the references are broken. Raises `ExploreError`.
 
-        An observation that ``is_accepted`` needs no replay, so that a new one is confirmed first.
+        An observation in the ``baseline`` needs no replay, so that a new one is confirmed first.
         """
-        self._is_accepted = is_accepted
+        self._accepted = Accepted(baseline, self._evaluator.exploration) if baseline else None
         reference = self._evaluator.reference
         if reference.is_broken:
             return
@@ -252,11 +255,12 @@ class Explorer:
         self._results = self._evaluator.results()
         if self._evaluator.interference:
             self._backlog.batch_size = 1
-        if self._is_accepted:
+        if self._accepted:
             for result in self._results:
-                result.accept(self._is_accepted)
+                result.accept(self._accepted.accepts)
         self._start_timeout_references(self._steps_to_wait_for())
-        self._on_results(self._results)
+        for notice in text.notices(self._results, self._announced):
+            self._announce(notice)
 
     def _start_timeout_references(self, steps: set[int]) -> None:
         for step in sorted(steps - self._timeout_references):

@@ -44,7 +44,7 @@ def explore(
     source = evaluator_of([trace(ReferenceRun(0), step(OLD, output=[Line(1, log)]))])
     source.exploration.plan = [own.history for own in untried]
     source.exploration.only = list(only)
-    archive.save(explored(source, timeout_reference(OLD), *traces).exploration, Path("traces"))
+    archive.save([explored(source, timeout_reference(OLD), *traces).exploration], Path("traces"))
     return crdkit("explore", "--load=traces", "--fail-on=warning", f"{option}=known.json")
 
 

@@ -21,16 +21,16 @@ def test_an_exploration_is_loaded_as_it_was_saved(tmp_path: Path) -> None:
         fault([config("1")], deleted=[config("1")], changes=[]),
     ]
     exploration.plan = [trace.history for trace in exploration.traces[1:]]
-    archive.save(exploration, tmp_path / "traces")
-    assert archive.load(tmp_path / "traces") == exploration
+    archive.save([exploration], tmp_path / "traces")
+    assert archive.load(tmp_path / "traces") == [exploration]
 
 
 def test_the_steps_of_a_path_keep_their_types(tmp_path: Path) -> None:
     path = SPEC.join(["a.b", Key("c"), 0, "0", Key("0")])
     exploration = evaluator([kite()]).exploration
     exploration.plan = [replace(edit([], [], []).history, path=path)]
-    archive.save(exploration, tmp_path / "traces")
-    (loaded,) = archive.load(tmp_path / "traces").plan
+    archive.save([exploration], tmp_path / "traces")
+    (loaded,) = archive.load(tmp_path / "traces")[0].plan
     assert [(type(step), step) for step in loaded.path] == [(type(step), step) for step in path]
 
 

@@ -139,7 +139,7 @@ def test_an_operator_may_create_an_object_after_a_failed_patch() -> None:
 )
 def test_a_broken_reference_is_never_a_pass(steps: list, status: int, first_line: str, tmp_path: Path) -> None:
     archive.save(
-        evaluator_of([Trace(ReferenceRun(number), steps) for number in range(2)]).exploration, tmp_path / "traces"
+        [evaluator_of([Trace(ReferenceRun(number), steps) for number in range(2)]).exploration], tmp_path / "traces"
     )
     result = crdkit("explore", "--load", tmp_path / "traces")
     assert (result.exit_code, result.stdout.splitlines()[1]) == (status, first_line)

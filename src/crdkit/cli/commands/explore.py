@@ -19,7 +19,8 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.identity import object_key
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
-from crdkit.checkers.report.findings import FailOn, Severity
+from crdkit.checkers.report.baseline import Baseline
+from crdkit.checkers.report.findings import FailOn, Finding, Severity
 from crdkit.cli import inputs, options, reporting
 from crdkit.simulation.supervision.command import forwarded_signals
 from crdkit.system import SYSTEM
@@ -29,14 +30,16 @@ if TYPE_CHECKING:
     from crdkit.explore.report.report import ExplorationReport
     from crdkit.explore.runs.setup import Setup
     from crdkit.explore.traces.trace import Exploration
-    from crdkit.explore.verdicts.evaluator import Evaluator, Result
+    from crdkit.explore.verdicts.evaluator import Evaluator
 
 # ruff: noqa: PLC0415 (the package is imported late, to keep --help fast)
 
 _CHECKS: Final = ("reference", "edits", "drift", "neighbors", "names", "faults", "upgrade")
 _REPORTING: Final = ("fail_on", "html", "write_scenarios", "save", "output", "baseline", "write_baseline")
-_NOT_REPLAYED: Final = (*_REPORTING, "only", "time_limit")
+_NOT_REPLAYED: Final = (*_REPORTING, "only", "alternative", "time_limit")
 _WITH_LOAD: Final = (*_REPORTING, "load", "ignore", "no_exemption")
+_MIN_TIMEOUTS: Final = 4
+"""The least time that an alternative gets, in recovery timeouts. With less, it could confirm hardly any finding."""
 _INTERRUPTED: Final = 128 + signal.SIGINT
 
 
@@ -48,6 +51,7 @@ class _RunOptions:
     reading: ReadOptions
     command: list[str]
     only: tuple[str, ...]
+    alternative: int | None
     commands: tuple[str, ...]
     routes: tuple[str, ...]
     upgrade_from: tuple[str, ...]
@@ -61,9 +65,9 @@ class _RunOptions:
 
 @record(frozen=False)
 class _Outcome:
-    """The evaluator with the traces, and whether the user has stopped the runs."""
+    """The evaluator with the traces of each alternative, and whether the user has stopped the runs."""
 
-    evaluator: Evaluator
+    evaluators: list[Evaluator]
     is_interrupted: bool = False
 
 
@@ -83,6 +87,12 @@ class _Outcome:
     metavar="CHECK",
     help=f"Run only this check ({', '.join(_CHECKS)}). To repeat a single history (such as one edit), give "
     "its name from a report. Repeatable.",
+)
+@click.option(
+    "--alternative",
+    type=options.COUNT,
+    metavar="N",
+    help="If samples have the same name, explore only this alternative. By default, all are explored, one at a time.",
 )
 @click.option(
     "--ignore",
@@ -156,8 +166,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
 ) -> None:
     """Report what an operator does after edits, names, neighbors, deletions, faults and upgrades.
 
-    This command is experimental: it rests on heuristics, and any minor release can change it. In four operators that
-    were new to it, 2 of 2 errors were true.
+    This command is experimental: it rests on heuristics, and any minor release can change it.
 
     The operator runs many times, each time on a temporary, simulated cluster. Give the command that starts it as
     COMMAND, or use --exec to run it in place of the container in its own manifests.
@@ -174,7 +183,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     """
     if not load:
         reporting.require_unix("explore")
-    from crdkit.explore.report.report import ExplorationReport
+    from crdkit.explore.report.report import combined
     from crdkit.explore.scenario import ExploreError
     from crdkit.explore.verdicts.evaluator import Evaluator
     from crdkit.explore.verdicts.exemptions import NAMES
@@ -188,24 +197,24 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     run_options = _RunOptions(**values)
     try:
         if load:
-            outcome = _Outcome(Evaluator(_load(load), list(ignore), frozenset(no_exemption)))
+            outcome = _Outcome([Evaluator(saved, list(ignore), frozenset(no_exemption)) for saved in _load(load)])
         else:
             outcome = _explore(run_options, list(ignore), frozenset(no_exemption), baseline)
         if save:
-            _save(outcome.evaluator.exploration, save)
-        report = ExplorationReport(outcome.evaluator, baseline.load, fail_on_unchecked=fail_on.unchecked)
+            _save([evaluator.exploration for evaluator in outcome.evaluators], save)
+        reports = _reports(outcome, baseline, fail_on)
     except (ExploreError, MalformedPath) as error:
         reporting.fail(str(error))
     except KeyboardInterrupt:
         sys.exit(_INTERRUPTED)  # click's status, 1, would mean findings.
-    _print(report, output, html, fail_on)
-    if write_scenarios:
-        _write_scenarios(report, write_scenarios)
-    _exit_if_incomplete(report, outcome)
-    reporting.exit_for(report.as_report(), fail_on, "no history could be tried")
+    _print(reports, output, fail_on)
+    for report in reports:
+        _write_files(report, html, write_scenarios)
+    _exit_if_incomplete(reports, outcome)
+    reporting.exit_for(combined(reports), fail_on, "no history could be tried")
 
 
-def _load(path: Path) -> Exploration:
+def _load(path: Path) -> list[Exploration]:
     from crdkit.explore.traces import archive
 
     context = click.get_current_context()
@@ -223,11 +232,11 @@ def _load(path: Path) -> Exploration:
         reporting.fail(f"{path}: {error}")
 
 
-def _save(exploration: Exploration, path: Path) -> None:
+def _save(explorations: list[Exploration], path: Path) -> None:
     from crdkit.explore.traces import archive
 
     try:
-        archive.save(exploration, path)
+        archive.save(explorations, path)
     except OSError as error:
         reporting.warn(f"crdkit: warning: the traces were not saved: {path}: {error.strerror}")
 
@@ -235,10 +244,8 @@ def _save(exploration: Exploration, path: Path) -> None:
 def _explore(
     run_options: _RunOptions, ignore: list[str], disabled: frozenset[str], baseline: reporting.BaselineFiles
 ) -> _Outcome:
-    """Make the runs. Raises `ExploreError`, and `KeyboardInterrupt` unless the references are complete."""
-    from crdkit.explore.explorer import Explorer
-    from crdkit.explore.report import text
-    from crdkit.explore.report.baseline import Accepted
+    """Explore each alternative. Raises `ExploreError` or `KeyboardInterrupt` if that leaves none with a result."""
+    from crdkit.explore.scenario import ExploreError
     from crdkit.explore.verdicts.evaluator import Evaluator
 
     deadline = time.monotonic() + run_options.time_limit
@@ -247,24 +254,60 @@ def _explore(
     for number in forwarded_signals():
         signal.signal(number, signal.default_int_handler)
     setup, jobs = _setup(run_options, ignore)
-    outcome = _Outcome(Evaluator(_exploration(setup, run_options), ignore, disabled))
-    is_accepted = Accepted(known, outcome.evaluator.exploration).accepts if known else None
-    announcer = text.Announcer()
-
-    def announce(results: list[Result]) -> None:
-        for notice in announcer.notices(results):
-            reporting.write(notice, err=True)
-
-    with reporting.progress() as progress:
-        explorer = Explorer(setup, outcome.evaluator, jobs, progress, announce)
-        with closing(explorer):
-            explorer.make_references(deadline)
-            reporting.write(text.describe_reference(outcome.evaluator.reference), err=True)
-            try:
-                explorer.explore(is_accepted)
-            except KeyboardInterrupt:
-                outcome.is_interrupted = True
+    pending = setup.scenario.selected(run_options.alternative)
+    outcome = _Outcome([])
+    omissions = []
+    while pending and not outcome.is_interrupted:
+        seconds = max((deadline - time.monotonic()) / len(pending), _MIN_TIMEOUTS * run_options.recovery_timeout)
+        setup = setup._replace(scenario=pending.pop(0))
+        evaluator = Evaluator(_exploration(setup, run_options), ignore, disabled)
+        try:
+            outcome.is_interrupted = _run(setup, evaluator, jobs, known, min(deadline, time.monotonic() + seconds))
+            outcome.evaluators.append(evaluator)
+        except ExploreError as error:
+            if not (outcome.evaluators or pending):
+                raise
+            omissions.append(
+                f"{setup.scenario.heading}, since {error}. Pass --alternative {setup.scenario.alternative}"
+            )
+        except KeyboardInterrupt:
+            if not outcome.evaluators:
+                raise
+            outcome.is_interrupted = True
+    outcome.evaluators[-1].exploration.omissions += omissions
     return outcome
+
+
+def _run(setup: Setup, evaluator: Evaluator, jobs: Jobs, known: Baseline | None, deadline: float) -> bool:
+    """Make the runs for one scenario, and return whether the user has stopped them after the references."""
+    from crdkit.explore.explorer import Explorer
+    from crdkit.explore.report import text
+
+    with reporting.progress() as progress, closing(Explorer(setup, evaluator, jobs, progress, _announce)) as explorer:
+        explorer.make_references(deadline)
+        _announce(text.describe_reference(evaluator.reference, setup.scenario.heading))
+        try:
+            explorer.explore(known)
+        except KeyboardInterrupt:
+            return True
+    return False
+
+
+def _announce(notice: str) -> None:
+    reporting.write(notice, err=True)
+
+
+def _reports(outcome: _Outcome, baseline: reporting.BaselineFiles, fail_on: FailOn) -> list[ExplorationReport]:
+    """Return the report for each alternative. A new baseline gets the entries of all."""
+    from crdkit.explore.report.report import ExplorationReport
+
+    entries: list[Finding] = []
+
+    def load(found: Sequence[Finding]) -> Baseline | None:
+        entries.extend(found)
+        return baseline.load(entries)
+
+    return [ExplorationReport(evaluator, load, fail_on_unchecked=fail_on.unchecked) for evaluator in outcome.evaluators]
 
 
 def _check_usage(given: _RunOptions) -> None:
@@ -361,6 +404,8 @@ def _exploration(setup: Setup, given: _RunOptions) -> Exploration:
         paths=list(given.paths),
         options=list(_replayed_options()),
         command=given.command,
+        alternative=setup.scenario.alternative,
+        heading=setup.scenario.heading,
     )
 
 
@@ -380,51 +425,55 @@ def _replayed_options() -> Iterator[str]:
                 yield from (option.opts[-1], item)
 
 
-def _print(report: ExplorationReport, output: str, html: Path | None, fail_on: FailOn) -> None:
-    from crdkit.explore.report import page, structured, text
+def _print(reports: Sequence[ExplorationReport], output: str, fail_on: FailOn) -> None:
+    from crdkit.explore.report import structured, text
+    from crdkit.explore.report.report import combined
 
     if output == "json":
-        reporting.write(structured.to_json(report))
+        reporting.write(structured.to_json(reports))
     elif output != "text":
-        if rendered := formats.render(report.as_report(), formats.Output(output), fail_on.severity):
+        if rendered := formats.render(combined(reports), formats.Output(output), fail_on.severity):
             reporting.write(rendered)
-    elif rendered := text.render(report):
+    elif rendered := "\n\n".join(map(text.render, reports)):
         reporting.write(f"\n{rendered}\n")
-    if not report.exploration.only:  # With fewer histories, entries for the others would match nothing.
-        for entry in report.ignore.unused():
+    if not reports[0].exploration.only:  # With fewer histories, entries for the others would match nothing.
+        for entry in sorted(set.intersection(*(set(report.ignore.unused()) for report in reports))):
             reporting.warn(f"crdkit: warning: nothing was ignored by {entry!r}")
-    reporting.write(text.summary(report), err=True)
-    if names := list(dict.fromkeys(error.subject.name for error in report.unchecked_errors)):
+    _announce(text.summary(*reports))
+    if names := list(dict.fromkeys(error.subject.name for report in reports for error in report.unchecked_errors)):
         reporting.warn(f"crdkit: not checked: {formats.abbreviate(names)}")
-    if html:
-        try:
-            html.write_text(page.render(report), encoding="utf-8")
-        except OSError as error:
-            reporting.fail(f"{html}: {error.strerror}")
 
 
-def _write_scenarios(report: ExplorationReport, directory: Path) -> None:
-    from crdkit.explore.report import scenarios
+def _write_files(report: ExplorationReport, html: Path | None, directory: Path | None) -> None:
+    """Write the page, and the scenarios into a ``directory``. The page of an alternative has its number in its name."""
+    from crdkit.explore.report import page, scenarios
 
     try:
-        for path in scenarios.write(report, directory):
-            reporting.warn(f"Wrote {path}")
+        if html and report.exploration.alternative:
+            html = html.with_stem(f"{html.stem}-{report.exploration.alternative}")
+            reporting.warn(f"Writing {html}")
+        if html:
+            html.write_text(page.render(report), encoding="utf-8")
+        if directory:
+            for path in scenarios.write(report, directory):
+                reporting.warn(f"Wrote {path}")
     except OSError as error:
-        reporting.fail(f"{directory}: {error.strerror}")
+        reporting.fail(f"{error.filename}: {error.strerror}")
 
 
-def _exit_if_incomplete(report: ExplorationReport, outcome: _Outcome) -> None:
-    """Exit if the user has stopped the exploration, or with a message if it proves nothing."""
+def _exit_if_incomplete(reports: Sequence[ExplorationReport], outcome: _Outcome) -> None:
+    """Exit if the user has stopped the exploration, or with a message if that of an alternative proves nothing."""
     from crdkit.explore.report import text
 
     if outcome.is_interrupted:
         sys.exit(_INTERRUPTED)
-    if errors := outcome.evaluator.internal_errors:
+    if errors := [error for evaluator in outcome.evaluators for error in evaluator.internal_errors]:
         reporting.fail(f"the results are incomplete because of an internal error: {errors[0]}")
-    has_errors = any(finding.severity is Severity.ERROR for finding in report.findings)
-    if report.reference.is_broken:
-        reporting.write(text.describe_problems(report.reference, report.exploration), err=True)
-        is_finding = has_errors or (report.findings and not report.reference.problems)
+    has_errors = any(finding.severity is Severity.ERROR for report in reports for finding in report.findings)
+    if broken := [report for report in reports if report.reference.is_broken]:
+        _announce("\n".join(text.describe_problems(report.reference, report.exploration) for report in broken))
+        is_finding = has_errors or any(report.findings and not report.reference.problems for report in broken)
         sys.exit(1 if is_finding else reporting.EXIT_CANNOT_RUN)
-    if not has_errors and (reason := report.why_unchecked()):
-        reporting.fail(reason)
+    for report in reports:
+        if not has_errors and (reason := report.why_unchecked()):
+            reporting.fail(report.exploration.qualified(reason))

@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.checkers.report.baseline import Baseline, Entry, identity_of
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 from crdkit.explore.traces.histories import selects
-from crdkit.explore.traces.trace import Exploration
+from crdkit.explore.traces.trace import IN_ALTERNATIVE, Exploration
 from crdkit.explore.verdicts.differences import FROM_LOG, Rule
 from crdkit.explore.verdicts.evaluator import Result
 from crdkit.explore.verdicts.verdict import Observation
@@ -48,7 +48,7 @@ def entry_of(observation: Observation, exploration: Exploration) -> Finding:
     line = exploration.steps[observation.step.index].line
     severity = Severity.ERROR if difference.error else Severity.WARNING
     path = FieldPath(0 if isinstance(step, int) else step for step in difference.path)
-    return Finding(subject, line, severity, field_text(path), message, difference.rule.value)
+    return Finding(subject, line, severity, field_text(path), exploration.qualified(message), difference.rule.value)
 
 
 def entries(results: Sequence[Result], exploration: Exploration) -> list[Finding]:
@@ -68,7 +68,7 @@ def entries(results: Sequence[Result], exploration: Exploration) -> list[Finding
 
 def _gap(result: Result, exploration: Exploration) -> Finding:
     """Return the entry which says that a history was not finished when the baseline was written."""
-    subject = Subject(exploration.file, 0, result.history.id)
+    subject = Subject(exploration.file, 0, exploration.qualified(result.history.id))
     return Finding(subject, 1, Severity.NOTE, "", "the history was not finished", _NOT_COVERED)
 
 
@@ -113,10 +113,11 @@ def _symptom(entry: Entry) -> tuple[str, ...]:
 def _is_tried(entry: Entry, unfinished: Iterable[str], exploration: Exploration) -> bool:
     """Return whether the exploration has finished every history in an entry's scope, and so would have found it.
 
-    An entry without a scope, such as a `_gap`, is about no difference and never counts as tried.
+    An entry without a scope, such as a `_gap`, is about no difference and never counts as tried. Nor does an entry
+    for another alternative.
     """
     scope, separator, _ = entry.message.partition(_SEPARATOR)
-    if not separator:
+    if not separator or entry.message != exploration.qualified(entry.message.partition(IN_ALTERNATIVE)[0]):
         return False
     if scope == "reference":
         return True

@@ -106,15 +106,13 @@ class ExplorationReport:
         """A description of how edits that shared a run have affected each other, or an empty string."""
         self.omissions = [*self.exploration.omissions, *_uncompared_objects(self.reference)]
         """A description of each thing that could not be checked, with the reason."""
-        if self.reference.is_broken:
-            self.omissions = ["All histories, since there is no working fresh install to compare them with"]
         self.accepted: int | None = None
         """The number of differences that the baseline has accepted, if there is one."""
         self.gone: list[str] = []
         """The differences in the baseline that no longer occur."""
         self._uncovered: set[str] = set()
         """The IDs of the histories that were not finished when the baseline was written."""
-        self.unchecked_errors = self._coverage().unchecked_errors() if fail_on_unchecked else []
+        self.unchecked_errors = self._add_coverage(Report()).unchecked_errors() if fail_on_unchecked else []
         if load_baseline:
             self._apply_baseline(load_baseline)
         self.findings = self._findings()
@@ -123,16 +121,15 @@ class ExplorationReport:
         """Return the results with one of some statuses."""
         return [result for result in self.results if result.status in statuses]
 
-    def as_report(self) -> Report:
-        """Return the report for the formats and the exit status that all commands share.
+    def add_to(self, report: Report) -> None:
+        """Add the results to a report for the formats and the exit status that all commands share.
 
         Each history is a subject. If it has a difference, the finding is at the line of that step in the scenario file.
         """
-        report = self._coverage()
+        self._add_coverage(report)
         for group in self.findings:
             report.findings += [self._history_finding(occurrence, group) for occurrence in group.occurrences]
         report.findings += self.unchecked_errors
-        return report
 
     def exemption_uses(self) -> dict[str, dict[str, Difference]]:
         """Return the differences that were treated as noise, so that the report can disclose them.
@@ -182,30 +179,31 @@ class ExplorationReport:
         self.accepted = len(accepted.found)
         if not self.reference.is_broken:
             self.gone = accepted.gone(self.results)
-        still_unchecked = self._coverage().unchecked_errors()
+        still_unchecked = self._add_coverage(Report()).unchecked_errors()
         errors = [error for error in self.unchecked_errors if not known.accepts(error)]
         self.unchecked_errors = [error for error in errors if error in still_unchecked]
 
-    def _coverage(self) -> Report:
-        """Return a report with what was checked and what was not, but without findings."""
-        file = self.exploration.file
-        report = Report(noun="history")
+    def _subject(self, name: str, number: int = 0) -> Subject:
+        return Subject(self.exploration.file, number, self.exploration.qualified(name))
+
+    def _add_coverage(self, report: Report) -> Report:
+        """Add what was checked and what was not to a report, and return the report."""
         for result in self.results:
-            subject = Subject(file, 0, result.history.id)
+            subject = self._subject(result.history.id)
             if result.status in UNCHECKED:
                 report.skip(subject, Unchecked(Reason.INCONCLUSIVE, reason_of(result)))
             else:
                 report.checked.append(subject)
         if not self.results:
-            report.checked.append(Subject(file, 0, "reference"))
+            report.checked.append(self._subject("reference"))
         for number, omission in enumerate(self.omissions):
-            report.skip(Subject(file, number, "the scenario"), Unchecked(Reason.NOT_EXPLORED, omission))
+            report.skip(self._subject("the scenario", number), Unchecked(Reason.NOT_EXPLORED, omission))
         for kind, fields in self.exploration.unedited.items():
-            report.partial[Subject(file, 0, kind)] = [Unchecked(Reason.NOT_EXERCISED, field) for field in fields]
+            report.partial[self._subject(kind)] = [Unchecked(Reason.NOT_EXERCISED, field) for field in fields]
         return report
 
     def _history_finding(self, occurrence: Occurrence, group: FindingGroup) -> Finding:
-        subject = Subject(self.exploration.file, 0, occurrence.history.id)
+        subject = self._subject(occurrence.history.id)
         line = self.exploration.steps[occurrence.lead.step.index].line
         rule = group.lead.difference.rule.value
         details = {
@@ -218,7 +216,9 @@ class ExplorationReport:
 
     def _replay(self, occurrence: Occurrence) -> str:
         exploration = self.exploration
-        return command_line(exploration, [*exploration.paths, *exploration.options, "--only", occurrence.history.id])
+        alternative = ["--alternative", str(exploration.alternative)] if exploration.alternative else []
+        arguments = [*exploration.paths, *exploration.options, *alternative, "--only", occurrence.history.id]
+        return command_line(exploration, arguments)
 
     def _findings(self) -> list[FindingGroup]:
         """Return the numbered findings: errors, then warnings, then notes.
@@ -238,7 +238,7 @@ class ExplorationReport:
         numbers: Counter[Severity] = Counter()
         for finding in findings:
             numbers[finding.severity] += 1
-            finding.label = f"{finding.severity.capitalize()} {numbers[finding.severity]}"
+            finding.label = self.exploration.qualified(f"{finding.severity.capitalize()} {numbers[finding.severity]}")
         return findings
 
     def _finding(self, severity: Severity, occurrences: list[Occurrence]) -> FindingGroup:
@@ -257,6 +257,14 @@ class ExplorationReport:
             last_words=timeline.last_words(lead, self.reference.traces, own),
             replay=self._replay(occurrences[0]),
         )
+
+
+def combined(reports: Sequence[ExplorationReport]) -> Report:
+    """Return the results of all alternatives as the report that all commands share."""
+    shared = Report(noun="history")
+    for report in reports:
+        report.add_to(shared)
+    return shared
 
 
 def _describe_interference(observation: Observation) -> str:
@@ -294,6 +302,9 @@ def command_line(exploration: Exploration, arguments: Sequence[str]) -> str:
 
 def _uncompared_objects(reference: Reference) -> Iterator[str]:
     """Describe the objects that no history can check, since they appear late or in only some reference runs."""
+    if reference.is_broken:
+        yield "All histories, since there is no working fresh install to compare them with"
+        return
     for index, late in sorted(reference.late_keys().items()):
         objects = abbreviate(sorted(map(describe, late)))
         yield f"{objects}, which the operator creates only some time after step {index}. Add a wait to a scenario"

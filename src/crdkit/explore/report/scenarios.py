@@ -13,6 +13,7 @@ from crdkit.checkers.report import escaping
 from crdkit.checkers.report.findings import Severity
 from crdkit.explore.report.report import ExplorationReport, FindingGroup, command_line
 from crdkit.explore.traces.histories import History, InjectedFault, ReferenceRun
+from crdkit.explore.traces.trace import Exploration
 
 _MAX_NAME_LENGTH: Final = 200
 """Where a file name is cut, so that with its suffix it stays within the usual limit of 255 bytes."""
@@ -23,7 +24,7 @@ def write(report: ExplorationReport, directory: Path) -> list[Path]:
     directory.mkdir(parents=True, exist_ok=True)
     paths: list[Path] = []
     for finding in report.findings:
-        path = directory / f"{_file_name(finding)}.yaml"
+        path = directory / f"{_file_name(finding, report.exploration)}.yaml"
         if path in paths:  # One history can have several findings.
             path = path.with_stem(f"{path.stem}-{sum(other.stem.startswith(path.stem) for other in paths) + 1}")
         path.write_text(render(finding, report, path), encoding="utf-8")
@@ -31,14 +32,14 @@ def write(report: ExplorationReport, directory: Path) -> list[Path]:
     return paths
 
 
-def _file_name(finding: FindingGroup) -> str:
+def _file_name(finding: FindingGroup, exploration: Exploration) -> str:
     """Return a name that the same finding gets in each exploration, so that it replaces no other test."""
     lead = finding.lead
     difference = lead.difference
     name = lead.trace.history.id
     if lead.trace.history.check == "reference":
         name = f"reference {lead.step.index} {difference.rule.value} {difference.subject} {difference.signature}"
-    return "-".join(re.findall(r"[a-z0-9]+", name.lower()))[:_MAX_NAME_LENGTH]
+    return "-".join(re.findall(r"[a-z0-9]+", exploration.qualified(name).lower()))[:_MAX_NAME_LENGTH]
 
 
 def render(finding: FindingGroup, report: ExplorationReport, path: Path) -> str:

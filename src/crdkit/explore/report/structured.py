@@ -2,20 +2,33 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import escaping, formats
+from crdkit.checkers.report.findings import Finding
 from crdkit.explore.report import baseline, text
-from crdkit.explore.report.report import ExplorationReport, FindingGroup, reason_of
+from crdkit.explore.report.report import ExplorationReport, FindingGroup, combined, reason_of
 from crdkit.explore.verdicts.evaluator import Result
 
 
-def to_json(report: ExplorationReport) -> str:
-    """Return the confirmed differences as ``findings``, their ``groups``, and the outcome of each history."""
-    confirmed = [observation for result in report.results for observation in result.confirmed]
-    entries = dict.fromkeys(baseline.entry_of(observation, report.exploration) for observation in confirmed)
-    content = formats.report_json(replace(report.as_report(), findings=[*entries, *report.unchecked_errors])) | {
+def to_json(reports: Sequence[ExplorationReport]) -> str:
+    """Return the confirmed differences of all alternatives as ``findings``, and the details of each exploration."""
+    entries: list[Finding] = []
+    for report in reports:
+        confirmed = [observation for result in report.results for observation in result.confirmed]
+        entries += dict.fromkeys(baseline.entry_of(observation, report.exploration) for observation in confirmed)
+        entries += report.unchecked_errors
+    details = list(map(_details, reports))
+    content = formats.report_json(replace(combined(reports), findings=entries))
+    content |= {"alternatives": details} if reports[0].exploration.alternative else details[0]
+    return escaping.json(content, whole=(*formats.WHOLE_IN_JSON, "replay", "ignore"))
+
+
+def _details(report: ExplorationReport) -> JsonObject:
+    return {
+        "alternative": report.exploration.alternative,
         "groups": list(map(_finding_json, report.findings)),
         "histories": list(map(_result_json, report.results)),
         "interference": report.interference,
@@ -25,7 +38,6 @@ def to_json(report: ExplorationReport) -> str:
         "unedited": report.exploration.unedited,
         "varying": text.varying_fields(report.reference),
     }
-    return escaping.json(content, whole=(*formats.WHOLE_IN_JSON, "replay", "ignore"))
 
 
 def _finding_json(finding: FindingGroup) -> JsonObject:

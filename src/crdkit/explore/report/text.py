@@ -40,10 +40,10 @@ _NOTHING_TO_TRY: Final = {
 }
 
 
-def describe_reference(reference: Reference) -> str:
+def describe_reference(reference: Reference, heading: str = "") -> str:
     """Return what changed in each step of the references, and what varies between them."""
     trace = reference.traces[0]
-    lines = ["Reference runs:"]
+    lines = [heading, "Reference runs:"]
     before = {key_of(obj) for obj in trace.steps[-1].snapshot.originals}
     for step, state in zip(trace.steps, reference.states, strict=False):
         writes = counted(sum(request.changed for request in step.requests), "write")
@@ -101,7 +101,7 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
     last_lines = [text for text, _ in groupby(map(describe_line, output))][-_SHOWN_OUTPUT:]
     advice = [advice_for(text, exploration) for text in (*problems, *errors, *last_lines[-_SHOWN_FIELDS:])]
     sections = {
-        "crdkit: there is nothing to explore, since the fresh install does not work": problems,
+        exploration.qualified("crdkit: there is nothing to explore, since the fresh install does not work"): problems,
         "What the API server saw": trace.summary,
         "Likely causes": list(filter(None, advice)),
         "The operator's earlier errors": [error for error in errors if error not in last_lines],
@@ -114,29 +114,25 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
     return _joined(lines)
 
 
-class Announcer:
-    """Composes a notice for each new error during the exploration, so that the user need not wait for the report."""
-
-    def __init__(self) -> None:
-        self._announced: set[object] = set()
-
-    def notices(self, results: Sequence[Result]) -> Iterator[str]:
-        """Yield two lines for each finding with an error that has not been announced."""
-        errors = (
-            [observation for observation in result.confirmed if observation.difference.error] for result in results
-        )
-        for occurrences in groups.group(errors):
-            leads = [occurrence.lead for occurrence in occurrences]
-            identities = {lead.identity for lead in leads}
-            if self._announced.isdisjoint(identities):
-                detail = leads[0].difference if leads[0].is_in_fresh_install else leads[0].trace.history
-                yield _joined([f"Found an error: {title_of(leads, results)}.", f"  {detail}"])
-            self._announced |= identities
+def notices(results: Sequence[Result], announced: set[object]) -> Iterator[str]:
+    """Yield two lines for each new finding with an error, and add the identities of all errors to ``announced``."""
+    errors = ([observation for observation in result.confirmed if observation.difference.error] for result in results)
+    for occurrences in groups.group(errors):
+        leads = [occurrence.lead for occurrence in occurrences]
+        identities = {lead.identity for lead in leads}
+        if announced.isdisjoint(identities):
+            detail = leads[0].difference if leads[0].is_in_fresh_install else leads[0].trace.history
+            yield _joined([f"Found an error: {title_of(leads, results)}.", f"  {detail}"])
+        announced |= identities
 
 
 def render(report: ExplorationReport) -> str:
     """Return the findings, what was not confirmed or not checked, and the exemptions that were used."""
-    parts = [*map(describe_finding, report.findings), escaping.terminal(report.interference)]
+    parts = [
+        escaping.terminal(report.exploration.heading),
+        *map(describe_finding, report.findings),
+        escaping.terminal(report.interference),
+    ]
     if report.gone:
         parts.append(
             _joined(["Accepted in the baseline, but no longer found:", *(f"  {entry}" for entry in report.gone)])
@@ -207,9 +203,15 @@ def _other_occurrences(first: Occurrence, others: Sequence[Occurrence]) -> list[
     return lines
 
 
-def summary(report: ExplorationReport) -> str:
-    """Return a line with the outcomes of each check, and a last line with the number of findings."""
-    return _joined([*outcome_lines(report), _conclusion(report)])
+def summary(*reports: ExplorationReport) -> str:
+    """Return a line with the outcomes of each check in each alternative, and the number of findings."""
+    lines = []
+    for report in reports:
+        lines += [report.exploration.heading, *outcome_lines(report), _conclusion(report)]
+    if reports[0].exploration.alternative:
+        explored = sum(not report.reference.is_broken for report in reports)
+        lines.append(f"In all: {count_findings(*reports)}, with {counted(explored, 'alternative')} explored")
+    return _joined(lines)
 
 
 def outcome_lines(report: ExplorationReport) -> Iterator[str]:
@@ -254,9 +256,9 @@ def _conclusion(report: ExplorationReport) -> str:
     return conclusion
 
 
-def count_findings(report: ExplorationReport) -> str:
+def count_findings(*reports: ExplorationReport) -> str:
     """Return the number of findings of each severity, such as ``1 error, 2 warnings``."""
-    counts = Counter(finding.severity for finding in report.findings)
+    counts = Counter(finding.severity for report in reports for finding in report.findings)
     shown = [severity for severity in Severity if counts[severity] or severity is not Severity.NOTE]
     return ", ".join(counted(counts[severity], severity) for severity in shown)
 
@@ -307,4 +309,4 @@ def _indented(lines: Iterable[str]) -> list[str]:
 
 
 def _joined(lines: Iterable[str]) -> str:
-    return "\n".join(map(escaping.terminal, lines))
+    return "\n".join(map(escaping.terminal, filter(None, lines)))

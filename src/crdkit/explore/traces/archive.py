@@ -1,4 +1,4 @@
-"""Saves an `Exploration` as compressed JSON, and loads it again. Loading creates only the types that it declares."""
+"""Saves explorations as compressed JSON, and loads them. Loading creates only the types that `Exploration` declares."""
 
 from __future__ import annotations
 
@@ -16,27 +16,26 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import FieldPath, Key
 from crdkit.explore.traces.trace import Exploration
 
-_FORMAT: Final = "crdkit explore traces, version 4"
+_FORMAT: Final = "crdkit explore traces, version 5"
 _TYPE_KEY: Final = "class"
 
 
-def save(exploration: Exploration, path: Path) -> None:
-    """Write an exploration to a file. Raises `OSError`."""
-    data = json.encode({"format": _FORMAT, "exploration": _encode(exploration)})
+def save(explorations: list[Exploration], path: Path) -> None:
+    """Write the explorations of all alternatives to a file. Raises `OSError`."""
+    data = json.encode({"format": _FORMAT, "explorations": _encode(explorations)})
     path.write_bytes(gzip.compress(data, compresslevel=3))
 
 
-def load(path: Path) -> Exploration:
+def load(path: Path) -> list[Exploration]:
     """Read a file from `save`. Raises `OSError`, or `ValueError` if it is not one."""
     data = path.read_bytes()
     try:
         content = json.decode(gzip.decompress(data))
-        if content["format"] != _FORMAT:
+        if content["format"] != _FORMAT or not content["explorations"]:
             raise ValueError(content["format"])  # noqa: TRY301 (reported like any other wrong content)
-        exploration: Exploration = _decode(Exploration, content["exploration"])
+        return [_decode(Exploration, value) for value in content["explorations"]]
     except (OSError, EOFError, zlib.error, ValueError, LookupError, TypeError, AttributeError) as error:
         raise ValueError("expected a file from --save of this version of crdkit") from error
-    return exploration
 
 
 def _encode(value: Any) -> Any:

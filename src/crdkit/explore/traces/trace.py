@@ -13,6 +13,7 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.histories import History, InjectedFault, PlannedHistory
 from crdkit.explore.traces.requests import Request
 
+IN_ALTERNATIVE: Final = " in alternative "
 OUTDATED: Final = "<old "
 """The beginning of each placeholder for a value that is no longer current, such as ``<old UID of a Secret>``."""
 
@@ -216,6 +217,14 @@ class Exploration:
     """A sentence for each thing that cannot be checked with this scenario and operator."""
     plan: list[PlannedHistory] = field(default_factory=list)
     traces: list[Trace] = field(default_factory=list)
+    alternative: int = 0
+    """If some samples have the same name, the number of the alternative that is explored, from 1."""
+    heading: str = ""
+    """The heading of that alternative, such as ``Alternative 2 of 3 (large.yaml)``."""
+
+    def qualified(self, text: str) -> str:
+        """Return a text, such as the ID of a history, with the number of the alternative if there is one."""
+        return f"{text}{IN_ALTERNATIVE}{self.alternative}" if self.alternative else text
 
 
 def requests_in(steps: Iterable[StepTrace]) -> list[Request]:

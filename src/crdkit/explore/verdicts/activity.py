@@ -215,5 +215,5 @@ def _stack_trace_difference(line: Line) -> Difference:
 
 
 def _stable(key: ObjectKey, state: State) -> ObjectKey:
-    """Return a key with a pattern in place of a random name, so that a rerun shows the same difference."""
+    """Return a key with a pattern in place of a random name, so that a replay shows the same difference."""
     return key._replace(name=state.masks.stable_name(key.name))

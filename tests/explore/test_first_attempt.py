@@ -1,0 +1,99 @@
+"""``crdkit explore`` on a project's own manifests, and the replay of what it reports."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.explore.kites import KITE_OPERATOR, LINES, run_explore, write_files
+
+pytestmark = [
+    pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"),
+    pytest.mark.timeout(600),
+    pytest.mark.slow,
+]
+OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("small_operator.py")))
+
+
+@pytest.fixture(autouse=True)
+def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    write_files(tmp_path)
+
+
+def kite(name: str = "a", **spec: object) -> str:
+    obj = {"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": name}, "spec": {"lines": 1, **spec}}
+    return f"---\n{json.dumps(obj)}\n"
+
+
+def explore(task: str, *options: str) -> subprocess.CompletedProcess[str]:
+    return run_explore("crd.yaml", "kite.yaml", "--recovery-timeout=2s", *options, "--", *OPERATOR, task)
+
+
+def replay(report: str) -> subprocess.CompletedProcess[str]:
+    (command,) = re.findall("Replay: crdkit explore (.*)", report)
+    return run_explore(*shlex.split(command))
+
+
+def test_an_operator_that_writes_only_a_status_is_explored_and_its_finding_can_be_replayed() -> None:
+    result = explore("status", "--only=edits:Kite/a:set", "--ignore=edits:*:spec.*o*")
+    for report in (result.stdout, replay(result.stdout).stdout):
+        assert "differs from a fresh install in status.conditions[Ready].observedGeneration." in report
+        assert "  Conditions:\n    Kite.example.com default/a: Ready=False\n" in report
+
+
+@pytest.mark.parametrize(
+    ("task", "status", "text"),
+    [
+        ("finalizer", 1, "the deletion of Kite.example.com default/a does not end"),
+        ("event", 0, "The operator's results, since it writes only Events"),
+    ],
+)
+def test_an_operator_without_children_is_explored(task: str, status: int, text: str) -> None:
+    result = explore(task, f"--only={LINES}")
+    assert (result.returncode, text in result.stdout, "edits: 1 passed" in result.stderr) == (status, True, True)
+
+
+def test_a_name_is_not_blamed_for_a_field_that_has_the_same_value() -> None:
+    Path("kite.yaml").write_text(kite(annotations={"serviceName": "a"}))
+    assert explore("service", "--only=names:Kite/a:dot").stderr.endswith("names: 2 passed\n0 errors, 0 warnings\n")
+
+
+def test_edits_that_affect_each_other_are_not_blamed() -> None:
+    result = explore("count", "--only=edits")
+    assert result.stdout.count("Edits that share a run affect each other") == 1
+    assert "ConfigMap default/a: data.kites" in result.stdout
+    assert result.stderr.endswith("edits: 5 passed\n0 errors, 0 warnings\n")
+
+
+def test_samples_with_the_same_name_are_explored_apart() -> None:
+    Path("kite.yaml").write_text("".join(kite(annotations={"serviceName": name}) for name in ("a.b", "a", "c.d")))
+    result = explore("service", "--only=reference", "--save=traces", "--html=report.html", "--ignore=Service */c.d")
+    title = "Error 1 in alternative 1: In a fresh install, the server rejects a write to Service default/a.b."
+    assert (result.returncode, title in result.stdout) == (1, True), result.stdout + result.stderr
+    assert "Alternative 2 of 3 (kite.yaml:4)\nReference runs:" in result.stderr
+    assert sorted(map(str, Path().glob("*.html"))) == ["report-1.html", "report-2.html", "report-3.html"]
+    replayed = replay(result.stdout)
+    assert (title in replayed.stdout, "Alternative 2" in replayed.stderr) == (True, False)
+    details = json.loads(run_explore("--load=traces", "--output=json").stdout)["alternatives"]
+    assert [len(alternative["groups"]) for alternative in details] == [1, 0, 1]
+    run_explore("--load=traces", "--write-baseline=accepted.json")
+    guarded = run_explore("--load=traces", "--baseline=accepted.json")
+    assert re.findall(r"(\d) differences? accepted, 0 no longer found", guarded.stderr) == ["1", "0", "1"]
+
+
+def test_the_first_message_names_everything_that_is_missing() -> None:
+    monitor = "{apiVersion: monitoring.coreos.com/v1, kind: ServiceMonitor, metadata: {name: a}}"
+    Path("crd.yaml").write_text(f"{Path('crd.yaml').read_text()}---\n{monitor}")
+    Path("kite.yaml").write_text(kite("b", lines="many") + kite(nodeSelector={"disk": "ssd"}) + kite("c", color=3))
+    result = run_explore("crd.yaml", "kite.yaml", "--recovery-timeout=2s", "--", *KITE_OPERATOR)
+    problems, _, summary = result.stderr.partition("does not work:")[2].partition("What the API server saw:")
+    assert result.returncode == 2
+    assert [text for text in ("ServiceMonitor", "spec.lines", "spec.color", '"disk"') if text not in problems] == []
+    assert "StatefulSet default/a: a pod " in summary
