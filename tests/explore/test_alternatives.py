@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.checkers.manifests.documents import Document, Source
+from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.explore.alternatives import split
 from tests.support.explore.builders import make
 
@@ -34,7 +35,10 @@ def test_each_sample_is_in_an_alternative_with_the_rest_of_its_file(files: list[
 
 
 def test_an_alternative_names_the_places_of_its_own_samples() -> None:
-    assert [found.places for found in split(documents("s1 a1", "a2"))] == [["0.yaml:2"], ["1.yaml:1"]]
+    assert [found.heading for found in split(documents("s1 a1", "a2"))] == [
+        "Alternative 1 of 2 (0.yaml:2)",
+        "Alternative 2 of 2 (1.yaml:1)",
+    ]
 
 
 def test_samples_with_generated_names_are_no_alternatives() -> None:
@@ -42,3 +46,10 @@ def test_samples_with_generated_names_are_no_alternatives() -> None:
     for document in generated:
         document.value["metadata"] = {"generateName": "a-"}
     assert [len(found.samples) for found in split(generated)] == [2]
+
+
+@pytest.mark.parametrize(("cluster_scoped", "numbers"), [([], [0]), ([GroupKind("example.com", "Kite")], [1, 2])])
+def test_a_namespace_distinguishes_only_namespaced_samples(cluster_scoped: list[GroupKind], numbers: list[int]) -> None:
+    samples = documents("a1", "a2")
+    samples[1].value["metadata"]["namespace"] = "other"
+    assert [found.number for found in split(samples, cluster_scoped)] == numbers

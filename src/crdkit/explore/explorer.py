@@ -244,7 +244,7 @@ class Explorer:
             self._progress.advance()
             return
         attempts = len(self._evaluator.attempts(history.id))
-        if isinstance(history, TimeoutReference) and attempts == 1 and trace.steps and trace.steps[-1].failure:
+        if isinstance(history, TimeoutReference) and attempts == 1 and trace.has_failed:
             self._references.appendleft(history)  # Otherwise a crash on a timer would be blamed on other histories.
         if isinstance(history, PlannedHistory) and attempts == 1:
             self._progress.advance()

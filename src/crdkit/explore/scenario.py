@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Sequence
-from dataclasses import field
+from dataclasses import field, replace
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -25,6 +25,7 @@ from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_o
 from crdkit.checkers.manifests.lines import line_of
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
+from crdkit.explore import alternatives
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 from crdkit.testing.installation.supervised import WORKLOADS
 
@@ -210,6 +211,9 @@ class Scenario:
     """The default of ``--only``."""
     settings: JsonObject = field(default_factory=dict)
     """The keys of a scenario file with the same setup, apart from ``steps`` and ``only``. Its paths are absolute."""
+    alternative: int = 0
+    heading: str = ""
+    """The number and the heading of an `alternatives.Alternative`."""
 
     @property
     def setup(self) -> list[Document]:
@@ -229,8 +233,8 @@ class Scenario:
         return values
 
 
-def load(paths: Sequence[str], reading: ReadOptions) -> Scenario:
-    """Read a scenario file, or make a scenario that applies and deletes manifests. Raises `ExploreError`."""
+def load(paths: Sequence[str], reading: ReadOptions) -> list[Scenario]:
+    """Read a scenario file, or make a scenario for each alternative among some manifests. Raises `ExploreError`."""
     try:
         first = Path(paths[0])
         may_be_scenario = first.is_file() and (len(paths) == 1 or first.suffix == ".yaml")
@@ -239,7 +243,7 @@ def load(paths: Sequence[str], reading: ReadOptions) -> Scenario:
         if isinstance(content, dict) and "kind" not in content:
             if len(paths) > 1:
                 raise ExploreError(f"{paths[0]} is a scenario. Give one scenario at a time, without other paths")
-            return _parse(paths[0], content, documents.Source(data, 1), reading)
+            return [_parse(paths[0], content, documents.Source(data, 1), reading)]
         return _from_manifests(paths, [read(path, Path(), reading) for path in paths], reading)
     except (OSError, ValueError, ManifestError) as error:
         raise ExploreError(f"{' '.join(paths)}: {error}") from error
@@ -260,8 +264,8 @@ def previous_setup(scenario: Scenario, paths: Sequence[str], reading: ReadOption
     return [document for document in shared if object_key(document.value) not in replaced] + old
 
 
-def _from_manifests(paths: Sequence[str], sources: Sequence[list[Document]], reading: ReadOptions) -> Scenario:
-    """Return a scenario that applies and deletes the samples among the objects of some paths."""
+def _from_manifests(paths: Sequence[str], sources: Sequence[list[Document]], reading: ReadOptions) -> list[Scenario]:
+    """Return a scenario that applies and deletes the samples among the objects of some paths, for each alternative."""
     sample_documents = _find_samples(sources, reading.kube)
     if not (samples := _values(sample_documents)):
         raise ExploreError("the manifests contain no custom resource to apply")
@@ -269,11 +273,18 @@ def _from_manifests(paths: Sequence[str], sources: Sequence[list[Document]], rea
     scenario.settings["setup"] = []
     for path, source, remaining in zip(paths, sources, scenario.sources, strict=True):
         scenario.settings["setup"] += [_absolute(path, Path())] if remaining == source else _values(remaining)
-    scenario.steps.append(Step("apply the samples", Apply(in_namespace(samples, "default"))))
-    # Only custom resources are deleted, since their finalizers may need the other objects, such as a Secret.
-    custom = [obj for obj in samples if needs_operator(obj, reading.kube)]
-    scenario.steps.append(Step("delete the samples", Delete(custom, "default")))
-    return scenario
+    unscoped = {defined_kind(obj) for obj in _values(scenario.setup) if string_at(obj, "spec", "scope") == "Cluster"}
+    scenarios = []
+    for number, heading, objects in alternatives.split(sample_documents, unscoped):
+        # Only custom resources are deleted, since their finalizers may need the other objects, such as a Secret.
+        custom = [obj for obj in objects if needs_operator(obj, reading.kube)]
+        steps = [
+            *scenario.steps,
+            Step("apply the samples", Apply(in_namespace(objects, "default"))),
+            Step("delete the samples", Delete(custom, "default")),
+        ]
+        scenarios.append(replace(scenario, steps=steps, alternative=number, heading=heading))
+    return scenarios
 
 
 def _find_samples(sources: Sequence[list[Document]], kube: KubeVersion) -> list[Document]:

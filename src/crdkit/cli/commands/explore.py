@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from crdkit.explore.explorer import Jobs
     from crdkit.explore.report.report import ExplorationReport
     from crdkit.explore.runs.setup import Setup
+    from crdkit.explore.scenario import Scenario
     from crdkit.explore.traces.trace import Exploration
     from crdkit.explore.verdicts.evaluator import Evaluator
 
@@ -245,7 +246,7 @@ def _explore(
     run_options: _RunOptions, ignore: list[str], disabled: frozenset[str], baseline: reporting.BaselineFiles
 ) -> _Outcome:
     """Explore each alternative. Raises `ExploreError` or `KeyboardInterrupt` if that leaves none with a result."""
-    from crdkit.explore.scenario import ExploreError
+    from crdkit.explore.scenario import ExploreError, load
     from crdkit.explore.verdicts.evaluator import Evaluator
 
     deadline = time.monotonic() + run_options.time_limit
@@ -253,13 +254,16 @@ def _explore(
     known = None if baseline.write else baseline.load([])
     for number in forwarded_signals():
         signal.signal(number, signal.default_int_handler)
-    setup, jobs = _setup(run_options, ignore)
-    pending = setup.scenario.selected(run_options.alternative)
+    pending = load(run_options.paths, run_options.reading)
+    if run_options.alternative:
+        pending = pending[run_options.alternative - 1 : run_options.alternative]
+    if not pending:
+        raise ExploreError(f"the samples have no alternative {run_options.alternative}")
     outcome = _Outcome([])
     omissions = []
     while pending and not outcome.is_interrupted:
         seconds = max((deadline - time.monotonic()) / len(pending), _MIN_TIMEOUTS * run_options.recovery_timeout)
-        setup = setup._replace(scenario=pending.pop(0))
+        setup, jobs = _setup(run_options, pending.pop(0), ignore)
         evaluator = Evaluator(_exploration(setup, run_options), ignore, disabled)
         try:
             outcome.is_interrupted = _run(setup, evaluator, jobs, known, min(deadline, time.monotonic() + seconds))
@@ -339,14 +343,13 @@ def _check_selection(only: Sequence[str], given: _RunOptions) -> None:
         raise click.UsageError("an upgrade needs --upgrade-from-program")
 
 
-def _setup(given: _RunOptions, ignore: list[str]) -> tuple[Setup, Jobs]:
-    """Read the manifests. Return what the runs need, and how many of them may work at a time."""
+def _setup(given: _RunOptions, loaded: Scenario, ignore: list[str]) -> tuple[Setup, Jobs]:
+    """Return what the runs of a scenario need, and how many of them may work at a time."""
     from crdkit.explore import scenario
     from crdkit.explore.explorer import Jobs
     from crdkit.explore.runs.setup import Setup, Timing, previous_pods
     from crdkit.simulation.supervision.runtime import isolation_error
 
-    loaded = scenario.load(given.paths, given.reading)
     _check_selection(given.only or loaded.only, given)
     if given.commands and (loaded.service_account or loaded.in_cluster):
         raise click.UsageError("with --exec, the pods decide what serviceAccount and inCluster would; remove those")

@@ -93,9 +93,9 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
     Those parts are taken from a reference run that has failed, if there is one.
     """
     problems = list(reference.problems)
-    if not reference.has_acted and all(len(trace.steps) > 1 for trace in reference.traces):
+    if not reference.has_acted and not any(trace.has_failed for trace in reference.traces):
         problems.append("the operator has done nothing for the samples: no object, status, finalizer or Event")
-    trace = max(reference.traces, key=lambda trace: bool(trace.steps[-1].failure))
+    trace = max(reference.traces, key=lambda trace: trace.has_failed)
     output = [line for step in trace.steps for line in step.output]
     errors = [describe_line(lines[-1]) for lines in logged_errors(output).values()][:_SHOWN]
     last_lines = [text for text, _ in groupby(map(describe_line, output))][-_SHOWN_OUTPUT:]
@@ -110,7 +110,7 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
     lines = []
     for title, content in sections.items():
         if content:
-            lines += [f"{title}:", *(f"  {text}" for text in dict.fromkeys(content))]
+            lines += [f"{title}:", *(f"  {line}" for text in dict.fromkeys(content) for line in text.splitlines())]
     return _joined(lines)
 
 

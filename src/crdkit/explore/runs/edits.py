@@ -57,15 +57,17 @@ class _EditAttempt(Attempt):
 
     def create(self, recorder: Recorder, index: int) -> None:
         """Perform one of the steps that create the samples. Raises `Rejected`, `ValueError` or `ExploreError`."""
-        run = recorder.run
         recorder.begin_scenario_step(index)
+        self._perform(recorder.run, index, is_edited=recorder is self.fresh)
+
+    def _perform(self, run: Run, index: int, *, is_edited: bool) -> None:
         objects = list(run.setup.scenario.steps[index].applied)
         if not objects:
             run.perform(index)
             return
         if index == 1:
             objects = self._prerequisites(run) + objects
-        if recorder is self.fresh:
+        if is_edited:
             objects = [self.edit.edited if self._is_sample(obj) else obj for obj in objects]
         if self.namespace:
             objects = [with_metadata(obj, namespace=self.namespace) for obj in objects]
@@ -86,15 +88,20 @@ class _EditAttempt(Attempt):
             self._send(self._original)
         return True
 
-    def why_untested(self) -> str:
-        """Return why the server's rejection of the edit says nothing about the edit, or an empty string.
+    def why_untested(self, recorder: Recorder) -> str:
+        """Return why the server's rejection of a recorder's last step says nothing about the edit, or an empty string.
 
-        It says nothing if the server also rejects an empty patch, as when a webhook rejects every update.
+        It says nothing if the same request without the edit is rejected too. A webhook may reject every update, or
+        every copy of a sample but the first.
         """
         try:
-            self.recorder.run.server.patch(*self._kind_and_name, [], namespace=self.namespace or self._home)
+            if recorder.steps[-1].phase is Phase.EDIT:
+                recorder.run.server.patch(*self._kind_and_name, [], namespace=self.namespace or self._home)
+            elif recorder is self.fresh:
+                self._perform(recorder.run, recorder.steps[-1].index, is_edited=False)
         except Rejected as error:
-            return f"the server also rejects an update that changes nothing: {error}"
+            request = "the original sample" if recorder is self.fresh else "an update that changes nothing"
+            return f"the server also rejects {request}: {error}"
         return ""
 
     @property
@@ -271,8 +278,7 @@ class EditBatch:
             self._webhook_output.update(line for line in journal.output if line.seconds > since)
         recorder.fail(failure)
         is_rejected = isinstance(error, Rejected) and not is_webhook_failure(failure)
-        is_rejected_edit = is_rejected and recorder.steps[-1].phase is Phase.EDIT
-        self._finish(attempt, attempt.why_untested() if is_rejected_edit else "")
+        self._finish(attempt, attempt.why_untested(recorder) if is_rejected else "")
 
     def _finish(self, attempt: _EditAttempt, error: str = "") -> None:
         self._open.remove(attempt)

@@ -13,7 +13,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
-from crdkit.explore.runs.attempt import SoleAttempt
+from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
 from crdkit.explore.runs.run import Run
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Deletion, ReferenceRun, Upgrade
@@ -73,23 +73,30 @@ def follow_scenario(attempt: ReferenceAttempt, history: ReferenceRun) -> None:
 
     The references show which values are random, so they must not agree by chance. Each therefore begins with another
     resourceVersion and after another delay, in case the operator copies a resourceVersion or the time into an object.
+
+    After a rejection, the run goes on for as long as the steps apply objects, so that it meets all problems at once.
     """
     run = attempt.run
     timing = run.setup.timing
     for number in range(history.number * _REVISIONS_APART):
         run.server.apply({"apiVersion": "v1", "kind": "Event", "metadata": {"name": f"{number}"}, "involvedObject": {}})
     cpu_at_start = 0.0
-    for index in range(len(run.setup.scenario.steps)):
+    for index, step in enumerate(run.setup.scenario.steps):
         if index == 1:
             cpu_at_start = run.operator.programs.usage().seconds
             with attempt.recording_failure():
                 run.poll(history.number * timing.stagger)
-        attempt.perform(index)
+        if attempt.trace().has_failed and not step.applied:
+            return
+        try:
+            attempt.perform(index)
+        except StepFailed as error:
+            if not isinstance(error.__cause__, Rejected):
+                raise
         attempt.wait(timing.reference_quiet)
+        if kinds := set(map(group_kind, step.applied)):  # The operator may delete a CRD with the samples.
+            attempt.crds += tuple(crd for crd in run.server.list(str(keys.CRD)) if defined_kind(crd) in kinds)
     attempt.cpu_seconds = run.operator.programs.usage().seconds - cpu_at_start
-    if history.number == 0:
-        kinds = {group_kind(obj) for step in run.setup.scenario.steps for obj in step.applied}
-        attempt.crds = tuple(crd for crd in run.server.list(str(keys.CRD)) if defined_kind(crd) in kinds)
 
 
 def delete_child(attempt: SoleAttempt, history: Deletion) -> None:

@@ -89,6 +89,8 @@ class Recorder:
         """End the last step, which could not be completed."""
         self._conditions = ()
         self.capture()
+        if earlier := self.steps[-1].failure:  # A reference goes on after a rejection, which may be the cause of this.
+            failure = earlier._replace(message=f"{earlier.message}\n{failure.message}")
         self.steps[-1].failure = self._moved(failure)
 
     def _is_own(self, seconds: float, namespace: str) -> bool:

@@ -178,6 +178,11 @@ class Trace:
     """For a reference, the lines with which a failed test would report what the server saw."""
 
     @property
+    def has_failed(self) -> bool:
+        """Whether a step could not be completed."""
+        return any(step.failure for step in self.steps)
+
+    @property
     def lacks_fault(self) -> bool:
         """Whether the history has a fault that no request has met."""
         return isinstance(self.history, InjectedFault) and not self.has_fired

@@ -38,6 +38,8 @@ def differences(states: TraceStates, position: int, ignore: Ignore) -> list[Diff
     failures are left to `soundness`. A failed write counts at once. A failed read, or a failed connection to a pod,
     must recur. A claim, volume or Namespace that the operator has deleted and created again counts too.
     """
+    if any(earlier.failure for earlier in states.trace.steps[:position]):
+        return []  # The run has only gone on to collect more problems of the setup.
     step = states.trace.steps[position]
     state = states.steps[position]
     found = activity.stack_traces([step], ignore)

@@ -26,11 +26,11 @@ class Reference:
     """The states after each step, what varies between them, and what the operator does in every run."""
 
     def __init__(self, traces: Sequence[Trace], ignore: Ignore) -> None:
-        complete = [trace for trace in traces if not trace.steps[-1].failure]
+        complete = [trace for trace in traces if not trace.has_failed]
         self.other_traces: list[Trace] = []
         """The reference runs with which nothing is compared: each `TimeoutReference`, and a run that alone failed."""
         if len(complete) >= 2:  # A busy machine can make one run fail.
-            self.other_traces = [trace for trace in traces if trace.steps[-1].failure]
+            self.other_traces = [trace for trace in traces if trace.has_failed]
             traces = complete
         self.traces = traces
         self.ignore = ignore
@@ -72,7 +72,7 @@ class Reference:
         """
         self.timeout_steps.add(history.step)
         self.other_traces.append(trace)
-        if len(trace.steps) <= history.step or trace.steps[-1].failure:
+        if len(trace.steps) <= history.step or trace.has_failed:
             return
         self._passing_symptoms.pop(history.step, None)
         self._note_symptoms(trace)
