@@ -70,6 +70,7 @@ def follow(run: Run, *steps: int) -> set[str]:
         ([[MANAGER, MONITOR], [CART, SECRET]], ["Cart", "Secret"]),
         ([[CRD], [ADMINISTRATOR, MANAGER, MONITOR], [CART]], ["Cart"]),
         ([[MANAGER], [CART, workload("target", shell(""))]], ["Cart", "Deployment"]),
+        ([[CRD], [ADMINISTRATOR, MANAGER, CART]], ["Cart"]),
         ([[MANAGER, CART]], ["Cart"]),
         ([[CRD], [CART, CART | {"spec": {}}]], ["Cart", "Cart"]),
     ],

@@ -292,13 +292,17 @@ def _find_samples(sources: Sequence[list[Document]], kube: KubeVersion) -> list[
 
     If no path has the CRD of a custom resource, the operator may create it. But in the operator's own manifests, such
     an object is more likely for another operator, as a ServiceMonitor is. Those manifests are recognized by a role
-    binding, or as the first path if that has a workload.
+    binding, or as the first path if that has a workload. If they also have the first workload, they start the operator,
+    and so are no samples even beside its custom resources, as in the ``k8s`` directory of a Java operator.
     """
     defined = {defined_kind(obj) for source in sources for obj in _values(source) if obj["kind"] == _CRD}
+    first_with_workload = next((source for source in sources if _has(source, *WORKLOADS)), None)
     samples = []
     for index, source in enumerate(sources):
         is_operator = _has(source, "RoleBinding", "ClusterRoleBinding") or (index == 0 and _has(source, *WORKLOADS))
-        if not _has(source, _CRD) and any(
+        if _has(source, _CRD) or (is_operator and source is first_with_workload):
+            continue
+        if any(
             group_kind(obj) in defined or (needs_operator(obj, kube) and not is_operator) for obj in _values(source)
         ):
             samples += [document for document in source if document.value["kind"] != "Namespace"]

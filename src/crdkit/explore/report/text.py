@@ -94,7 +94,10 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
     """
     problems = list(reference.problems)
     if not reference.has_acted and not any(trace.has_failed for trace in reference.traces):
-        problems.append("the operator has done nothing for the samples: no object, status, finalizer or Event")
+        problems.append(
+            "the operator has done nothing for the samples: no object, status, finalizer or Event. "
+            "If it acts only later, as on a schedule, add a wait to a scenario."
+        )
     trace = max(reference.traces, key=lambda trace: trace.has_failed)
     output = [line for step in trace.steps for line in step.output]
     errors = [describe_line(lines[-1]) for lines in logged_errors(output).values()][:_SHOWN]
