@@ -120,11 +120,7 @@ class Explorer:
             return
         output = [line for trace in reference.traces for step in trace.steps for line in step.output]
         self._usual_origins = frozenset(line.origin for line in output if line.exception)
-        planned = plan.plan(self._setup, reference, self._evaluator.exploration.only)
-        self._evaluator.exploration.plan = planned.histories
-        self._evaluator.exploration.unedited = planned.unedited
-        self._evaluator.exploration.omissions = planned.omissions
-        self._backlog.batch_size = planned.batch_size
+        self._backlog.batch_size = plan.plan(self._setup, reference, self._evaluator.exploration)
         self._follow_up()
         self._progress.begin("Exploring", sum(map(needs_run, self._results)))
         self._work()
@@ -168,11 +164,7 @@ class Explorer:
 
         A history that is under way needs no replay yet, and keeps the exploration from ending.
         """
-        histories = list(self._references)
-        for process in self._pool.busy:
-            assert process.job is not None
-            histories += [history for history in process.job.histories if history.id in process.open]
-        return histories
+        return [*self._references, *(history for process in self._pool.busy for history in process.open.values())]
 
     def _has_room(self) -> bool:
         """Return whether another job may start. A worker that only waits for its operator does not count as working."""
@@ -216,7 +208,7 @@ class Explorer:
                 process.send(may_end)
                 self._start_timeout_references(self._waiting.needed_references)
             case Trace():
-                process.open.discard(message.history.id)
+                del process.open[message.history.id]
                 self._add(message)
             case JobEnded():
                 self._on_job_ended(process, message)
@@ -226,13 +218,12 @@ class Explorer:
         job = process.job
         assert job is not None
         process.job = None
-        remaining = [history for history in job.histories if history.id in process.open]
         error = ended.error
         if ended.is_internal_error:
             logger.error("crdkit: internal error in %s\n%s", job.histories[0].id, ended.error)
             error = ended.error.splitlines()[-1]
             self._evaluator.internal_errors.append(error)
-        for history in remaining:
+        for history in process.open.values():
             self._add(Trace(history, [], is_copy=len(job.histories) > 1, error=error))
 
     def _add(self, trace: Trace) -> None:

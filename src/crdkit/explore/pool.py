@@ -16,6 +16,7 @@ from typing import Final
 from crdkit.explore.runs import worker
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message
+from crdkit.explore.traces.histories import History
 
 _PRELOADED: Final = ["crdkit.explore.runs.worker", "crdkit.simulation.components", "crdkit.testing.simulation"]
 """The modules that the fork server imports once, so that each new worker need not import them again."""
@@ -36,8 +37,8 @@ class WorkerProcess:
         self.process.start()
         remote.close()
         self.job: Job | None = None
-        self.open: set[str] = set()
-        """The IDs of the job's histories that have no trace yet."""
+        self.open: dict[str, History] = {}
+        """The job's histories that have no trace yet, by ID."""
         self.is_waiting = False
         """Whether the job only waits for the operator to recover, and so uses hardly any CPU time."""
 
@@ -66,7 +67,7 @@ class Pool:
             process = WorkerProcess(self._setup)
             self._workers.append(process)
         process.job = job
-        process.open = {history.id for history in job.histories}
+        process.open = {history.id: history for history in job.histories}
         process.is_waiting = False
         process.send(job)
 

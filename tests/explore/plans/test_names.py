@@ -90,7 +90,7 @@ def test_a_renamed_sample_keeps_its_spec_and_others_follow_it() -> None:
 def test_a_custom_resource_that_a_sample_names_can_arrive_late() -> None:
     pools = [make("Pool", name) | {"apiVersion": "example.com/v1"} for name in ("main", "unused")]
     histories = drift.plan(*planned([*pools, make("Kite", spec={"pool": "main"})]))
-    late = [history.id for history in histories if history.topic == "late"]
+    late = [history.id for history in histories if history.id.startswith("drift:late:")]
     assert late == ["drift:late:Pool.example.com:default/main"]
 
 

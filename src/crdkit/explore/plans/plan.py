@@ -4,33 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import NamedTuple
 
 from crdkit.explore.plans import drift, edits, faults, names
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import PlannedHistory, Renaming, Upgrade, normalized_id, selects
+from crdkit.explore.traces.trace import Exploration
 from crdkit.explore.verdicts.reference import Reference
 
 
-class Plan(NamedTuple):
-    """The histories to try, and how many edits can share a run."""
+def plan(setup: Setup, reference: Reference, exploration: Exploration) -> int:
+    """Add the histories that ``--only`` selects to an exploration, with what they leave out.
 
-    histories: list[PlannedHistory]
-    batch_size: int
-    unedited: dict[str, list[str]]
-    """The fields for which there is no edit, by kind. It is empty if ``--only`` does not select all edits."""
-    omissions: list[str]
-    """A sentence for each thing that cannot be checked with this scenario and operator."""
-
-
-def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
-    """Plan the histories that ``--only`` selects, or all. Raises `ExploreError` if a value of it matches none."""
+    Return how many edits can share a run. Raises `ExploreError` if a value of ``--only`` matches no history.
+    """
+    only = exploration.only
     checks = {selector.partition(":")[0] for selector in only}
     samples = Samples(setup, reference)
     planned: list[PlannedHistory] = []
-    unedited = {}
     if setup.previous:
         planned.append(Upgrade(reference.fullest_step()))
     if not only or "edits" in checks:  # This plan takes a while for a large CRD.
@@ -41,7 +33,7 @@ def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
             replace(edit, can_be_copied=False) if normalized_id(edit.id) in named else edit for edit in edit_plan.edits
         ]
         if not only or "edits" in only:
-            unedited = edit_plan.unedited
+            exploration.unedited = edit_plan.unedited
     planned += drift.plan(samples, reference)
     planned += names.neighbors(samples, reference)
     planned += names.renamings(samples)
@@ -50,11 +42,13 @@ def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
         is_history = ":" in selector and not selector.startswith("reference")
         if is_history and not any(selects(selector, history.id) for history in planned):
             raise ExploreError(f"no history matches --only {selector}")
-    selected = _selected(planned, only) if only else planned
-    omissions = list(_omissions(samples, reference, only))
+    exploration.plan = _selected(planned, only) if only else planned
+    exploration.omissions = list(_omissions(samples, reference, only))
     if setup.kube.in_place_of:
-        omissions.append(f"Kubernetes {setup.kube.in_place_of}, since crdkit has emulated {setup.kube.release} instead")
-    return Plan(selected, edits.batch_size(samples, reference), unedited, omissions)
+        exploration.omissions.append(
+            f"Kubernetes {setup.kube.in_place_of}, since crdkit has emulated {setup.kube.release} instead"
+        )
+    return edits.batch_size(samples, reference)
 
 
 def _selected(planned: Sequence[PlannedHistory], only: Sequence[str]) -> list[PlannedHistory]:

@@ -31,6 +31,15 @@ def render(report: ExplorationReport) -> str:
     """Return a page with an index, and each finding's writes beside those of the reference."""
     title = escape(f"crdkit explore: {report.exploration.file}")
     style = resources.files(__package__).joinpath("page.css").read_text(encoding="utf-8")
+    unsettled = [result for result in report.results if result.unconfirmed or result.status is Status.INCONCLUSIVE]
+    unedited = [_details(escape(kind), _lines(fields)) for kind, fields in report.exploration.unedited.items()]
+    sections = [
+        ("inconclusive", f"Not confirmed or inconclusive ({len(unsettled)})", map(_result, unsettled)),
+        ("unedited", "Fields that were not edited", unedited),
+        ("exemptions", f"Exemptions ({len(report.exemption_uses())})", _exemptions(report)),
+        ("histories", f"All histories ({len(report.results)})", map(_result, report.results)),
+        ("reference", "The reference", [_lines([text.describe_reference(report.reference)])]),
+    ]
     parts = [
         '<!doctype html><html lang="en"><meta charset="utf-8">',
         '<meta name="viewport" content="width=device-width, initial-scale=1">',
@@ -38,32 +47,19 @@ def render(report: ExplorationReport) -> str:
         f'<header><span class="brand">crdkit</span> explore <code>{escape(report.exploration.file)}</code>',
         f"{escape(report.exploration.heading)}</header>",
         f"<main><h1>{text.count_findings(report)}</h1>",
-        _index(report),
+        _index(report, {anchor: heading for anchor, heading, _ in sections}),
         *(_finding(finding, report) for finding in report.findings),
-        _inconclusive(report),
-        _unedited(report),
-        _exemptions(report),
-        _histories(report),
-        _section("reference", "The reference", f"<pre>{escape(text.describe_reference(report.reference))}</pre>"),
+        *(_section(anchor, heading, "".join(content) or "<p>None.</p>") for anchor, heading, content in sections),
         "</main></html>",
     ]
     return "\n".join(parts)
 
 
-def _index(report: ExplorationReport) -> str:
+def _index(report: ExplorationReport, links: dict[str, str]) -> str:
     entries = [
         f'<li><a href="#{_anchor(finding)}">{_badge(finding.severity, finding.label)} {escape(finding.title)}</a>'
         for finding in report.findings
     ]
-    links = {
-        "inconclusive": f"Not confirmed or inconclusive ({len(_open_results(report))})",
-        "unedited": f"Fields that were not edited ({sum(map(len, report.exploration.unedited.values()))})",
-        "exemptions": f"Exemptions ({len(report.exemption_uses())})",
-        "histories": f"All histories ({len(report.results)})",
-        "reference": "The reference",
-    }
-    if not report.exploration.unedited:
-        del links["unedited"]
     others = " ".join(f'<a href="#{anchor}">{name}</a>' for anchor, name in links.items())
     omissions = [f"Not checked: {omission}." for omission in report.omissions]
     outcomes = escape("\n".join([*text.outcome_lines(report), *omissions, report.interference]))
@@ -121,35 +117,13 @@ def _cell(request: Request | None, *, is_marked: bool) -> str:
     return f"<td>{escape(str(request))}"
 
 
-def _open_results(report: ExplorationReport) -> list[Result]:
-    return [result for result in report.results if result.unconfirmed or result.status is Status.INCONCLUSIVE]
-
-
-def _inconclusive(report: ExplorationReport) -> str:
-    content = "".join(map(_result, _open_results(report))) or "<p>None.</p>"
-    return _section("inconclusive", "Not confirmed or inconclusive", content)
-
-
-def _unedited(report: ExplorationReport) -> str:
-    if not report.exploration.unedited:
-        return ""
-    parts = [_details(escape(kind), _lines(fields)) for kind, fields in report.exploration.unedited.items()]
-    return _section("unedited", "Fields that were not edited", "".join(parts))
-
-
-def _exemptions(report: ExplorationReport) -> str:
+def _exemptions(report: ExplorationReport) -> Iterator[str]:
     uses = report.exemption_uses()
-    parts = []
     for exemption in EXEMPTIONS:
         if differences := uses.get(exemption.name):
             lines = [f"{history_id}: {difference}" for history_id, difference in differences.items()]
             content = f"<p>{escape(f'{exemption.description} {exemption.reason}')}</p>{_lines(lines)}"
-            parts.append(_details(f"<code>{exemption.name}</code> in {len(differences)} of the histories", content))
-    return _section("exemptions", "Exemptions that were used", "".join(parts) or "<p>None.</p>")
-
-
-def _histories(report: ExplorationReport) -> str:
-    return _section("histories", "All histories", "".join(map(_result, report.results)) or "<p>None.</p>")
+            yield _details(f"<code>{exemption.name}</code> in {len(differences)} of the histories", content)
 
 
 def _result(result: Result) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 from typing import Final
 
@@ -104,17 +104,15 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
     last_lines = [text for text, _ in groupby(map(describe_line, output))][-_SHOWN_OUTPUT:]
     advice = [advice_for(text, exploration) for text in (*problems, *errors, *last_lines[-_SHOWN_FIELDS:])]
     sections = {
-        exploration.qualified("crdkit: there is nothing to explore, since the fresh install does not work"): problems,
+        exploration.qualified("crdkit: there is nothing to explore, since the fresh install does not work"): "\n".join(
+            problems
+        ).splitlines(),
         "What the API server saw": trace.summary,
-        "Likely causes": list(filter(None, advice)),
+        "Likely causes": list(dict.fromkeys(filter(None, advice))),
         "The operator's earlier errors": [error for error in errors if error not in last_lines],
         "The operator's last output": last_lines,
     }
-    lines = []
-    for title, content in sections.items():
-        if content:
-            lines += [f"{title}:", *(f"  {line}" for text in dict.fromkeys(content) for line in text.splitlines())]
-    return _joined(lines)
+    return _joined(_sections(sections))
 
 
 def notices(results: Sequence[Result], announced: set[object]) -> Iterator[str]:
@@ -131,36 +129,34 @@ def notices(results: Sequence[Result], announced: set[object]) -> Iterator[str]:
 
 def render(report: ExplorationReport) -> str:
     """Return the findings, what was not confirmed or not checked, and the exemptions that were used."""
+    unedited = report.exploration.unedited
+    fields = [f"{kind}: {abbreviate(names, _SHOWN_FIELDS)}" for kind, names in unedited.items()]
+    if any(len(names) > _SHOWN_FIELDS for names in unedited.values()):
+        fields.append("--html and -o json list all of them.")
+    sections = {
+        "Accepted in the baseline, but no longer found": report.gone,
+        "Not confirmed": list(_unconfirmed_lines(report)),
+        "Inconclusive": [
+            f"{result.history.id}: {result.incomplete.splitlines()[0][:_MAX_REASON_LENGTH]}"
+            for result in report.with_status(Status.INCONCLUSIVE)
+        ],
+        "Fields that were not edited. To test one, give it a value in a sample": fields,
+        "Not checked": [f"{omission}." for omission in report.omissions],
+        "Exemptions that were used (--html and -o json have each difference)": list(_exemption_lines(report)),
+    }
     parts = [
         escaping.terminal(report.exploration.heading),
         *map(describe_finding, report.findings),
         escaping.terminal(report.interference),
+        *(_joined(_sections({title: lines})) for title, lines in sections.items()),
     ]
-    if report.gone:
-        parts.append(
-            _joined(["Accepted in the baseline, but no longer found:", *(f"  {entry}" for entry in report.gone)])
-        )
-    if unconfirmed := list(_unconfirmed_lines(report)):
-        parts.append(_joined(["Not confirmed:", *unconfirmed]))
-    if inconclusive := report.with_status(Status.INCONCLUSIVE):
-        reasons = {result.history.id: result.incomplete.splitlines()[0] for result in inconclusive}
-        lines = [f"  {history_id}: {reason[:_MAX_REASON_LENGTH]}" for history_id, reason in reasons.items()]
-        parts.append(_joined(["Inconclusive:", *lines]))
-    if unedited := report.exploration.unedited:
-        lines = ["Fields that were not edited. To test one, give it a value in a sample:"]
-        lines += [f"  {kind}: {abbreviate(fields, _SHOWN_FIELDS)}" for kind, fields in unedited.items()]
-        if any(len(fields) > _SHOWN_FIELDS for fields in unedited.values()):
-            lines.append("  --html and -o json list all of them.")
-        parts.append(_joined(lines))
-    if omissions := report.omissions:
-        parts.append(_joined(["Not checked:", *(f"  {omission}." for omission in omissions)]))
-    if uses := report.exemption_uses():
-        lines = ["Exemptions that were used (--html and -o json have each difference):"]
-        for name, differences in uses.items():
-            example = str(next(iter(differences.values())))[:_MAX_EXAMPLE_LENGTH]
-            lines.append(f"  {name}, in {counted(len(differences), 'history')}. For example: {example}")
-        parts.append(_joined(lines))
     return "\n\n".join(filter(None, parts))
+
+
+def _exemption_lines(report: ExplorationReport) -> Iterator[str]:
+    for name, differences in report.exemption_uses().items():
+        example = str(next(iter(differences.values())))[:_MAX_EXAMPLE_LENGTH]
+        yield f"{name}, in {counted(len(differences), 'history')}. For example: {example}"
 
 
 def describe_finding(finding: FindingGroup) -> str:
@@ -177,9 +173,7 @@ def describe_finding(finding: FindingGroup) -> str:
         "The operator's last words": finding.last_words,
         "Also seen in": _other_occurrences(first, others),
     }
-    for title, content in sections.items():
-        if content:
-            lines += [f"  {title}:", *_indented(content)]
+    lines += [f"  {line}" for line in _sections(sections)]
     lines += [f"  Replay: {finding.replay}", f"  Accept: {finding.accepting_options}"]
     return _joined(lines)
 
@@ -277,23 +271,20 @@ def _rejections(report: ExplorationReport, check: str) -> str:
 
 
 def _unconfirmed_lines(report: ExplorationReport) -> Iterator[str]:
-    """Yield the unconfirmed differences with the reason. A history with the same ones as another is only named."""
-    shown: set[object] = set()
-    repeating = []
-    for result in report.results:
-        for (title, doubt), entries in groupby(
-            result.unconfirmed.items(), lambda entry: (entry[0].step.title, entry[1])
-        ):
-            differences = [observation.difference for observation, _ in entries]
-            places = frozenset(difference.place for difference in differences)
-            if places in shown:
-                repeating.append(result.history.id)
-                continue
-            shown.add(places)
-            yield f"  {result.history.id}, after {title}: {doubt}"
-            yield from _indented(_shortened(list(map(str, differences)), 3))
-    if repeating:
-        yield f"  The same as one of these: {abbreviate(list(dict.fromkeys(repeating)))}"
+    """Yield the unconfirmed differences with the reason, grouped as findings are. Further histories are only named."""
+    doubts = {observation: doubt for result in report.results for observation, doubt in result.unconfirmed.items()}
+    for first, *others in groups.group(list(result.unconfirmed) for result in report.results):
+        yield f"{first.history.id}, after {first.lead.step.title}: {doubts[first.lead]}"
+        yield from (f"  {line}" for line in _shortened(list(map(str, first.differences)), 3))
+        if similar := [other.history.id for other in others if other.history != first.history]:
+            yield f"  Similar: {abbreviate(list(dict.fromkeys(similar)))}"
+
+
+def _sections(sections: Mapping[str, Sequence[str]]) -> Iterator[str]:
+    """Yield the title and the indented lines of each section that is not empty."""
+    for title, lines in sections.items():
+        if lines:
+            yield from (f"{title}:", *(f"  {line}" for line in lines))
 
 
 def _described(keys: Iterable[ObjectKey]) -> list[str]:

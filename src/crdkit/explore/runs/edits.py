@@ -159,8 +159,6 @@ class EditBatch:
         self._namespaces = {attempt.namespace for attempt in self._open}
         self._start_times: dict[Run, float] = {}
         """When each operator was ready, in seconds since the start of its run."""
-        self._webhook_output: set[Line] = set()
-        """The output from around each failure of a webhook. A panic in it belongs to the edit that was rejected."""
 
     def perform(self, usual_origins: Collection[str]) -> None:
         """Try the edits, and deliver the trace of each. Raises `ExploreError` if a failure belongs to no one edit.
@@ -261,21 +259,15 @@ class EditBatch:
             }
             ignore = Ignore(run.setup.ignore)
             failures = [line for line in run.journal.output if _is_failure(line, since, ignore)]
-            if written - self._namespaces or not all(self._is_explained(line, usual_origins) for line in failures):
+            unusual = [line for line in failures if line.origin not in usual_origins]
+            if written - self._namespaces or not all(any(map(line.mentions, self._namespaces)) for line in unusual):
                 raise ExploreError("in a run with other edits, the operator has written or failed outside their copies")
-
-    def _is_explained(self, line: Line, usual_origins: Collection[str]) -> bool:
-        """Return whether a logged failure belongs to a rejected edit, to every run, or to a copy that it names."""
-        return line in self._webhook_output or line.origin in usual_origins or any(map(line.mentions, self._namespaces))
 
     def _fail(self, attempt: _EditAttempt, recorder: Recorder, error: Exception) -> None:
         """Record the error that has ended a step, and deliver the attempt's trace."""
         failure = failure_of(error)
         if failure.code >= 500:
-            journal = recorder.run.journal
-            since = journal.seconds
             recorder.run.poll(_LOG_DELAY_SECONDS)
-            self._webhook_output.update(line for line in journal.output if line.seconds > since)
         recorder.fail(failure)
         is_rejected = isinstance(error, Rejected) and not is_webhook_failure(failure)
         self._finish(attempt, attempt.why_untested(recorder) if is_rejected else "")

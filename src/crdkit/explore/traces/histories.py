@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 from dataclasses import field
-from typing import ClassVar, Final
+from typing import ClassVar, Final, cast
 
 from typing_extensions import override
 
@@ -53,6 +53,16 @@ class _History:
     """Whether the samples are created in another way than in the scenario, so that a webhook may reject them."""
 
     @property
+    def check(self) -> str:
+        """The check, such as ``edits``, with which the ID begins."""
+        return cast("History", self).id.partition(":")[0]
+
+    @property
+    def topic(self) -> object:
+        """The sort of history, unless a subclass distinguishes further. It is None for a reference."""
+        return None if self.check == "reference" else type(self)
+
+    @property
     def keeps_children(self) -> bool:
         """Whether the user asks for the children to outlive the samples."""
         return False
@@ -62,8 +72,6 @@ class _History:
 class ReferenceRun(_History):
     """One of the runs that follow the scenario and nothing else."""
 
-    check: ClassVar[str] = "reference"
-    topic: ClassVar[object] = None
     number: int
 
     @property
@@ -79,8 +87,6 @@ class ReferenceRun(_History):
 class TimeoutReference(_History):
     """A reference that waits for the whole recovery timeout after a step. It shows what changes by itself."""
 
-    check: ClassVar[str] = "reference"
-    topic: ClassVar[object] = None
     step: int
 
     @property
@@ -96,7 +102,6 @@ class TimeoutReference(_History):
 class Edit(_History):
     """A change to one field of a sample or of a dependency, which is then undone. ``step`` creates the last sample."""
 
-    check: ClassVar[str] = "edits"
     id: str
     step: int
     sample: ObjectKey
@@ -112,6 +117,7 @@ class Edit(_History):
     """Whether crdkit has made up the value, such as ``edited``, knowing only its schema."""
 
     @property
+    @override
     def topic(self) -> object:
         """The sample, and the name of the field, with its index if it is a list item."""
         length = 2 if isinstance(self.path[-1], int) else 1
@@ -131,7 +137,6 @@ class Edit(_History):
 class Deletion(_History):
     """The deletion of one of the operator's objects after a step. The name in ``key`` ends in ``*`` if it is random."""
 
-    check: ClassVar[str] = "drift"
     step: int
     key: ObjectKey
 
@@ -141,6 +146,7 @@ class Deletion(_History):
         return f"drift:delete:{_name_in_id(self.key)}"
 
     @property
+    @override
     def topic(self) -> object:
         """The kind of the object."""
         return self.key.group_kind
@@ -153,8 +159,6 @@ class Deletion(_History):
 class ManualChange(_History):
     """A change by hand to one field of one of the operator's objects, after a step."""
 
-    check: ClassVar[str] = "drift"
-    topic: ClassVar[object] = "change"
     ends_as_reference: ClassVar[bool] = True
     step: int
     key: ObjectKey
@@ -175,7 +179,6 @@ class ManualChange(_History):
 class Addition(_History):
     """Another client adds an ``annotation`` or a ``container`` to some of the operator's objects, after a step."""
 
-    check: ClassVar[str] = "drift"
     name: ClassVar[str] = "added-by-user"
     """The key of the annotation, or the name of the container."""
     step: int
@@ -190,6 +193,7 @@ class Addition(_History):
         return f"drift:add:{self.added}"
 
     @property
+    @override
     def topic(self) -> object:
         """The sort of addition: ``annotation`` or ``container``."""
         return self.added
@@ -204,9 +208,7 @@ class Addition(_History):
 class Injection(_History):
     """A webhook adds a container to each object of some ``kinds``, while the steps up to ``step`` are performed."""
 
-    check: ClassVar[str] = "drift"
     id: ClassVar[str] = "drift:inject"
-    topic: ClassVar[object] = "inject"
     step: int
     kinds: frozenset[GroupKind]
 
@@ -218,9 +220,7 @@ class Injection(_History):
 class NamespaceDeletion(_History):
     """The deletion of a ``namespace`` in which the ``manifests`` of each step up to ``step`` have been applied."""
 
-    check: ClassVar[str] = "drift"
     id: ClassVar[str] = "drift:namespace"
-    topic: ClassVar[object] = "namespace"
     step: int
     namespace: str
     manifests: list[list[JsonObject]] = field(compare=False)
@@ -236,7 +236,6 @@ class NamespaceDeletion(_History):
 class CascadingDeletion(_History):
     """The deletion of the ``samples`` after a step, in the foreground or with their children left as orphans."""
 
-    check: ClassVar[str] = "drift"
     step: int
     samples: frozenset[ObjectKey]
     held: ObjectKey | None = None
@@ -248,6 +247,7 @@ class CascadingDeletion(_History):
         return f"drift:{self.topic}"
 
     @property
+    @override
     def topic(self) -> object:
         """The value of kubectl's ``--cascade``."""
         return "foreground" if self.held else "orphan"
@@ -266,8 +266,6 @@ class CascadingDeletion(_History):
 class LateDependency(_History):
     """A Secret, ConfigMap or custom resource that a sample refers to is created only after the steps up to ``step``."""
 
-    check: ClassVar[str] = "drift"
-    topic: ClassVar[object] = "late"
     changes_samples: ClassVar[bool] = True
     ends_as_reference: ClassVar[bool] = True
     step: int
@@ -287,8 +285,6 @@ class LateDependency(_History):
 class ExistingObject(_History):
     """A user's object already has the name of one that the operator creates in the steps up to ``step``."""
 
-    check: ClassVar[str] = "neighbors"
-    topic: ClassVar[object] = "existing"
     obstructs: ClassVar[bool] = True
     step: int
     key: ObjectKey
@@ -313,8 +309,6 @@ class ExistingObject(_History):
 class Neighbor(_History):
     """A copy of the samples, which differs in its ``name`` or its ``namespace``, comes and goes beside them."""
 
-    check: ClassVar[str] = "neighbors"
-    topic: ClassVar[object] = "neighbor"
     renames: ClassVar[bool] = True
     changes_samples: ClassVar[bool] = True
     step: int
@@ -344,7 +338,6 @@ class Neighbor(_History):
 class Renaming(_History):
     """The steps up to ``step``, with another valid ``name`` for one ``sample``."""
 
-    check: ClassVar[str] = "names"
     obstructs: ClassVar[bool] = True
     renames: ClassVar[bool] = True
     changes_samples: ClassVar[bool] = True
@@ -359,6 +352,7 @@ class Renaming(_History):
     """A phrase for each other field in which the manifests differ from the user's."""
 
     @property
+    @override
     def topic(self) -> object:
         """The kind of the sample."""
         return "name", self.sample.group_kind
@@ -378,7 +372,6 @@ class Renaming(_History):
 class InjectedFault(_History):
     """One of the `FAULT_TYPES` at one request in a step."""
 
-    check: ClassVar[str] = "faults"
     type: str
     step: int
     target: Target
@@ -392,6 +385,7 @@ class InjectedFault(_History):
         return f"faults:{self.type}:{self.step}:{str(self.target).replace(' ', ':')}:{self.number}"
 
     @property
+    @override
     def topic(self) -> object:
         """The request."""
         return self.step, self.target, self.number
@@ -409,9 +403,7 @@ class InjectedFault(_History):
 class Upgrade(_History):
     """The switch from the previous release to the current one, after a step."""
 
-    check: ClassVar[str] = "upgrade"
     id: ClassVar[str] = "upgrade:previous"
-    topic: ClassVar[object] = "upgrade"
     step: int
 
     def __str__(self) -> str:

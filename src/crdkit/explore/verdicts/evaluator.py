@@ -22,9 +22,10 @@ from crdkit.explore.traces.histories import Edit, History, ReferenceRun, Timeout
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Exploration, Trace
 from crdkit.explore.verdicts.differences import Error, Rule
+from crdkit.explore.verdicts.exemptions import Policy
 from crdkit.explore.verdicts.reference import Reference, learn_masks
 from crdkit.explore.verdicts.state import Masks
-from crdkit.explore.verdicts.verdict import Observation, Policy, Verdict, evaluate, evaluate_reference
+from crdkit.explore.verdicts.verdict import Observation, Verdict, evaluate, evaluate_reference
 from crdkit.testing.traces.facts import grouped
 
 logger = logging.getLogger(__name__)

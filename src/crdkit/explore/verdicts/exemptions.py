@@ -41,15 +41,23 @@ _REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
 _CAPACITIES: Final = (("status", "capacity", "storage"), ("spec", "capacity", "storage"))
 
 
+class Policy(NamedTuple):
+    """The user's choices that a verdict depends on."""
+
+    ignore: Ignore = Ignore()
+    disabled: frozenset[str] = frozenset()
+    """The names of the exemptions that are turned off."""
+    given: frozenset[str] = frozenset()
+    """The scalars that the user has set in the scenario or by the edit, as JSON."""
+    installed: frozenset[ObjectKey] = frozenset()
+    """The objects in the manifests of the releases, each with an empty namespace."""
+
+
 class Context(NamedTuple):
     """A comparison, and what the user has said."""
 
     comparison: Comparison
-    ignore: Ignore
-    given: frozenset[str]
-    """The scalars that the user has set, in the scenario or by the edit, as JSON."""
-    installed: frozenset[ObjectKey]
-    """The objects in the manifests of the releases, each with an empty namespace."""
+    policy: Policy
 
 
 _Applies: TypeAlias = Callable[[Difference, Context], bool]
@@ -66,7 +74,7 @@ class Exemption(NamedTuple):
 
 def _is_ignored(difference: Difference, context: Context) -> bool:
     """Return whether the user ignores the object or the field."""
-    return difference.key is not None and context.ignore.matches(difference.key, difference.ignored_as)
+    return difference.key is not None and context.policy.ignore.matches(difference.key, difference.ignored_as)
 
 
 def _is_timestamp(difference: Difference, context: Context) -> bool:
@@ -125,7 +133,7 @@ def _has_two_values(difference: Difference) -> bool:
 def _is_given(difference: Difference, context: Context) -> bool:
     """Return whether the user has set the expected or the actual value. Such a value is never excused as random."""
     values = [value for value in (difference.expected, difference.actual) if value]
-    return any(len(value) >= _MIN_GIVEN_LENGTH and value in context.given for value in values)
+    return any(len(value) >= _MIN_GIVEN_LENGTH and value in context.policy.given for value in values)
 
 
 def _is_list_order(difference: Difference, context: Context) -> bool:
@@ -307,7 +315,7 @@ def _is_installed_manifest(difference: Difference, context: Context) -> bool:
     comparison = context.comparison
     if comparison.step.phase is not Phase.UPGRADE or difference.key is None or difference.rule is Rule.UNUSABLE:
         return False
-    if difference.key._replace(namespace="") not in context.installed:
+    if difference.key._replace(namespace="") not in context.policy.installed:
         return False
     requests = requests_in(comparison.trace.steps)
     is_written = any(request.key == difference.key and (request.changed or request.is_rejected) for request in requests)

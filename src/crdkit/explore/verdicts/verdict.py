@@ -10,13 +10,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import field, replace
-from typing import Final, NamedTuple
+from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json
-from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Edit, InjectedFault
 from crdkit.explore.traces.ignore import Ignore
@@ -25,7 +24,7 @@ from crdkit.explore.verdicts import fresh_install, soundness
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule, merged_items
 from crdkit.explore.verdicts.errors import error_of
-from crdkit.explore.verdicts.exemptions import EXEMPTIONS, IGNORED, Context, Exemption
+from crdkit.explore.verdicts.exemptions import EXEMPTIONS, IGNORED, Context, Exemption, Policy
 from crdkit.explore.verdicts.external_changes import ExternalChangeComparison, why_untested
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks, TraceStates
@@ -34,18 +33,6 @@ _PREPARATIONS: Final = (Phase.SCENARIO, Phase.PREPARATION, Phase.PREVIOUS_RELEAS
 """The phases that only lead up to what a history tests. A trace that ends in one of them has tested nothing."""
 _INVALID_SPEC: Final = re.compile(r'\S+ "[^"]*" is invalid: \[?spec\.')
 """How the API server rejects a field of a spec, as in ``Website "a" is invalid: spec.host: ...``."""
-
-
-class Policy(NamedTuple):
-    """The user's choices that a verdict depends on."""
-
-    ignore: Ignore = Ignore()
-    disabled: frozenset[str] = frozenset()
-    """The names of the exemptions that are turned off."""
-    given: frozenset[str] = frozenset()
-    """The scalars that the user has set in the scenario, as JSON."""
-    installed: frozenset[ObjectKey] = frozenset()
-    """The objects in the manifests of the releases, each with an empty namespace."""
 
 
 @record(eq=False)
@@ -158,9 +145,8 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
     verdict = Verdict(trace, incomplete=trace.error)
     if trace.error:
         return verdict
-    given = policy.given
     if isinstance(trace.history, Edit):
-        given |= frozenset(encoded_scalars(trace.history.edited))
+        policy = policy._replace(given=policy.given.union(encoded_scalars(trace.history.edited)))
     compared = trace
     if trace.fresh and trace.fresh[-1].failure:
         # The edited sample cannot even be installed afresh. That failure is evaluated in place of the edit.
@@ -176,7 +162,7 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
         if is_down or step.phase is Phase.PREVIOUS_RELEASE:
             continue
         comparison = (ExternalChangeComparison if step.phase.is_external else Comparison)(states, position, reference)
-        verdict.add(comparison.differences, Context(comparison, policy.ignore, given, policy.installed), exemptions)
+        verdict.add(comparison.differences, Context(comparison, policy), exemptions)
     verdict.incomplete = _why_incomplete(verdict, states, reference)
     return verdict
 
@@ -189,7 +175,7 @@ def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> Ve
     verdict = Verdict(trace)
     states = TraceStates(trace, reference.masks)
     for position in range(min(len(trace.steps), len(reference.states))):
-        context = Context(Comparison(states, position, reference), policy.ignore, policy.given, policy.installed)
+        context = Context(Comparison(states, position, reference), policy)
         found = fresh_install.differences(states, position, policy.ignore)
         # The reference forgets a symptom once a timeout reference has shown that it goes away.
         lasting = [
