@@ -72,7 +72,6 @@ def follow(run: Run, *steps: int) -> set[str]:
         ([[MANAGER], [CART, workload("target", shell(""))]], ["Cart", "Deployment"]),
         ([[CRD], [ADMINISTRATOR, MANAGER, CART]], ["Cart"]),
         ([[MANAGER, CART]], ["Cart"]),
-        ([[CRD], [CART, CART | {"spec": {}}]], ["Cart", "Cart"]),
     ],
 )
 def test_samples_are_recognized_without_their_crd(contents: list[list[Manifest]], kinds: list[str]) -> None:

@@ -80,6 +80,11 @@ def test_guesses_that_fail_in_a_fresh_install_too_make_one_finding_at_the_end() 
     ]
 
 
+def test_extra_objects_of_one_kind_are_one_finding() -> None:
+    extras = [fault([*OLD, make("Secret", name)], name, timed_out=True) for name in ("kill", "lost")]
+    assert len(titles(*extras)) == 1
+
+
 def test_differences_are_grouped_by_object_and_field_and_the_likeliest_come_first() -> None:
     other = [kite(), make("ConfigMap", data={"value": "1", "other": "2"})]
     assert titles(

@@ -10,6 +10,7 @@ from crdkit.explore.traces.trace import Failure, WarningEvent
 from tests.support.explore.builders import (
     Objects,
     config,
+    edit,
     evaluator,
     explored,
     fault,
@@ -17,6 +18,7 @@ from tests.support.explore.builders import (
     make,
     owned,
     request,
+    step,
     timeout_reference,
 )
 
@@ -67,3 +69,11 @@ def test_a_crash_shows_the_last_writes_to_any_object() -> None:
     crash = Failure("the operator exited with status 2", is_crash=True)
     finding = finding_of([kite()], [kite()], failure=crash, requests=[request("delete", config("1"))])
     assert finding.writes[1:] == ["  0.0s 200 delete configmaps default/a"]
+
+
+def test_an_error_in_the_create_of_an_edited_sample_shows_that_run() -> None:
+    forbidden = [request("create", config("1"), 403, second) for second in range(3)]
+    edited = edit([kite()], step([kite()], requests=forbidden), [kite()], timed_out=True)
+    (finding,) = ExplorationReport(explored(evaluator([kite()]), edited, edited)).findings
+    assert finding.title.startswith("If the sample is created with a change to spec.size, ")
+    assert (finding.writes[1:], finding.explanation) == (["  0.0s 403 create configmaps default/a"], "")

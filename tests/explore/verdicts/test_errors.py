@@ -97,8 +97,8 @@ def test_a_rejected_write_is_an_error_unless_the_edit_is_invalid(
 ) -> None:
     fresh = step(NEW, requests=[request("create", config("2"), code_in_fresh_create)])
     verdict = edit_verdict(OLD, fresh, OLD, requests=[request("update", config("2"), code)])
-    assert (remaining(verdict)[0], errors(verdict)) == (
-        f'ConfigMap default/a: "update configmaps default/a" gets {code}: no',
+    assert (": ".join(remaining(verdict)[0].split(": ")[:2]), errors(verdict)) == (
+        f'ConfigMap default/a: "update configmaps default/a" gets {code}',
         expected,
     )
 
@@ -278,3 +278,15 @@ def test_the_reference_page_has_a_row_for_each_error() -> None:
     section = (ROOT / "docs/reference/explore.md").read_text().partition("\n## Errors\n")[2].partition("\n## ")[0]
     rows = [line for line in section.splitlines() if line.startswith("| ")]
     assert len(rows) - 1 == len(Error)
+
+
+def test_an_edited_value_that_admission_forbids_is_no_error() -> None:
+    message = 'pods "a" is forbidden: the integer value of priority (2) must not be provided in pod spec'
+    forbidden = [request("create", make("Pod"), 403, second)._replace(message=message) for second in range(3)]
+    verdict = edit_verdict([kite()], step([kite()], requests=forbidden), [kite()], requests=forbidden)
+    assert (errors(verdict), len(verdict.observations)) == ([], 1)
+
+
+def test_an_edit_after_which_a_crd_is_missing_does_not_pass_as_rejected() -> None:
+    verdict = edit_verdict([kite()], step(failure=Failure("no CRD for Note.kro.run", 404)), [kite()])
+    assert verdict.incomplete == "creating the edited sample failed: no CRD for Note.kro.run"

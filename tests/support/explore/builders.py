@@ -66,7 +66,8 @@ def request(verb: str, obj: JsonObject, code: int = 200, seconds: float = 0, sub
     key = key_of(obj)
     target = Target(verb, key.group_kind.group, f"{obj['kind'].lower()}s", subresource, key.namespace, key.name)
     is_write = verb not in ("get", "list", "watch")
-    return Request(seconds, target, key, code, changed=is_write and code < 400, message="no" if code >= 400 else "")
+    message = 'a is forbidden: User "operator" cannot' if code == 403 else "no"
+    return Request(seconds, target, key, code, changed=is_write and code < 400, message=message if code >= 400 else "")
 
 
 def repeated(text: str, times: int = 6) -> list[Line]:

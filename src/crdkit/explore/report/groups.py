@@ -69,7 +69,7 @@ def is_of_failed_guess(observation: Observation) -> bool:
     trace = observation.trace
     is_comparison = not observation.difference.error and observation.difference.rule is not Rule.PANIC
     is_guess = isinstance(trace.history, Edit) and trace.history.is_guess
-    if not (is_guess and is_comparison and observation.step.phase is Phase.EDIT) or trace.fresh[-1].failure:
+    if not (is_guess and is_comparison and observation.step.phase is Phase.EDIT) or observation.is_in_fresh_create:
         return False
     fresh = trace.fresh[-1]
     original = trace.steps[fresh.index]
@@ -119,7 +119,8 @@ def _key(occurrence: Occurrence) -> object:
     """Return the key that the occurrences of one finding share.
 
     Crashes are grouped by their stack trace, and errors and logged failures by their symptom. Other warnings are
-    grouped by check, rule, object and top-level field, such as the ``spec`` of one Deployment after edits.
+    grouped by check, rule, object and top-level field, such as the ``spec`` of one Deployment after edits. Without a
+    field, the kind is enough: ClusterSecret misses a Secret in the same way in each namespace.
     """
     lead = occurrence.lead
     difference = lead.difference
@@ -133,7 +134,8 @@ def _key(occurrence: Occurrence) -> object:
         return difference.rule, traces[-1] if traces else occurrence.history.topic
     if difference.error or difference.rule in FROM_LOG:
         return difference.error, difference.symptom
-    return occurrence.history.check, difference.rule, difference.key, difference.path[:1]
+    place = (difference.key, difference.path[0]) if difference.path else difference.symptom
+    return occurrence.history.check, difference.rule, place
 
 
 def _likelihood(occurrence: Occurrence) -> tuple[object, ...]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
@@ -243,6 +244,9 @@ class ExplorationReport:
 
     def _finding(self, severity: Severity, occurrences: list[Occurrence]) -> FindingGroup:
         lead = occurrences[0].lead
+        shown = lead
+        if lead.is_in_fresh_create:
+            shown = replace(lead, trace=replace(lead.trace, steps=lead.trace.fresh), step=lead.trace.fresh[-1])
         own = timeline.own_objects(occurrences[0], self.reference)
         return FindingGroup(
             label="",
@@ -251,10 +255,10 @@ class ExplorationReport:
             occurrences=occurrences,
             runs=self._sightings[lead],
             advice=advice_for(lead.difference.detail, self.exploration) if lead.is_in_fresh_install else "",
-            explanation=timeline.absent_write(lead),
-            writes=timeline.last_writes(lead, own),
-            conditions=list(timeline.conditions(lead.step, own)),
-            last_words=timeline.last_words(lead, self.reference.traces, own),
+            explanation=timeline.absent_write(shown),
+            writes=timeline.last_writes(shown, own),
+            conditions=list(timeline.conditions(shown.step, own)),
+            last_words=timeline.last_words(shown, self.reference.traces, own),
             replay=self._replay(occurrences[0]),
         )
 

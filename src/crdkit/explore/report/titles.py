@@ -9,7 +9,6 @@ from crdkit.apimachinery.meta.paths import format_path
 from crdkit.explore.report.groups import is_of_failed_guess
 from crdkit.explore.traces import histories, keys
 from crdkit.explore.traces.trace import Phase
-from crdkit.explore.verdicts.comparison import IN_FRESH_CREATE
 from crdkit.explore.verdicts.differences import Error, Rule
 from crdkit.explore.verdicts.evaluator import Result
 from crdkit.explore.verdicts.verdict import Observation
@@ -104,9 +103,7 @@ def _occasion(observation: Observation, results: Sequence[Result]) -> str:
     match observation.trace.history:
         case histories.Edit() if observation.step.phase is Phase.UNDO:
             return "After an edit of {inputs} is undone"
-        case histories.Edit() if (
-            observation.trace.fresh[-1].failure or IN_FRESH_CREATE in observation.difference.detail
-        ):
+        case histories.Edit() if observation.is_in_fresh_create:
             return "If the sample is created with a change to {inputs}"
         case histories.Edit():
             return "After an edit of {inputs}"

@@ -106,6 +106,11 @@ class Request(NamedTuple):
         return self.code in (400, 403, 422) and not self.fault
 
     @property
+    def lacks_permission(self) -> bool:
+        """Whether RBAC has forbidden the request. Admission also responds with 403, as for a pod with a priority."""
+        return self.code == 403 and ' is forbidden: user "' in self.message.lower()
+
+    @property
     def is_for_unknown_kind(self) -> bool:
         """Whether the cluster has no such resource in any version. The key then has the resource's name as its kind.
 

@@ -116,7 +116,7 @@ class Comparison:
         for step in self.trace.fresh[-1:]:
             found += activity.endless_writes(step, self.expected)
             for request, seconds in activity.failed_requests(step, self.expected).items():
-                if request.is_write and request.code == 403 and seconds >= REPEATS:
+                if request.is_write and request.lacks_permission and seconds >= REPEATS:
                     found.append(activity.request_difference(request, self.expected))
         return [difference._replace(detail=f"{difference.detail}, {IN_FRESH_CREATE}") for difference in found]
 

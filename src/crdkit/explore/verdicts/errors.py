@@ -71,12 +71,12 @@ def _succeeds_later(difference: Difference, comparison: Comparison) -> bool:
 
 
 def _has_invalid_write(difference: Difference, steps: Sequence[StepTrace], state: State) -> bool:
-    """Return whether a request for the difference's kind of object has failed in some steps, other than with 403.
+    """Return whether a request for the difference's kind of object has failed in some steps.
 
-    A 403 does not count, because a missing permission is the operator's own fault, whatever the input.
+    A missing permission does not count, because that is the operator's own fault, whatever the input.
     """
     failed = [request for step in steps for request in activity.failed_requests(step, state)]
-    return any(request.code != 403 and difference.is_about(request.key.group_kind) for request in failed)
+    return any(not request.lacks_permission and difference.is_about(request.key.group_kind) for request in failed)
 
 
 def _was_made_for_deleted_resource(difference: Difference, comparison: Comparison) -> bool:

@@ -39,9 +39,12 @@ class Reference:
         """The objects that only some runs have after a step, as pairs of step and key. They are not compared."""
         self.states = [self._agreed_state(index) for index in range(min(len(trace.steps) for trace in traces))]
         """The state after each step of the scenario."""
-        problems = [soundness.problems_of(trace, step, ignore) for trace in traces for step in trace.steps]
-        self.problems = list(dict.fromkeys(problem.description for in_step in problems for problem in in_step))
-        """The problems of the setup, each with its remedy."""
+        problems = [
+            [problem for step in trace.steps for problem in soundness.problems_of(trace, step, ignore)]
+            for trace in traces
+        ]
+        self.problems = list(dict.fromkeys(problem.description for problem in max(problems, key=len)))
+        """The problems of the setup, each with its remedy, from the run that has the most."""
         self.has_acted = any(_has_acted(step) for trace in traces for step in trace.steps[1:])
         """Whether the operator has reacted to the scenario at all."""
         self.timeout_steps: set[int] = set()

@@ -21,7 +21,7 @@ from crdkit.explore.traces.histories import Edit, InjectedFault
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import fresh_install, soundness
-from crdkit.explore.verdicts.comparison import Comparison
+from crdkit.explore.verdicts.comparison import IN_FRESH_CREATE, Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule, merged_items
 from crdkit.explore.verdicts.errors import error_of
 from crdkit.explore.verdicts.exemptions import EXEMPTIONS, IGNORED, Context, Exemption, Policy
@@ -47,6 +47,11 @@ class Observation:
     def is_in_fresh_install(self) -> bool:
         """Whether nothing but the steps of the scenario has happened in the run so far."""
         return self.step.phase is Phase.SCENARIO or self.trace.lacks_fault
+
+    @property
+    def is_in_fresh_create(self) -> bool:
+        """Whether the difference is not in the run with an edit, but in the run that creates the edited sample."""
+        return any(step.failure for step in self.trace.fresh) or self.difference.detail.endswith(IN_FRESH_CREATE)
 
     @property
     def scope(self) -> str:
@@ -210,7 +215,8 @@ def _why_not_performed(trace: Trace, position: int, ignore: Ignore) -> str:
     is_invalid_copy = trace.history.renames and _INVALID_SPEC.match(step.failure.message)
     # If the server rejects samples that the history has altered, the exemption rejected-change deals with that.
     is_unprepared = step.phase is Phase.PREPARATION and not (trace.history.changes_samples and step.failure.code)
-    if step.phase.is_external and (step.failure.code == 404 or is_invalid_copy or is_unprepared):
+    is_own_change = step.phase.is_external or step.phase is Phase.EDIT
+    if is_own_change and (step.failure.code == 404 or is_invalid_copy or is_unprepared):
         return f"{step.title} failed: {step.failure.message}"
     return ""
 

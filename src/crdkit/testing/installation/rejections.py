@@ -13,7 +13,7 @@ from crdkit.testing.errors import Rejected
 
 
 class Rejection(NamedTuple):
-    """Why an object was not installed. The ``code`` is 400 unless the server has rejected a request."""
+    """Why an object was not installed. The ``code`` is the server's, 404 for a missing CRD, or else 400."""
 
     message: str
     subject: Subject | None = None
@@ -28,7 +28,7 @@ def rejections_in(outcome: Outcome) -> Iterator[Rejection]:
         if response and not response.accepted:
             yield Rejection(response.message, subject, response.code)
         elif subject in report.skip_reasons:
-            yield Rejection(str(report.skip_reasons[subject]), subject)
+            yield Rejection(str(report.skip_reasons[subject]), subject, 404)
         elif errors := [finding.text for finding in findings if finding.severity is Severity.ERROR]:
             yield Rejection("; ".join(errors), subject)
 
