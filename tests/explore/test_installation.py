@@ -10,11 +10,13 @@ from pathlib import Path
 
 import pytest
 
+from crdkit.apiserver.test_hooks.faults import Fault
+from crdkit.apiserver.test_hooks.matching import RequestMatcher
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.explore.runs.cluster import Cluster
 from crdkit.explore.runs.run import Run
 from crdkit.explore.runs.setup import Setup
-from crdkit.explore.scenario import Release, load
+from crdkit.explore.scenario import Release, load, read
 from crdkit.testing import Rejected
 from tests.support.checkers.hooks import CART, CRD, SECRET, Manifest, chart, hook, job
 from tests.support.checkers.repository import obj, stream, write
@@ -93,6 +95,19 @@ def test_the_operator_can_create_crds_and_a_missing_one_is_named(script: str) ->
         assert follow(run, 1) >= {"Cart", "Shop"}
 
 
+@pytest.mark.slow
+def test_an_operator_that_is_down_after_a_fault_gets_time_to_create_its_crd() -> None:
+    script = SCRIPT.replace("sleep 1", "kubectl create configmap once || sleep 4")
+    with new_run(files([ADMINISTRATOR, MANAGER], [CART, SHOP]), script) as run:
+        follow(run, 0)
+        fault = Fault(RequestMatcher(verb="create", resource="configmaps"), drop=True)
+        fault.on_drop = run.operator.programs.kill
+        run.operator.stays_down = True
+        run.operator.fault = run.cluster.monitor.inject(fault)
+        assert "Cart" in follow(run, 1)
+        assert run.operator.has_met_fault
+
+
 def test_a_crash_does_not_hide_the_rejections_of_the_setup() -> None:
     paths = files([CRD, obj("Secret", "A"), obj("Secret", "B"), SHOP], [CART])
     with new_run(paths, "exit 1") as run, pytest.raises(Rejected, match=r'"A" is invalid.*\n.*"B" is invalid'):
@@ -120,6 +135,17 @@ def test_hooks_supply_the_secret_and_the_ca_bundle_of_an_operator_that_exits_onc
         assert follow(run, 0, 1) & {"Cart", "Job", "Secret", CRD["kind"], ADMINISTRATOR["kind"]} == {"Cart"}
         with pytest.raises(Rejected, match="denied the request"):
             run.apply([CHECKED])
+
+
+@needs_helm
+@pytest.mark.slow
+def test_an_upgrade_applies_crds_before_an_operator_whose_chart_has_a_final_hook() -> None:
+    write(chart("c", CRD, MANAGER, hook(job(), "post-install,post-upgrade")))
+    with new_run(files([ADMINISTRATOR, MANAGER], [SHOP])) as run:
+        run.installer.begin_upgrade(read("c", Path(), ReadOptions()))
+        at_start: list[str] = []
+        run.installer.install(lambda: at_start.extend(crd["metadata"]["name"] for crd in run.server.list("crd")))
+        assert CRD["metadata"]["name"] in at_start
 
 
 @needs_helm

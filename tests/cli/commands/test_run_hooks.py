@@ -28,14 +28,14 @@ def isolated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
 
 
-def run(*arguments: str, kinds: str = "jobs") -> subprocess.CompletedProcess[str]:
+def run(*arguments: str, kinds: str = "jobs", stdin: str = "") -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-m", "crdkit", "run", *arguments, "--", "kubectl", "get", kinds, "-ojson"]
-    return subprocess.run(command, capture_output=True, text=True, check=False, timeout=2 * TIMEOUT)
+    return subprocess.run(command, input=stdin, capture_output=True, text=True, check=False, timeout=2 * TIMEOUT)
 
 
-def written(*arguments: str, kinds: str = "jobs") -> list[str]:
+def written(*arguments: str, kinds: str = "jobs", stdin: str = "") -> list[str]:
     """Return the names of the objects that the command sees, in the order of their last change."""
-    result = run(*arguments, kinds=kinds)
+    result = run(*arguments, kinds=kinds, stdin=stdin)
     assert result.returncode == 0, result.stderr
     found = [item["metadata"] for item in json.loads(result.stdout)["items"]]
     return [metadata["name"] for metadata in sorted(found, key=lambda metadata: int(metadata["resourceVersion"]))]
@@ -57,10 +57,10 @@ def test_hooks_run_one_at_a_time_around_the_other_objects(options: list[str]) ->
     assert written(*options, "c", kinds="jobs,secrets") == list("zbcdef")
 
 
-def test_a_hook_gets_crds_and_the_objects_of_other_paths() -> None:
+def test_a_hook_gets_crds_and_the_objects_of_earlier_paths() -> None:
     write(chart("c", hook(CART), hook(job(container=READS_SECRET))) | {"c/crds/a.yaml": CRD})
     write({"a.yaml": obj("Secret", "made")})
-    assert written("--simulate", "c", "a.yaml", kinds="jobs,carts,secrets") == ["made", "a", "prepare"]
+    assert written("--simulate", "a.yaml", "c", kinds="jobs,carts,secrets") == ["made", "a", "prepare"]
 
 
 def test_charts_are_installed_in_the_order_of_their_paths() -> None:
@@ -68,13 +68,72 @@ def test_charts_are_installed_in_the_order_of_their_paths() -> None:
     assert written("--simulate", "db", "app") == ["first", "second"]
 
 
-@pytest.mark.parametrize("paths", [["c", "a.yaml"], ["."]])
+@pytest.mark.parametrize("paths", [["c", "a.yaml"], ["a.yaml", "c"], ["."]])
 def test_a_hook_does_not_let_other_objects_escape_the_policies_of_its_chart(paths: list[str]) -> None:
     namespace = obj("Namespace", "default", metadata={"labels": {"pod-security.kubernetes.io/enforce": "restricted"}})
     write(chart("c", hook(CONFIG_MAP), namespace) | {"a.yaml": pod()})
     result = run(*paths)
     assert result.returncode == 2
     assert "violates PodSecurity" in result.stderr
+
+
+@pytest.mark.parametrize("paths", [["c", "a.yaml"], ["."]])
+def test_the_policies_of_a_chart_check_the_config_maps_of_later_paths(paths: list[str]) -> None:
+    version = "admissionregistration.k8s.io/v1"
+    rule = {"apiGroups": [""], "apiVersions": ["*"], "operations": ["CREATE"], "resources": ["configmaps"]}
+    spec = {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "false"}]}
+    policy = obj("ValidatingAdmissionPolicy", "p", version, spec=spec)
+    binding = obj(f"{policy['kind']}Binding", "p", version, spec={"policyName": "p", "validationActions": ["Deny"]})
+    write(chart("c", hook(job()), policy, binding) | {"a.yaml": CONFIG_MAP})
+    assert "denied request" in run(*paths).stderr
+
+
+def test_a_hook_gets_the_namespace_and_the_crd_of_a_later_path() -> None:
+    namespace = obj("Namespace", "default", metadata={"labels": {"pod-security.kubernetes.io/enforce": "restricted"}})
+    write(chart("c", hook(CART), hook(pod())) | {"a.yaml": namespace, "b.yaml": CRD})
+    assert "is forbidden: violates PodSecurity" in run("c", "a.yaml", "b.yaml").stderr
+
+
+def test_a_later_path_restores_a_deleted_hook() -> None:
+    secret = obj("Secret", "made")
+    write(chart("c", hook(secret, policy="hook-succeeded")) | {"a.yaml": secret})
+    assert written("c", "a.yaml", kinds="secrets") == ["made"]
+    assert written("a.yaml", "c", kinds="secrets") == []
+
+
+@pytest.mark.parametrize("path", ["overlay", "overlay/kustomization.yaml", "-", "b*/a.yaml"])
+def test_every_form_of_path_keeps_its_place(path: str) -> None:
+    write(chart("c", hook(job())) | {"base/a.yaml": job("first"), "base/kustomization.yaml": {"resources": ["a.yaml"]}})
+    write({"overlay/kustomization.yaml": {"resources": ["../base"]}})
+    assert written(path, "c", stdin=json.dumps(job("first"))) == ["first", "prepare"]
+
+
+def test_post_install_hooks_run_before_the_next_path() -> None:
+    write(chart("db", hook(job("first"), "post-install"), hook(CRD, "post-install")))
+    write(chart("app", hook(job("second"))) | {"a.yaml": CART})
+    assert written("db", "app") == ["first", "second"]
+    assert written("a.yaml", "db", kinds="jobs,carts") == ["first", "a"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_patched", [False, True])
+def test_the_webhook_of_a_chart_checks_a_later_path(is_patched: bool) -> None:
+    require_user_namespaces()
+    manifests = [ADMINISTRATOR, *operator()]
+    if is_patched:
+        del manifests[-1]["metadata"]["annotations"]
+        script = "kubectl annotate validatingwebhookconfiguration hook cert-manager.io/inject-ca-from=default/hook"
+        manifests.append(hook(job(container=shell(script)), "post-install"))
+    write(chart("c", *manifests) | {"a.yaml": CHECKED})
+    assert "denied the request" in run(*PROGRAMS, "c", "a.yaml").stderr
+
+
+@pytest.mark.slow
+def test_a_program_gets_a_secret_that_follows_the_hooks_of_its_chart() -> None:
+    require_user_namespaces()
+    write(chart("c", hook(job(), "post-install"), workload("app", shell(FOREVER) | READS_SECRET)))
+    write({"a.yaml": obj("Secret", "made")})
+    assert written(*PROGRAMS, "c", "a.yaml", kinds="jobs,secrets") == ["prepare", "made"]
 
 
 def test_a_custom_resource_of_an_earlier_path_waits_only_for_a_later_crd() -> None:

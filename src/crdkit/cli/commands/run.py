@@ -24,6 +24,7 @@ from crdkit.simulation.supervision.command import run_in_foreground
 from crdkit.simulation.supervision.environment import client_environment
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 from crdkit.system import SYSTEM
+from crdkit.testing.installation.order import in_path_order
 from crdkit.testing.installation.unattended import HookFailed, NotApplied, UnattendedInstaller
 from crdkit.testing.traces import files, summary
 from crdkit.testing.traces.live import Capture, LiveSection
@@ -102,7 +103,7 @@ def run(  # noqa: PLR0913 (one parameter per option)
         section = LiveSection(server.trace, settings, simulation, str(Path.cwd()), first_number=0)
         if kind:
             await kind.install(address.kubeconfig)
-        if not await _prepare(server, simulation, manifests, paths):
+        if not await _prepare(server, simulation, manifests):
             if simulation and simulation.programs:  # Without programs, the findings above say it all.
                 _explain(await section.capture(), flags.trace_file)
             return reporting.EXIT_CANNOT_RUN
@@ -136,7 +137,7 @@ def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
     reporting.warn_about(manifests)
     if manifests.warnings or not manifests.inputs:
         reporting.fail("the input is incomplete" if manifests.warnings else "the input contains no objects")
-    return manifests.distinct()
+    return in_path_order(manifests.inputs, paths)
 
 
 async def _conclude(section: LiveSection, simulation: Simulation | None, trace_file: Path | None, status: int) -> int:
@@ -171,16 +172,14 @@ def _explain(capture: Capture, trace_file: Path | None) -> None:
     _report("\n".join([summary.TITLE, *summary.render(capture.summarize(), footer)]))
 
 
-async def _prepare(
-    server: Server, simulation: Simulation | None, manifests: Sequence[Input], paths: Sequence[str]
-) -> bool:
+async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
     """Install the manifests. Return whether the command can run, after reporting why if it cannot."""
     if not (simulation and simulation.programs):
-        return not manifests or await _install(server, simulation, manifests, paths)
+        return not manifests or await _install(server, simulation, manifests)
     from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
 
     try:
-        return await _install(server, simulation, manifests, paths)
+        return await _install(server, simulation, manifests)
     except NotReady as error:
         reporting.warn(f"crdkit run: the programs cannot become ready, so the command was not run:\n{error}")
         return False
@@ -189,12 +188,10 @@ async def _prepare(
             reporting.warn(f"crdkit run: warning: {line}")
 
 
-async def _install(
-    server: Server, simulation: Simulation | None, manifests: Sequence[Input], paths: Sequence[str]
-) -> bool:
+async def _install(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
     """Install the manifests, report their problems, and return whether that has succeeded. Raises `NotReady`."""
     try:
-        await UnattendedInstaller(server.registry, simulation, _print_findings, _warn).install(manifests, paths)
+        await UnattendedInstaller(server.registry, simulation, _print_findings, _warn).install(manifests)
     except NotApplied:
         reporting.warn("crdkit: not all manifests could be applied, so the command was not run")
         return False

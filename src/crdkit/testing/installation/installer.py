@@ -19,7 +19,7 @@ from crdkit.checkers.validate.applier import Applier, Outcome
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.plan import Plan
 from crdkit.checkers.validate.relations import hook_order
-from crdkit.testing.installation.order import Hooks, Order
+from crdkit.testing.installation.order import Hooks, Order, Stage
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
@@ -75,24 +75,29 @@ class Installer(ABC):
     async def _install(self, order: Order) -> None:
         """Apply the parts of an installation, and run its hooks."""
         for stage in order.stages:
-            if later := await self._apply_independent(stage.objects):
-                await self._apply_when_ready(later)
-            await self._run_hooks(stage.hooks)
+            await self._install_stage(stage)
         later = await self._apply_independent(order.objects)
-        if self._has_programs and order.final_hooks and not await self._become_ready():
-            # The programs may need a hook, as for their caBundle, or a later object. A hook may need either.
-            applying = asyncio.create_task(self._apply_when_ready(later))
-            running_hooks = asyncio.create_task(self._run_hooks(*order.final_hooks))
-            try:
-                await asyncio.gather(applying, running_hooks)
-            finally:
-                applying.cancel()
-                running_hooks.cancel()
-        else:
-            if self._has_programs:
-                await self._apply_when_ready(later)
-            await self._run_hooks(*order.final_hooks)
+        if self._has_programs:
+            await self._apply_when_ready(later)
         await self._apply(order.webhooks)
+
+    async def _install_stage(self, stage: Stage) -> None:
+        """Apply the objects of a stage, and run its hooks."""
+        later = await self._apply_independent(stage.objects)
+        waits_for_programs = self._has_programs and stage.hooks.follow_chart
+        if waits_for_programs and not await self._become_ready():
+            # The programs may need a hook, as for their caBundle, or a later object. A hook may need either.
+            tasks = [asyncio.create_task(self._apply_when_ready(later))] if later else []
+            tasks.append(asyncio.create_task(self._run_hooks(stage.hooks)))
+            try:
+                await asyncio.gather(*tasks)
+            finally:
+                for task in tasks:
+                    task.cancel()
+            return
+        if later or waits_for_programs:
+            await self._apply_when_ready(later)
+        await self._run_hooks(stage.hooks)
 
     async def _apply_independent(self, objects: Sequence[Document]) -> list[Document]:
         """Apply the objects that need not wait for the programs, and return the others.
@@ -103,7 +108,7 @@ class Installer(ABC):
         if not (self._simulation and self._has_programs):
             await self._apply(objects)
             return []
-        follow = self._simulation.follow_their_webhook([document.value for document in objects])
+        follow = self._simulation.follow_their_webhook([document.value for document in objects], after_installed=True)
         first = []
         later = []
         for document, follows_webhook in zip(objects, follow, strict=True):
@@ -138,16 +143,15 @@ class Installer(ABC):
     def _serves_any(self, objects: Sequence[Document]) -> bool:
         return any(self._applier.cluster.find(document.value) for document in objects)
 
-    async def _run_hooks(self, *charts: Hooks) -> None:
-        """Run the hooks of some charts, one at a time, and follow their delete policies."""
-        for event, documents in charts:
-            temporary = []
-            for hook in documents:
-                stored = await self._run_hook(hook, event)
-                if hooks.is_temporary(hook):
-                    temporary += stored
-            for obj in reversed(temporary):
-                await self._delete(obj)
+    async def _run_hooks(self, due: Hooks) -> None:
+        """Run some hooks, one at a time, and follow their delete policies."""
+        temporary = []
+        for hook in due.documents:
+            stored = await self._run_hook(hook, due.event)
+            if hooks.is_temporary(hook):
+                temporary += stored
+        for obj in reversed(temporary):
+            await self._delete(obj)
 
     async def _run_hook(self, hook: Document, event: str) -> list[JsonObject]:
         """Create a hook and wait for it. Return the stored object, if there is one."""

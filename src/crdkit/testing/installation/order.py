@@ -1,29 +1,28 @@
-"""Divides the manifests of an installation at the hooks of its charts."""
+"""Divides the manifests of an installation at the hooks of its charts.
+
+Paths are installed in the order in which they are named, and a chart as a whole, with its hooks. Only CRDs and
+Namespaces can be named after the objects that need them.
+"""
 
 from __future__ import annotations
 
-import itertools
+import glob
 from collections.abc import Callable, Sequence
+from functools import cache
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS
+from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import hooks
-from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind, needs_operator
-from crdkit.checkers.manifests.origin import Origin, Tool
+from crdkit.checkers.manifests.documents import STDIN, Document, Input
+from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind, object_key
+from crdkit.checkers.manifests.loading import Manifests
+from crdkit.checkers.manifests.origin import PLAIN, Overlay, Tool
+from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
 from crdkit.checkers.validate.plan import grouped
 
-Position: TypeAlias = Callable[[Document], int]
-"""Returns a number that orders manifests as the user has named their paths."""
-
-_PREREQUISITES: Final = frozenset((
-    "ClusterRole", "ClusterRoleBinding", "ConfigMap", "CustomResourceDefinition", "Namespace", "Node",
-    "PersistentVolume", "PersistentVolumeClaim", "PriorityClass", "Role", "RoleBinding", "RuntimeClass", "Secret",
-    "ServiceAccount", "StorageClass",
-))  # fmt: skip
-"""The kinds that a hook gets from other paths in any order. The rest may be subject to its chart's policies."""
+_NAMESPACE: Final = GroupKind("", "Namespace")
 _WEBHOOK_KINDS: Final = [GroupKind(kind.group, kind.kind) for kind in (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS)]
 
 
@@ -33,9 +32,14 @@ class Hooks(NamedTuple):
     event: str
     documents: Sequence[Document]
 
+    @property
+    def follow_chart(self) -> bool:
+        """Whether the hooks run after the ordinary objects of their chart."""
+        return self.event.startswith("post-")
+
 
 class Stage(NamedTuple):
-    """The hooks that precede a chart's ordinary objects, and the ``objects`` to apply before those hooks."""
+    """Some hooks, and the ``objects`` to apply before them."""
 
     objects: Sequence[Document]
     hooks: Hooks
@@ -46,47 +50,52 @@ class Order(NamedTuple):
 
     stages: Sequence[Stage] = ()
     objects: Sequence[Document] = ()
-    final_hooks: Sequence[Hooks] = ()
     webhooks: Sequence[Document] = ()
     """The webhook configurations, if no pod runs a program. Only a command can serve them, and that starts last."""
 
 
-def arrange(
-    objects: Sequence[Document], position: Position, kube: KubeVersion, *, has_programs: bool, action: str = "install"
-) -> Order:
-    """Return the order in which Helm's ``action``, which is ``install`` or ``upgrade``, applies some manifests."""
+def arrange(objects: Sequence[Document], *, has_programs: bool, action: str = "install") -> Order:
+    """Return the parts of Helm's ``action``, ``install`` or ``upgrade``, for manifests in the order of their paths."""
     webhooks: list[Document] = []
     if not has_programs:
         webhooks, objects = partition(objects, is_webhook_configuration)
-    remaining = [document for document in objects if not _events(document)]
-    charts = _hooks_by_chart(objects, f"pre-{action}", position)
     stages = []
-    for index, chart in enumerate(charts):
-        early, remaining = _split_at_hooks(remaining, [later.documents for later in charts[index:]], position, kube)
-        stages.append(Stage(early, chart))
+    remaining = list(objects)
+    for chart in grouped(filter(_events, objects), lambda hook: hook.origin).values():
+        for event in (f"pre-{action}", f"post-{action}"):
+            if selected := [hook for hook in chart if event in _events(hook)]:
+                due = Hooks(event, sorted(selected, key=hooks.order))
+                early, remaining = _split_at_hooks(remaining, due)
+                stages.append(Stage(early, due))
+        finished = set(map(id, chart))
+        remaining = [document for document in remaining if id(document) not in finished]
     lasting = [document for document in webhooks if not (_events(document) and hooks.is_temporary(document))]
-    return Order(stages, remaining, _hooks_by_chart(objects, f"post-{action}", position), lasting)
+    return Order(stages, remaining, lasting)
 
 
-def position_in_paths(paths: Sequence[str]) -> Position:
-    """Return a function that gives the index of the first of some paths that has a manifest."""
-    resolved = [Path(path).resolve() for path in paths]
+def in_path_order(inputs: Sequence[Input], paths: Sequence[str]) -> list[Input]:
+    """Sort manifests by the first of some paths that has them, and drop the copies within each path.
 
-    def position(document: Document) -> int:
-        file = Path(document.file).resolve()
-        return next((index for index, path in enumerate(resolved) if file.is_relative_to(path)), len(resolved))
+    Within a directory, charts with hooks come first, so that their policies check the other objects.
+    """
+    names = ["<stdin>" if path == STDIN else path for path in paths]
+    matches = [match for name in names for match in (name, *sorted(glob.glob(name, recursive=True)))]  # noqa: PTH207
+    roots = [Path(match).resolve() for match in matches]
+    charts = {item.origin for _, item in inputs if isinstance(item, Document) and _events(item)}
 
-    return position
+    @cache
+    def path_index(file: str, overlay: Overlay) -> int:
+        # The file of an overlay's object may be in a base, outside the path that was named.
+        entry_points = [] if overlay.is_plain else [Path(overlay.path, name) for name in (*FILE_NAMES, "Chart.yaml")]
+        places = (place.resolve() for place in (*entry_points, Path(file)))
+        return next((roots.index(root) for place in places for root in roots if place.is_relative_to(root)), len(roots))
 
+    def position(item: Input) -> tuple[int, bool]:
+        origin = item.document.origin if isinstance(item.document, Document) else PLAIN
+        return path_index(item.file, origin.overlay), origin not in charts
 
-def position_in_list(objects: Sequence[Document]) -> Position:
-    """Return a function that gives the index of a manifest in a list, or that of the first manifest of its chart."""
-    indexes = {}
-    charts: dict[Origin, int] = {}
-    for index, document in enumerate(objects):
-        is_from_chart = document.origin.tool is Tool.CHART
-        indexes[id(document)] = charts.setdefault(document.origin, index) if is_from_chart else index
-    return lambda document: indexes[id(document)]
+    groups = grouped(sorted(inputs, key=position), position).values()
+    return [item for group in groups for item in Manifests(group).distinct()]
 
 
 def partition(
@@ -107,32 +116,29 @@ def _events(document: Document) -> set[str]:
     return hooks.events(document) if document.origin.tool is Tool.CHART else set()
 
 
-def _hooks_by_chart(objects: Sequence[Document], event: str, position: Position) -> list[Hooks]:
-    """Return the hooks for an event of each chart that has some, in the order in which they run."""
-    selected = sorted((document for document in objects if event in _events(document)), key=position)
-    charts = grouped(selected, lambda hook: hook.origin).values()
-    return [Hooks(event, sorted(chart, key=hooks.order)) for chart in charts]
-
-
-def _split_at_hooks(
-    objects: Sequence[Document], pending: Sequence[Sequence[Document]], position: Position, kube: KubeVersion
-) -> tuple[list[Document], list[Document]]:
-    """Return the objects to apply before the next of some charts' ``pending`` pre-install hooks, and the rest.
-
-    Those are the charts' ``crds``, the prerequisites in other paths, and all of the paths before the chart, apart from
-    custom resources whose CRD is not in those paths.
-    """
-    origins = {chart[0].origin for chart in pending}
-    chart_position = position(pending[0][0])
-    following = [document for document in objects if position(document) >= chart_position]
-    waiting_kinds = {defined_kind(document.value) for document in itertools.chain(following, *pending)}
+def _split_at_hooks(remaining: Sequence[Document], due: Hooks) -> tuple[list[Document], list[Document]]:
+    """Return the objects to apply before some hooks, and the other ``remaining`` manifests, which include all hooks."""
+    chart = due.documents[0].origin
+    unfinished = {document.origin for document in remaining if _events(document)}
+    end = max(index for index, document in enumerate(remaining) if document.origin == chart)
+    reached = [document for document in remaining[: end + 1] if due.follow_chart or document.origin != chart]
+    selected = set(map(id, reached))
+    # Helm does not create a chart's own Namespace for its hooks.
+    namespaces = {object_key(document.value).namespace for document in reached}
+    hook_namespaces = {object_key(hook.value).namespace for hook in due.documents}
+    late_kinds = {}
+    for document in remaining:
+        key = object_key(document.value)
+        if key.group_kind == _NAMESPACE:
+            if key.name in namespaces or (key.name in hook_namespaces and document.origin != chart):
+                selected.add(id(document))
+        elif document.is_in_crds_directory or (is_crd(document.value) and document.origin not in unfinished):
+            selected.add(id(document))
+        elif is_crd(document.value) and (id(document) not in selected or _events(document)):
+            late_kinds[defined_kind(document.value)] = document.origin
 
     def is_early(document: Document) -> bool:
-        kind = group_kind(document.value)
-        if document.origin in origins:
-            return document.is_in_crds_directory
-        if position(document) < chart_position:
-            return kind not in waiting_kinds
-        return kind.kind in _PREREQUISITES and not needs_operator(document.value, kube)
+        waits_for_crd = late_kinds.get(group_kind(document.value)) not in (None, document.origin)
+        return id(document) in selected and not _events(document) and not waits_for_crd
 
-    return partition(objects, is_early)
+    return partition(remaining, is_early)

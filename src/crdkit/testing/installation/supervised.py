@@ -27,14 +27,7 @@ from crdkit.simulation.programs.ordering import has_program
 from crdkit.simulation.simulation import Simulation
 from crdkit.testing.backend import Backend
 from crdkit.testing.installation.installer import HOOK_ADVICE, Installer, exec_hint
-from crdkit.testing.installation.order import (
-    Order,
-    Stage,
-    arrange,
-    is_webhook_configuration,
-    partition,
-    position_in_list,
-)
+from crdkit.testing.installation.order import Order, Stage, arrange, is_webhook_configuration, partition
 from crdkit.testing.installation.rejections import Rejection, combined, rejections_in
 
 WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
@@ -174,7 +167,7 @@ class _Installation(Installer):
     async def begin(self, objects: Sequence[Document], samples: Sequence[JsonObject]) -> Prepared:
         """Prepare a fresh install, with the namespaces of some samples."""
         self._check([Input(document.file, document) for document in objects])
-        self._remaining = self._arrange(objects, "install")
+        self._remaining = arrange(objects, has_programs=self._has_programs)
         await self.prepare()
         declared = {object_key(obj).name for obj in samples if obj["kind"] == "Namespace"}
         for namespace in sorted({object_key(obj).namespace for obj in samples} - declared):
@@ -188,9 +181,9 @@ class _Installation(Installer):
         """
         started = [*(item for stage in self._remaining.stages for item in stage.objects), *self._remaining.objects]
         held, others = partition(objects, lambda document: is_crd(document.value) or self._is_custom(document))
-        self._remaining = self._arrange(others, "upgrade")
+        self._remaining = arrange(others, has_programs=self._has_programs, action="upgrade")
         await self.prepare()
-        self._remaining = self._remaining._replace(objects=[*held, *self._remaining.objects])
+        self._remaining = _beginning_with(held, self._remaining)
         if self._has_programs:
             for document in started:
                 await self._stop_workload(document)
@@ -228,10 +221,6 @@ class _Installation(Installer):
         """Return the manifests whose objects are stored."""
         cluster = self._applier.cluster
         return [obj for obj in objects if (resource := cluster.find(obj)) and cluster.contains(resource, obj)]
-
-    def _arrange(self, objects: Sequence[Document], action: str) -> Order:
-        position = position_in_list(objects)
-        return arrange(objects, position, self._applier.kube, has_programs=self._has_programs, action=action)
 
     def _split(self, order: Order) -> tuple[Order, Order]:
         """Return the parts of an installation before the start of the operator, and from then on."""
@@ -308,3 +297,11 @@ class _Installation(Installer):
     @override
     async def _become_ready(self) -> bool:
         return await self._simulation.become_ready(_READINESS_SECONDS, skip_delays=True)
+
+
+def _beginning_with(objects: Sequence[Document], order: Order) -> Order:
+    """Return an order with some more objects at the start of its first part."""
+    if not order.stages:
+        return order._replace(objects=[*objects, *order.objects])
+    first, *others = order.stages
+    return order._replace(stages=[Stage([*objects, *first.objects], first.hooks), *others])

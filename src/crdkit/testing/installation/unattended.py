@@ -18,7 +18,7 @@ from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.validate.applier import Applier, Outcome
 from crdkit.testing.installation.installer import HOOK_ADVICE, Installer, exec_hint
-from crdkit.testing.installation.order import arrange, position_in_paths
+from crdkit.testing.installation.order import arrange
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
@@ -58,16 +58,13 @@ class UnattendedInstaller(Installer):
         self._on_notice = on_notice
         self._has_failed = False
 
-    async def install(self, manifests: Sequence[Input], paths: Sequence[str]) -> None:
-        """Install some paths' manifests, and wait for programs. Raises `NotApplied`, `HookFailed` or `NotReady`."""
+    async def install(self, manifests: Sequence[Input]) -> None:
+        """Install manifests in order, and wait for programs. Raises `NotApplied`, `HookFailed` or `NotReady`."""
         self._check(manifests)
         if self._has_failed:
             raise NotApplied
         objects = list(filter(hooks.is_installed, documents.objects(manifests)))
-        order = arrange(objects, position_in_paths(paths), self._applier.kube, has_programs=self._has_programs)
-        await self._install(order)
-        if self._simulation and self._has_programs and order.final_hooks:
-            await self._simulation.wait_until_ready()
+        await self._install(arrange(objects, has_programs=self._has_programs))
 
     @override
     def _record(self, outcome: Outcome) -> None:
