@@ -121,6 +121,12 @@ def test_an_upgrade_runs_its_own_hooks_and_holds_back_crds(server: MonitoredServ
     assert CRD["metadata"]["name"] in at_start
 
 
+def test_objects_have_the_field_manager_of_kubectl_apply(server: MonitoredServer) -> None:
+    installer(server).apply([SECRET])
+    (entry,) = server.get("Secret", "shop")["metadata"]["managedFields"]
+    assert (entry["manager"], entry["operation"]) == ("kubectl-client-side-apply", "Update")
+
+
 def test_an_object_is_deleted_before_those_that_its_crd_came_from(server: MonitoredServer) -> None:
     supervisor = Supervisor(lambda: server.apply(CRD))
     installation = installer(server, supervisor=supervisor)

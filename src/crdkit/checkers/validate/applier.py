@@ -26,7 +26,7 @@ from crdkit.checkers.validate.plan import Plan, Step, is_test_file
 from crdkit.checkers.validate.relations import definitions
 from crdkit.checkers.validate.unknown_values.placeholders import is_encrypted
 
-_DEPLOYER: Final = Deployer(Method.CLIENT_SIDE, annotates=False)
+_DEPLOYER: Final = Deployer(Method.CLIENT_SIDE, "kubectl-client-side-apply", annotates=False)
 _VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")
 
 
