@@ -102,6 +102,15 @@ def test_a_pass_in_a_shared_run_counts_unless_edits_affect_each_other(
     assert statuses(other, shared(together), alone)[0] == status
 
 
+def test_an_error_is_confirmed_by_the_same_for_another_object_of_its_kind() -> None:
+    def rejected(name: str) -> Trace:
+        return fault(
+            BEFORE, requests=[request("update", secret(name), 400, second) for second in range(3)], timed_out=True
+        )
+
+    assert statuses(rejected("a"), rejected("b")) == ["failed"]
+
+
 def test_each_difference_of_a_history_must_be_seen_twice() -> None:
     further = edit(BEFORE, FRESH, [*BEFORE, make("Service")], timed_out=True)
     (result,) = explored(evaluator(BEFORE), further, HURRIED, WAITING_REFERENCE).results()

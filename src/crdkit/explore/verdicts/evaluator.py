@@ -247,7 +247,9 @@ class Evaluator:
                 result.verdicts = self.verdicts(result.history.id) or self._shared_verdicts(result.history.id)
             for alike in grouped((observation.identity, observation) for observation in _observations(result.verdicts)):
                 observation = max(alike, key=lambda other: other.has_lasted or other.is_in_fresh_install)
-                self.sightings[observation] = len(alike)
+                self.sightings[observation] = sum(
+                    any(map(observation.recurs_as, verdict.observations)) for verdict in result.verdicts
+                )
                 doubt = self._doubt(observation, result)
                 if doubt is None:
                     result.confirmed.append(observation)

@@ -82,6 +82,19 @@ class Observation:
         """The properties by which a later run, or a baseline, recognizes the observation."""
         return self.scope, self.step.title, self.difference.place, self.difference.error
 
+    def recurs_as(self, other: Observation) -> bool:
+        """Return whether another run's observation confirms this one.
+
+        An error may hit another object of the same kind. ClusterSecret goes through its namespaces in a random order,
+        and stops at the first rejection.
+        """
+        if self.difference.error and (self.difference.error, self.step.title) == (
+            other.difference.error,
+            other.step.title,
+        ):
+            return self.difference.symptom == other.difference.symptom
+        return self.identity == other.identity
+
     @property
     def wait_key(self) -> object:
         """A key that similar observations share, so that not every first run has to wait for the recovery timeout.
