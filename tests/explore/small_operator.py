@@ -37,7 +37,17 @@ def reconcile(kite):
                 "POST",
                 "events",
                 namespace,
-                body={"metadata": {"generateName": "a-"}, "involvedObject": {"namespace": namespace}},
+                body={
+                    "metadata": {"generateName": "a-"},
+                    "involvedObject": {
+                        "apiVersion": "example.com/v1",
+                        "kind": "Kite",
+                        "namespace": namespace,
+                        "name": name,
+                    },
+                    "type": "Warning",
+                    "message": "no wind",
+                },
             )
         case "count":
             apply(kite, "ConfigMap", name, data={"kites": str(len(json.load(send("GET", "kites"))["items"]))})

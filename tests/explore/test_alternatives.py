@@ -27,6 +27,7 @@ def documents(*files: str) -> list[Document]:
         (["a1", "a2", "s1"], ["a1 s1", "a2 s1"]),
         (["s1 a1 a2"], ["s1 a1", "s1 a2"]),
         (["a1", "a2 s2", "a3 s3"], ["a1", "a2 s2", "a3 s3"]),
+        (["s1 a1", "s2 b1"], ["s1 a1", "s2 b1"]),
         (["a1", "a2", "b1", "b2"], ["a1 b1", "a2 b2"]),
     ],
 )
@@ -53,3 +54,10 @@ def test_a_namespace_distinguishes_only_namespaced_samples(cluster_scoped: list[
     samples = documents("a1", "a2")
     samples[1].value["metadata"]["namespace"] = "other"
     assert [found.number for found in split(samples, cluster_scoped)] == numbers
+
+
+def test_the_files_of_an_example_directory_stay_together() -> None:
+    samples = documents("a1", "a2", "s2", "a3", "s3")
+    for document in samples:
+        document.file = f"example{document.value['spec'][1]}/{document.file}"
+    assert [[obj["spec"] for obj in found.samples] for found in split(samples)] == [["a1"], ["a2", "s2"], ["a3", "s3"]]

@@ -60,6 +60,12 @@ def test_an_operator_without_children_is_explored(task: str, status: int, text: 
     assert (result.returncode, text in result.stdout, "edits: 1 passed" in result.stderr) == (status, True, True)
 
 
+def test_a_pass_says_that_the_operator_has_only_reported_a_failure() -> None:
+    result = explore("event", f"--only={LINES}")
+    assert "warning Events: no wind\n" in result.stderr
+    assert result.stderr.endswith("0 errors, 0 warnings in an operator that creates no object\n")
+
+
 def test_a_name_is_not_blamed_for_a_field_that_has_the_same_value() -> None:
     Path("kite.yaml").write_text(kite(annotations={"serviceName": "a"}))
     assert explore("service", "--only=names:Kite/a:dot").stderr.endswith("names: 2 passed\n0 errors, 0 warnings\n")
@@ -67,7 +73,7 @@ def test_a_name_is_not_blamed_for_a_field_that_has_the_same_value() -> None:
 
 def test_edits_that_affect_each_other_are_not_blamed() -> None:
     result = explore("count", "--only=edits")
-    assert result.stdout.count("Edits that share a run affect each other") == 1
+    assert result.stdout.count("Edits have other results together") == 1
     assert "ConfigMap default/a: data.kites" in result.stdout
     assert result.stderr.endswith("edits: 5 passed\n0 errors, 0 warnings\n")
 
@@ -97,3 +103,16 @@ def test_the_first_message_names_everything_that_is_missing() -> None:
     assert result.returncode == 2
     assert [text for text in ("ServiceMonitor", "spec.lines", "spec.color", '"disk"') if text not in problems] == []
     assert "StatefulSet default/a: a pod " in summary
+
+
+def test_a_crash_hides_no_other_problem() -> None:
+    Path("kite.yaml").write_text(kite("b", color=3) + kite(lines=2) + kite().replace("example.com", "example.org"))
+    result = run_explore("crd.yaml", "kite.yaml", "--recovery-timeout=2s", "--", *KITE_OPERATOR, "crashes")
+    problems = result.stderr.partition("does not work:")[2].partition("What the API server saw:")[0]
+    assert [text for text in ("status 3", "spec.color", "no CRD for Kite.example.org") if text not in problems] == []
+
+
+def test_an_alternative_that_was_left_out_is_no_pass() -> None:
+    Path("kite.yaml").write_text(kite(color="red") + kite())
+    result = explore("count", "--only=edits:Kite/a:remove:spec.color")
+    assert (result.returncode, "not checked: Alternative 2 of 2" in result.stderr) == (2, True), result.stderr

@@ -14,6 +14,7 @@ from crdkit.apiserver.test_hooks.faults import Fault
 from crdkit.apiserver.test_hooks.matching import RequestMatcher
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.explore.runs.cluster import Cluster
+from crdkit.explore.runs.operator import Crashed
 from crdkit.explore.runs.run import Run
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import Release, load, read
@@ -110,7 +111,7 @@ def test_an_operator_that_is_down_after_a_fault_gets_time_to_create_its_crd() ->
 
 def test_a_crash_does_not_hide_the_rejections_of_the_setup() -> None:
     paths = files([CRD, obj("Secret", "A"), obj("Secret", "B"), SHOP], [CART])
-    with new_run(paths, "exit 1") as run, pytest.raises(Rejected, match=r'"A" is invalid.*\n.*"B" is invalid'):
+    with new_run(paths, "exit 1") as run, pytest.raises(Crashed, match=r'"A" is invalid.*\n.*"B" is invalid'):
         run.perform(0)
 
 
@@ -134,7 +135,7 @@ def test_hooks_supply_the_secret_and_the_ca_bundle_of_an_operator_that_exits_onc
     with new_run(["c", *files([CART])]) as run:
         assert follow(run, 0, 1) & {"Cart", "Job", "Secret", CRD["kind"], ADMINISTRATOR["kind"]} == {"Cart"}
         with pytest.raises(Rejected, match="denied the request"):
-            run.apply([CHECKED])
+            run.installer.apply([CHECKED])
 
 
 @needs_helm

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from pathlib import PurePath
 from typing import NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -24,9 +25,10 @@ class Alternative(NamedTuple):
 
 
 def split(documents: Sequence[Document], cluster_scoped: Collection[GroupKind] = ()) -> Iterator[Alternative]:
-    """Yield enough alternatives for each sample to be in one. Each has an object for every name of the first.
+    """Yield enough alternatives for each sample to be in one.
 
-    The objects of a file stay together, since a sample often comes with its Secret.
+    The objects of a directory or a file stay together if they can, since a sample often comes with its Secret. Each
+    later alternative also has the first one's files, apart from those in which it replaces an object.
     """
     groups: list[_Samples] = []
     for unit in _units(documents, cluster_scoped):
@@ -36,21 +38,34 @@ def split(documents: Sequence[Document], cluster_scoped: Collection[GroupKind] =
                 break
         else:
             groups.append(unit)
-    replaced = {key for group in groups[1:] for key in group}
+    later_keys = {key for group in groups[1:] for key in group}
     for number, group in enumerate(groups, 1):
-        samples = [document.value for document in (groups[0] | group).values()]
-        places = [f"{document.file}:{document.line()}" for key, document in group.items() if key in replaced]
-        heading = f"Alternative {number} of {len(groups)} ({abbreviate(places)})"
-        yield Alternative(number, heading, samples) if replaced else Alternative(0, "", samples)
+        replaced_files = {document.file for key, document in groups[0].items() if key in group}
+        replaced_files -= {document.file for document in group.values()}
+        shared = {
+            key: document for key, document in groups[0].items() if key in group or document.file not in replaced_files
+        }
+        samples = [document.value for document in (shared | group).values()]
+        if places := [f"{document.file}:{document.line()}" for key, document in group.items() if key in later_keys]:
+            yield Alternative(number, f"Alternative {number} of {len(groups)} ({abbreviate(places)})", samples)
+        else:
+            yield Alternative(0, "", samples)
 
 
 def _units(documents: Sequence[Document], cluster_scoped: Collection[GroupKind]) -> list[_Samples]:
-    """Return the samples of each file. If a file has a name again, that object begins a further unit."""
+    """Return the samples of each directory or, if that has a name twice, of each file and repetition in that file."""
+    keys = [
+        object_key(obj, namespaced=group_kind(obj) not in cluster_scoped) if "name" in obj["metadata"] else index
+        for index, obj in enumerate(document.value for document in documents)
+    ]
+    in_directories = Counter(
+        (PurePath(document.file).parent, key) for document, key in zip(documents, keys, strict=True)
+    )
+    mixed = {directory for (directory, _), count in in_directories.items() if count > 1}
     units: dict[object, _Samples] = {}
-    counts: Counter[object] = Counter()
-    for index, document in enumerate(documents):
-        namespaced = group_kind(document.value) not in cluster_scoped
-        key = object_key(document.value, namespaced=namespaced) if "name" in document.value["metadata"] else index
-        counts[document.file, key] += 1
-        units.setdefault((document.file, counts[document.file, key]), {})[key] = document
+    in_files: Counter[object] = Counter()
+    for document, key in zip(documents, keys, strict=True):
+        file = PurePath(document.file)
+        in_files[file, key] += 1
+        units.setdefault((file, in_files[file, key]) if file.parent in mixed else file.parent, {})[key] = document
     return list(units.values())

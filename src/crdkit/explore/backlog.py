@@ -64,15 +64,19 @@ def _replay_for_new_finding(results: Sequence[Result], due: Collection[Result]) 
     by_id = {result.history.id: result for result in results if result.history.check != "reference"}
     for occurrences in groups.group([*result.confirmed, *result.unconfirmed] for result in by_id.values()):
         members = {by_id[occurrence.history.id]: occurrence.lead for occurrence in occurrences}
-        doubts = {result.unconfirmed.get(lead) for result, lead in members.items()}
+        is_replayed = any(
+            lead in result.confirmed or result.unconfirmed[lead] is Doubt.NO_REFERENCE
+            for result, lead in members.items()
+        )
         candidates = list(filter(needs_run, members))
-        if candidates and doubts.isdisjoint({None, Doubt.NO_REFERENCE}) and set(candidates) <= set(due):
+        if candidates and not is_replayed and set(candidates) <= set(due):
             return min(candidates, key=lambda result: result.is_shared)
     return None
 
 
 def _can_share_run(first: Result, second: Result) -> bool:
     """Return whether two histories are untried edits that can run in copies, with the same Jobs kept running."""
-    edits = [result.history for result in (first, second) if isinstance(result.history, Edit) and not result.verdicts]
-    jobs = [edit.running_jobs for edit in edits if edit.can_be_copied]
-    return len(jobs) == 2 and jobs[0] == jobs[1]
+    match first.history, second.history:
+        case Edit(can_be_copied=True) as edit, Edit(can_be_copied=True) as other:
+            return edit.running_jobs == other.running_jobs and not (first.verdicts or second.verdicts)
+    return False

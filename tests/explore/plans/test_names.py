@@ -105,7 +105,7 @@ def with_dot(*applied: dict) -> Renaming:
 
 def test_a_new_name_changes_nothing_that_works_without_a_change() -> None:
     sample = make("Kite", "a", spec={"serviceName": "a", "secret": "a-key", "nodePort": 30000})
-    others = [secret("a"), secret("a-key"), make("Kite", "a-large", spec={"nodePort": 30001})]
+    others = [secret("a-key"), make("Kite", "a-large", spec={"nodePort": 30001})]
     history = with_dot(sample, *others)
     assert history.manifests == [[sample | {"metadata": sample["metadata"] | {"name": "with.dot"}}, *others]]
     assert history.changes == []
@@ -123,3 +123,9 @@ def test_each_copy_lists_its_changes() -> None:
     histories = {history.id: str(history) for history in (*names.neighbors(*arguments), *drift.plan(*arguments))}
     listing = [history_id for history_id, text in histories.items() if "spec.nodePort of Kite a is 30037" in text]
     assert listing == ["neighbors:name", "neighbors:namespace", "drift:namespace"]
+
+
+def test_a_secret_that_a_sample_may_find_by_either_name_has_both() -> None:
+    history = with_dot(make("Kite", "a", spec={"database": "a"}), secret("a"))
+    assert [obj["metadata"]["name"] for obj in history.manifests[0] if obj["kind"] == "Secret"] == ["with.dot", "a"]
+    assert history.changes == ["Secret a has a copy with the new name"]

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from click.testing import Result
 
+from crdkit.checkers.report.baseline import Baseline, encode
+from crdkit.explore.report.baseline import Accepted, entry_of
 from crdkit.explore.traces import archive
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Line, Trace
@@ -15,11 +18,13 @@ from tests.support.cli.commands import crdkit
 from tests.support.explore.builders import (
     config,
     edit,
+    evaluator,
     evaluator_of,
     explored,
     fault,
     kite,
     make,
+    request,
     step,
     timeout_reference,
     trace,
@@ -115,3 +120,13 @@ def test_a_finding_of_the_references_stays_accepted_if_they_miss_it_and_a_histor
 def test_a_run_that_was_slow_before_its_edit_accepts_nothing_after_another() -> None:
     explore("--write-baseline", [edit([kite()], NEW, NEW, field="spec.other"), OTHER_IGNORED])
     assert explore("--baseline", [edit(OLD, NEW, [kite()], timed_out=True)] * 2).exit_code == 1
+
+
+@pytest.mark.parametrize(("alternative", "is_accepted"), [(1, True), (2, False)])
+def test_a_finding_of_the_reference_is_accepted_only_in_its_alternative(alternative: int, is_accepted: bool) -> None:
+    source = evaluator(OLD)
+    source.exploration.alternative = alternative
+    requests = [request("create", config("1"), 422, second) for second in range(3)]
+    (observation,) = source.evaluate(fault(OLD, requests=requests)).observations
+    entry = replace(entry_of(observation, source.exploration), message="reference, after step 1 in alternative 1")
+    assert Accepted(Baseline(encode([entry])), source.exploration).accepts(observation) == is_accepted

@@ -70,13 +70,13 @@ def test_a_title_does_not_blame_a_name_if_more_has_changed() -> None:
 
 def test_guesses_that_fail_in_a_fresh_install_too_make_one_finding_at_the_end() -> None:
     guesses = [
-        edit(OLD, [kite()], OLD, field="spec.secret", timed_out=True),
+        edit(OLD, step([kite()], requests=[]), OLD, field="spec.secret", timed_out=True),
         edit(OLD, step(NEW, output=[Line(1, "ERROR no such mode")]), OLD, field="spec.mode", timed_out=True),
-        edit(OLD, NEW, OLD, field="spec.title", timed_out=True),
+        edit(OLD, [kite()], OLD, field="spec.existing", timed_out=True),
     ]
     assert titles(*(replace(own, history=replace(own.history, is_guess=True)) for own in guesses)) == [
-        "warning: After an edit of spec.title, ConfigMap default/a differs from a fresh install in data.value",
-        "warning: With a guessed value for spec.secret or spec.mode, even a fresh install logs an error or lacks objects",
+        "warning: After an edit of spec.existing, ConfigMap default/a exists, unlike in a fresh install",
+        "warning: With a guessed value for spec.secret or spec.mode, even a fresh install logs an error or creates nothing",
     ]
 
 

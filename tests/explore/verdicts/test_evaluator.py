@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from crdkit.explore.report.report import reason_of
+from crdkit.explore.report.report import ExplorationReport, reason_of
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Failure, Line, Trace
 from tests.support.explore.builders import (
@@ -155,3 +155,22 @@ def test_an_error_in_one_evaluation_leaves_only_that_history_inconclusive() -> N
     source = explored(evaluator(BEFORE), replace(fault(BEFORE), steps=[step(index=7)]), PASSED)
     assert [result.status for result in source.results()] == ["inconclusive", "passed"]
     assert source.internal_errors == ["IndexError: list index out of range"]
+
+
+@pytest.mark.parametrize(("replays", "is_interference"), [([], False), ([CRASHED], False), ([PASSED], True)])
+def test_a_shared_crash_is_interference_only_if_no_edit_has_it_alone(
+    replays: list[Trace], is_interference: bool
+) -> None:
+    innocent = edit(BEFORE, FRESH, FRESH, field="spec.other")
+    together = [shared(CRASHED), shared(replace(CRASHED, history=innocent.history))]
+    report = ExplorationReport(explored(evaluator(BEFORE), *together, innocent, *replays))
+    assert ("exited with status 2" in report.interference) == is_interference
+
+
+@pytest.mark.parametrize(
+    ("traces", "may_pass"),
+    [([shared(CRASHED)], False), ([REJECTED, PASSED], False), ([CRASHED, PASSED], True), ([WAITED], True)],
+)
+def test_an_unconfirmed_error_is_no_pass_unless_it_is_a_single_crash(traces: list[Trace], may_pass: bool) -> None:
+    report = ExplorationReport(explored(evaluator(BEFORE), fault(BEFORE), *traces))
+    assert (report.why_unchecked() == "") == may_pass

@@ -336,7 +336,7 @@ CASES = {
         "",
         "edits drift neighbors names",
         "edits: 1 differed, 2 passed; drift: 16 passed; neighbors: 7 passed; names: 4 differed, 1 passed",
-        "warning: With a guessed value for spec.keySecret, even a fresh install logs an error or lacks objects",
+        "warning: With a guessed value for spec.keySecret, even a fresh install logs an error or creates nothing",
         "warning: If the name of a Lamp has 63 characters with hyphens, a dot or 2 more, ConfigMap default/desk-settings has no counterpart",
     ),
     "lamp-leftover": lamp(

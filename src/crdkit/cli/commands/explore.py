@@ -40,7 +40,7 @@ _REPORTING: Final = ("fail_on", "html", "write_scenarios", "save", "output", "ba
 _NOT_REPLAYED: Final = (*_REPORTING, "only", "alternative", "time_limit")
 _WITH_LOAD: Final = (*_REPORTING, "load", "ignore", "no_exemption")
 _MIN_TIMEOUTS: Final = 4
-"""The least time that an alternative gets, in recovery timeouts. With less, it could confirm hardly any finding."""
+"""The time that an exploration needs to confirm a finding, in recovery timeouts."""
 _INTERRUPTED: Final = 128 + signal.SIGINT
 
 
@@ -69,6 +69,8 @@ class _Outcome:
     """The evaluator with the traces of each alternative, and whether the user has stopped the runs."""
 
     evaluators: list[Evaluator]
+    omissions: list[str]
+    """The alternatives without an evaluator, each with the reason."""
     is_interrupted: bool = False
 
 
@@ -140,7 +142,11 @@ class _Outcome:
 @click.option(
     "-j", "--jobs", "runs", type=options.COUNT, metavar="N", help="Number of runs at a time.  [default: 2 to 4 per CPU]"
 )
-@click.option("--html", type=options.FILE, help="Also write the report, with timelines, to this file.")
+@click.option(
+    "--html",
+    type=options.FILE,
+    help="Also write the report, with timelines, to this file. An alternative adds its number to the name.",
+)
 @click.option(
     "--write-scenarios",
     type=click.Path(file_okay=False, path_type=Path),
@@ -198,7 +204,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     run_options = _RunOptions(**values)
     try:
         if load:
-            outcome = _Outcome([Evaluator(saved, list(ignore), frozenset(no_exemption)) for saved in _load(load)])
+            outcome = _Outcome([Evaluator(saved, list(ignore), frozenset(no_exemption)) for saved in _load(load)], [])
         else:
             outcome = _explore(run_options, list(ignore), frozenset(no_exemption), baseline)
         if save:
@@ -259,27 +265,35 @@ def _explore(
         pending = pending[run_options.alternative - 1 : run_options.alternative]
     if not pending:
         raise ExploreError(f"the samples have no alternative {run_options.alternative}")
-    outcome = _Outcome([])
-    omissions = []
+    outcome = _Outcome([], [])
     while pending and not outcome.is_interrupted:
-        seconds = max((deadline - time.monotonic()) / len(pending), _MIN_TIMEOUTS * run_options.recovery_timeout)
+        seconds = _share(deadline - time.monotonic(), len(pending), run_options.recovery_timeout)
         setup, jobs = _setup(run_options, pending.pop(0), ignore)
         evaluator = Evaluator(_exploration(setup, run_options), ignore, disabled)
         try:
-            outcome.is_interrupted = _run(setup, evaluator, jobs, known, min(deadline, time.monotonic() + seconds))
+            outcome.is_interrupted = _run(setup, evaluator, jobs, known, time.monotonic() + seconds)
             outcome.evaluators.append(evaluator)
         except ExploreError as error:
             if not (outcome.evaluators or pending):
-                raise
-            omissions.append(
+                raise ExploreError("\n".join([*outcome.omissions, str(error)])) from error
+            outcome.omissions.append(
                 f"{setup.scenario.heading}, since {error}. Pass --alternative {setup.scenario.alternative}"
             )
         except KeyboardInterrupt:
             if not outcome.evaluators:
                 raise
             outcome.is_interrupted = True
-    outcome.evaluators[-1].exploration.omissions += omissions
+    outcome.evaluators[-1].exploration.omissions += outcome.omissions
     return outcome
+
+
+def _share(seconds: float, alternatives: int, recovery_timeout: float) -> float:
+    """Return how many of the remaining ``seconds`` the next of some ``alternatives`` gets.
+
+    If an equal share is too short to confirm a finding, it gets more, but leaves the others time for their references.
+    """
+    spare = seconds - (alternatives - 1) * recovery_timeout
+    return min(seconds, max(seconds / alternatives, min(spare, _MIN_TIMEOUTS * recovery_timeout)))
 
 
 def _run(setup: Setup, evaluator: Evaluator, jobs: Jobs, known: Baseline | None, deadline: float) -> bool:
@@ -437,7 +451,7 @@ def _print(reports: Sequence[ExplorationReport], output: str, fail_on: FailOn) -
     elif output != "text":
         if rendered := formats.render(combined(reports), formats.Output(output), fail_on.severity):
             reporting.write(rendered)
-    elif rendered := "\n\n".join(map(text.render, reports)):
+    elif rendered := "\n\n".join(filter(None, map(text.render, reports))):
         reporting.write(f"\n{rendered}\n")
     if not reports[0].exploration.only:  # With fewer histories, entries for the others would match nothing.
         for entry in sorted(set.intersection(*(set(report.ignore.unused()) for report in reports))):
@@ -454,7 +468,6 @@ def _write_files(report: ExplorationReport, html: Path | None, directory: Path |
     try:
         if html and report.exploration.alternative:
             html = html.with_stem(f"{html.stem}-{report.exploration.alternative}")
-            reporting.warn(f"Writing {html}")
         if html:
             html.write_text(page.render(report), encoding="utf-8")
         if directory:
@@ -465,7 +478,7 @@ def _write_files(report: ExplorationReport, html: Path | None, directory: Path |
 
 
 def _exit_if_incomplete(reports: Sequence[ExplorationReport], outcome: _Outcome) -> None:
-    """Exit if the user has stopped the exploration, or with a message if that of an alternative proves nothing."""
+    """Exit if the user has stopped the exploration, or with a message if an alternative was not checked."""
     from crdkit.explore.report import text
 
     if outcome.is_interrupted:
@@ -480,3 +493,5 @@ def _exit_if_incomplete(reports: Sequence[ExplorationReport], outcome: _Outcome)
     for report in reports:
         if not has_errors and (reason := report.why_unchecked()):
             reporting.fail(report.exploration.qualified(reason))
+    if outcome.omissions and not has_errors:
+        reporting.fail(f"not checked: {outcome.omissions[0]}")

@@ -64,7 +64,13 @@ def with_name(samples: Samples, sample: JsonObject, new_name: str) -> Copy:
         changed = _renamed(obj, names, port_offset=0)
         return with_metadata(changed, name=name_of(obj)) if name_of(obj) in kept else changed
 
-    return _copy(samples, change, unlisted=sample)
+    copy = _copy(samples, change, unlisted=sample)
+    for obj in samples.dependencies():
+        # With "database: blog" in its spec, the sample blog may find the Secret blog by that field or by its own name.
+        if name_of(obj) in kept & new_names.keys():
+            copy.manifests[0].insert(0, with_metadata(obj, name=new_name))
+            copy.changes.append(f"{obj['kind']} {name_of(obj)} has a copy with the new name")
+    return copy
 
 
 def in_other_namespace(samples: Samples, created: Collection[ObjectKey] = ()) -> Copy | None:

@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
+from crdkit.checkers.manifests.identity import ObjectKey, group_kind
 from crdkit.explore.plans import copies
 from crdkit.explore.plans.drift import changed_copy
 from crdkit.explore.plans.samples import Samples, children
@@ -16,6 +16,7 @@ from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import ExistingObject, Neighbor, PlannedHistory, Renaming
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import name_of, with_labels
+from crdkit.testing.traces.facts import grouped
 
 _NAMES: Final = {
     "plain": ("", "other"),
@@ -79,10 +80,7 @@ def renamings(samples: Samples) -> Iterator[Renaming]:
     """Yield the histories of the check ``names``, for the first sample of each kind."""
     if not samples.can_be_repeated:
         return
-    by_kind: dict[GroupKind, JsonObject] = {}
-    for obj in samples.custom:
-        by_kind.setdefault(group_kind(obj), obj)
-    firsts = list(by_kind.values())
+    firsts = [of_kind[0] for of_kind in grouped((group_kind(obj), obj) for obj in samples.custom)]
     for label, (description, name) in _NAMES.items():
         for sample, name_in_id in zip(firsts, samples.names_in_ids(firsts), strict=True):
             copy = copies.with_name(samples, sample, name)

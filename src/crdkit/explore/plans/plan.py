@@ -69,6 +69,8 @@ def _omissions(samples: Samples, reference: Reference, only: Sequence[str]) -> I
     """Yield each thing that this scenario does not allow to be checked, with the reason, for the report."""
     if not any(step.has_writes for step in reference.traces[0].steps[1:]):
         yield "The operator's results, since it writes only Events, which are not compared"
+    if not reference.has_children:
+        yield "Children, since the operator creates none. If it should, read its status and Events in the reference"
     if not samples.custom:
         return
     if not only and all(samples.stored_key(obj) in reference.states[-1].objects for obj in samples.custom):

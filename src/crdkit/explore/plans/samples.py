@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
+from itertools import zip_longest
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
@@ -16,6 +16,7 @@ from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import requests_in
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import name_of, with_metadata
+from crdkit.testing.traces.facts import grouped
 
 
 class Samples:
@@ -116,12 +117,9 @@ def children(reference: Reference, step: int) -> list[ObjectKey]:
 
     The first object of each kind comes first, then the second of each, so that a short exploration covers every kind.
     """
-    counts: Counter[object] = Counter()
-    ranked = []
-    for key in sorted(reference.states[step].created_by(reference.traces[0].steps[1 : step + 1])):
-        ranked.append((counts[key.group_kind], key))
-        counts[key.group_kind] += 1
-    return [key for _, key in sorted(ranked)]
+    created = sorted(reference.states[step].created_by(reference.traces[0].steps[1 : step + 1]))
+    by_kind = grouped((key.group_kind, key) for key in created)
+    return [key for row in zip_longest(*by_kind) for key in row if key]
 
 
 def _last_creating_step(scenario: Scenario, kube: KubeVersion) -> int:

@@ -78,7 +78,13 @@ class Accepted:
     def __init__(self, baseline: Baseline, exploration: Exploration) -> None:
         self._baseline = baseline
         self._exploration = exploration
-        of_references = [entry for entry in baseline.entries if entry.message.startswith(f"reference{_SEPARATOR}")]
+        self._entries = [
+            entry
+            for entry in baseline.entries
+            if entry.message == exploration.qualified(entry.message.partition(IN_ALTERNATIVE)[0])
+        ]
+        """The entries for the alternative that was explored."""
+        of_references = [entry for entry in self._entries if entry.message.startswith(f"reference{_SEPARATOR}")]
         self._of_references = {_symptom(entry): entry for entry in of_references if entry.rule in _SHOWN_BY_ONE_RUN}
         self.found: set[Entry] = set()
         """The entries that have matched an observation."""
@@ -101,7 +107,7 @@ class Accepted:
     def gone(self, results: Sequence[Result]) -> list[str]:
         """Describe the entries that have not been found, although all histories that could show them were tried."""
         unfinished = [result.history.id for result in results if result.incomplete]
-        unused = [entry for entry in self._baseline.entries if entry not in self.found]
+        unused = [entry for entry in self._entries if entry not in self.found]
         return sorted(_describe(entry) for entry in unused if _is_tried(entry, unfinished, self._exploration))
 
 
@@ -113,11 +119,10 @@ def _symptom(entry: Entry) -> tuple[str, ...]:
 def _is_tried(entry: Entry, unfinished: Iterable[str], exploration: Exploration) -> bool:
     """Return whether the exploration has finished every history in an entry's scope, and so would have found it.
 
-    An entry without a scope, such as a `_gap`, is about no difference and never counts as tried. Nor does an entry
-    for another alternative.
+    An entry without a scope, such as a `_gap`, is about no difference and never counts as tried.
     """
     scope, separator, _ = entry.message.partition(_SEPARATOR)
-    if not separator or entry.message != exploration.qualified(entry.message.partition(IN_ALTERNATIVE)[0]):
+    if not separator:
         return False
     if scope == "reference":
         return True

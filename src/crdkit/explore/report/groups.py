@@ -8,14 +8,14 @@ one finding. A wrong guess only merges or splits findings, and loses no observat
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from itertools import groupby
 from typing import Final, NamedTuple
 
 from crdkit.explore.traces.histories import Edit, History, Renaming
 from crdkit.explore.traces.output import logged_errors
-from crdkit.explore.traces.trace import Phase
+from crdkit.explore.traces.trace import Phase, StepTrace
 from crdkit.explore.verdicts.differences import CONVENTIONS, FROM_LOG, Difference, Error, Rule
 from crdkit.explore.verdicts.verdict import Observation
+from crdkit.testing.traces.facts import grouped
 
 _BY_SIMPLICITY: Final = ("reference", "edits", "drift", "neighbors", "names", "upgrade", "faults")
 """The checks, beginning with the one whose histories are the easiest to understand and to repeat by hand."""
@@ -63,8 +63,8 @@ def group(by_history: Iterable[Sequence[Observation]]) -> list[list[Occurrence]]
 def is_of_failed_guess(observation: Observation) -> bool:
     """Return whether a warning follows a guessed value with which the operator cannot make a fresh install either.
 
-    For example, ``secretName: edited`` names no Secret. The fresh install then has fewer objects than the original
-    sample, or a new error in the log, and is a poor standard of comparison.
+    For example, ``secretName: edited`` names no Secret. The fresh install then logs a new error or creates
+    nothing, and is a poor standard of comparison.
     """
     trace = observation.trace
     is_comparison = not observation.difference.error and observation.difference.rule is not Rule.PANIC
@@ -74,7 +74,11 @@ def is_of_failed_guess(observation: Observation) -> bool:
     fresh = trace.fresh[-1]
     original = trace.steps[fresh.index]
     has_new_error = not logged_errors(fresh.output).keys() <= logged_errors(original.output).keys()
-    return has_new_error or len(fresh.snapshot.compared) < len(original.snapshot.compared)
+    return has_new_error or (_has_created(original) and not _has_created(fresh))
+
+
+def _has_created(step: StepTrace) -> bool:
+    return any(request.is_create for request in step.requests)
 
 
 def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
@@ -85,8 +89,7 @@ def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
     make one together. In a fresh install without a crash, each observation stands alone.
     """
     ordered = sorted(observations, key=lambda observation: (observation.step.title, observation.difference.rank))
-    for _, in_step in groupby(ordered, lambda observation: observation.step.title):
-        members = list(in_step)
+    for members in grouped((observation.step.title, observation) for observation in ordered):
         has_crash = any(observation.difference.error is Error.CRASH for observation in members)
         if members[0].is_in_fresh_install and not has_crash:  # No edit or fault is their common cause.
             yield from map(Occurrence, members)
@@ -97,11 +100,8 @@ def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
             yield Occurrence(errors[0], warnings)
             yield from map(Occurrence, errors[1:])
             continue
-        for rule in _ONE_REMEDY:
-            if alike := [observation for observation in warnings if observation.difference.rule is rule]:
-                yield Occurrence(alike[0], alike[1:])
-        if others := [observation for observation in warnings if observation.difference.rule not in _ONE_REMEDY]:
-            yield Occurrence(others[0], others[1:])
+        by_remedy = grouped((frozenset(_ONE_REMEDY) & {warning.difference.rule}, warning) for warning in warnings)
+        yield from (Occurrence(lead, others) for lead, *others in by_remedy)
 
 
 def _simplicity(occurrence: Occurrence) -> tuple[bool, bool, int]:

@@ -21,7 +21,7 @@ from crdkit.explore.traces.histories import selects
 from crdkit.explore.traces.ignore import entry_for
 from crdkit.explore.traces.keys import describe
 from crdkit.explore.traces.trace import Exploration
-from crdkit.explore.verdicts.differences import Difference
+from crdkit.explore.verdicts.differences import Difference, Error
 from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.verdict import Observation
@@ -102,7 +102,6 @@ class ExplorationReport:
         self.reference = evaluator.reference
         self.ignore = evaluator.policy.ignore
         self.results = evaluator.results()
-        self._sightings = evaluator.sightings
         self.interference = _describe_interference(evaluator.interference) if evaluator.interference else ""
         """A description of how edits that shared a run have affected each other, or an empty string."""
         self.omissions = [*self.exploration.omissions, *_uncompared_objects(self.reference)]
@@ -148,9 +147,13 @@ class ExplorationReport:
         """Return why an exploration must not pass although it has no errors, or an empty string.
 
         It must not pass if it has checked nothing, or has not checked the upgrade or a history that ``--only`` asks
-        for.
+        for. Nor must it after an error that its replay has not shown. A single crash may be due to a busy machine.
         """
         planned = [result for result in self.results if result.history.check != "reference"]
+        for result in planned:
+            errors = {observation.difference.error for observation in result.unconfirmed if observation.has_lasted}
+            if errors - {None, Error.CRASH} or (Error.CRASH in errors and result.is_shared):
+                return f"{result.history.id} had an error that was not confirmed. Try it again with --only"
         asked = [selector for selector in self.exploration.only if not selector.startswith("reference")]
         if asked and not planned:
             return f"there is no history to try for --only {asked[0]}"
@@ -195,7 +198,7 @@ class ExplorationReport:
                 report.skip(subject, Unchecked(Reason.INCONCLUSIVE, reason_of(result)))
             else:
                 report.checked.append(subject)
-        if not self.results:
+        if not (self.results or self.reference.is_broken):
             report.checked.append(self._subject("reference"))
         for number, omission in enumerate(self.omissions):
             report.skip(self._subject("the scenario", number), Unchecked(Reason.NOT_EXPLORED, omission))
@@ -253,7 +256,7 @@ class ExplorationReport:
             severity=severity,
             title=title_of([occurrence.lead for occurrence in occurrences], self.results),
             occurrences=occurrences,
-            runs=self._sightings[lead],
+            runs=next(result.sightings(lead) for result in self.results if lead in result.confirmed),
             advice=advice_for(lead.difference.detail, self.exploration) if lead.is_in_fresh_install else "",
             explanation=timeline.absent_write(shown),
             writes=timeline.last_writes(shown, own),
@@ -273,9 +276,9 @@ def combined(reports: Sequence[ExplorationReport]) -> Report:
 
 def _describe_interference(observation: Observation) -> str:
     return (
-        "Edits that share a run affect each other, so crdkit has gone on with one edit in each run. "
-        f"{observation.trace.history.id} had this difference only in a copy of its namespace, beside other copies: "
-        f"{observation.difference}"
+        "Edits have other results together, in copies of the namespace, than alone. crdkit has gone on with one edit "
+        "in each run. To see whether custom resources affect each other, try --only neighbors:namespace. "
+        f"{observation.trace.history.id} had this only in the shared run: {observation.difference}"
     )
 
 

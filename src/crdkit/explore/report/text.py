@@ -20,7 +20,7 @@ from crdkit.explore.report.titles import title_of
 from crdkit.explore.traces.fields import TIME, sorted_fields, without_times
 from crdkit.explore.traces.histories import CHECKS
 from crdkit.explore.traces.keys import JOB, describe, is_custom, key_of
-from crdkit.explore.traces.output import describe_line, logged_errors
+from crdkit.explore.traces.output import describe_line, logged_errors, summarize
 from crdkit.explore.traces.trace import Exploration, Phase
 from crdkit.explore.verdicts.differences import CONVENTIONS, Rule
 from crdkit.explore.verdicts.evaluator import Result, Status
@@ -52,6 +52,7 @@ def describe_reference(reference: Reference, heading: str = "") -> str:
         changes = {
             "created": _described(state.keys - before),
             "deleted": _described(deleted),
+            "warning Events:": [summarize(event.text) for event in step.events if is_custom(event.key)][:_SHOWN_FIELDS],
             "rejected": sorted(
                 {f"{request.target} ({request.code})" for request in step.requests if request.is_rejected}
             ),
@@ -103,10 +104,9 @@ def describe_problems(reference: Reference, exploration: Exploration) -> str:
     errors = [describe_line(lines[-1]) for lines in logged_errors(output).values()][:_SHOWN]
     last_lines = [text for text, _ in groupby(map(describe_line, output))][-_SHOWN_OUTPUT:]
     advice = [advice_for(text, exploration) for text in (*problems, *errors, *last_lines[-_SHOWN_FIELDS:])]
+    title = exploration.qualified("crdkit: there is nothing to explore, since the fresh install does not work")
     sections = {
-        exploration.qualified("crdkit: there is nothing to explore, since the fresh install does not work"): "\n".join(
-            problems
-        ).splitlines(),
+        title: [line for problem in problems for line in problem.splitlines()],
         "What the API server saw": trace.summary,
         "Likely causes": list(dict.fromkeys(filter(None, advice))),
         "The operator's earlier errors": [error for error in errors if error not in last_lines],
@@ -150,7 +150,7 @@ def render(report: ExplorationReport) -> str:
         escaping.terminal(report.interference),
         *(_joined(_sections({title: lines})) for title, lines in sections.items()),
     ]
-    return "\n\n".join(filter(None, parts))
+    return "\n\n".join(filter(None, parts)) if any(parts[1:]) else ""
 
 
 def _exemption_lines(report: ExplorationReport) -> Iterator[str]:
@@ -207,7 +207,7 @@ def summary(*reports: ExplorationReport) -> str:
         lines += [report.exploration.heading, *outcome_lines(report), _conclusion(report)]
     if reports[0].exploration.alternative:
         explored = sum(not report.reference.is_broken for report in reports)
-        lines.append(f"In all: {count_findings(*reports)}, with {counted(explored, 'alternative')} explored")
+        lines.append(f"In {counted(explored, 'explored alternative')}: {count_findings(*reports)}{_doubts(*reports)}")
     return _joined(lines)
 
 
@@ -240,17 +240,23 @@ def _conclusion(report: ExplorationReport) -> str:
         conclusion += ", but nothing was explored"
     elif not report.results:
         conclusion = "Only the reference runs were made, without a finding"
+    elif not report.reference.has_children:
+        conclusion += " in an operator that creates no object"
     unchecked = [check for check in CHECKS if check != "reference" and _is_mostly_unchecked(_statuses(report, check))]
     if unchecked:
         conclusion += f", but less than half of the {' and '.join(unchecked)} could be checked"
         if report.with_status(Status.NOT_TRIED):
             conclusion += ": raise --time-limit"
-    unconfirmed = [result for result in report.results if result.unconfirmed]
-    if unconfirmed:
-        conclusion += f". The differences of {counted(len(unconfirmed), 'history')} were not confirmed"
+    return conclusion + _doubts(report)
+
+
+def _doubts(*reports: ExplorationReport) -> str:
+    """Return a further sentence for a last line if there are unconfirmed differences, or else an empty string."""
+    unconfirmed = [result for report in reports for result in report.results if result.unconfirmed]
+    sentence = f". The differences of {counted(len(unconfirmed), 'history')} were not confirmed"
     if any(observation.difference.error for result in unconfirmed for observation in result.unconfirmed):
-        conclusion += ", and may include an error"
-    return conclusion
+        sentence += ", and may include an error"
+    return sentence if unconfirmed else ""
 
 
 def count_findings(*reports: ExplorationReport) -> str:

@@ -60,7 +60,7 @@ def own_objects(occurrence: Occurrence, reference: Reference) -> set[ObjectKey]:
 def conditions(step: StepTrace, own: Collection[ObjectKey]) -> Iterator[str]:
     """Describe each condition that some objects have at the end of a step, beginning with the custom resources.
 
-    A sentence elsewhere in a status counts too, since many operators have ``status.message`` instead.
+    A phase, or a sentence elsewhere in a status, counts too, since many operators have no conditions.
     """
     objects = [obj for obj in step.snapshot.objects if any(fits(key_of(obj), key) for key in own)]
     for obj in sorted(objects, key=lambda obj: not is_custom(key_of(obj))):
@@ -69,7 +69,7 @@ def conditions(step: StepTrace, own: Collection[ObjectKey]) -> Iterator[str]:
             parts = [describe(key_of(obj)), state, string_at(condition, "reason"), string_at(condition, "message")]
             yield summarize(": ".join(filter(None, parts)))
         for path, value in paths.scalars(obj.get("status"), paths.ROOT / "status"):
-            if " " in str(value) and path[1:2] != ("conditions",):
+            if (" " in str(value) or path[1:] in (("phase",), ("state",))) and path[1:2] != ("conditions",):
                 yield summarize(f"{describe(key_of(obj))}: {paths.format_path(path)}: {value}")
 
 

@@ -80,7 +80,7 @@ def title_of(observations: Sequence[Observation], results: Sequence[Result]) -> 
     first = observations[0]
     if is_of_failed_guess(first):
         fields = _listed(map(_input, observations), "or")
-        return f"With a guessed value for {fields}, even a fresh install logs an error or lacks objects"
+        return f"With a guessed value for {fields}, even a fresh install logs an error or creates nothing"
     # Only the observations that the same sentence describes add their fields and objects to the title.
     alike = [other for other in observations if _sentence(other, results) == _sentence(first, results)]
     return _sentence(first, results).format(

@@ -184,4 +184,4 @@ class SoleAttempt(Attempt):
 def failure_of(error: Exception) -> Failure:
     """Return the record of an error that has ended a step."""
     code = error.code if isinstance(error, Rejected) else 0
-    return Failure(str(error), code, is_crash=isinstance(error, Crashed))
+    return Failure("\n".join([str(error), *getattr(error, "__notes__", ())]), code, is_crash=isinstance(error, Crashed))

@@ -71,7 +71,7 @@ class _EditAttempt(Attempt):
             objects = [self.edit.edited if self._is_sample(obj) else obj for obj in objects]
         if self.namespace:
             objects = [with_metadata(obj, namespace=self.namespace) for obj in objects]
-        run.apply(objects)
+        run.installer.apply(objects)
 
     def advance(self) -> bool:
         """Begin the next step of the run with the edit. Return False if there is none. Raises as `create` does."""
@@ -164,18 +164,18 @@ class EditBatch:
         """Try the edits, and deliver the trace of each. Raises `ExploreError` if a failure belongs to no one edit.
 
         ``usual_origins`` are the functions that raise exceptions in the references too. Their exceptions need not be
-        attributed to an edit.
+        attributed to an edit. A crash is in the trace of each unfinished edit.
         """
         try:
             self._create_fresh()
             if self._open:
                 self._edit(usual_origins)
         except Crashed as error:
-            if self._is_shared or not self._start_times:
+            if not self._start_times:
                 raise
-            attempt = self._open[0]
             is_fresh = self._updated.operator.programs.exit_status() is None
-            self._fail(attempt, attempt.fresh_recorder if is_fresh else attempt.recorder, error)
+            for attempt in list(self._open):
+                self._fail(attempt, attempt.fresh_recorder if is_fresh else attempt.recorder, error)
 
     def _start(self, run: Run, recorders: Sequence[Recorder]) -> None:
         """Perform step 0, which all edits share."""

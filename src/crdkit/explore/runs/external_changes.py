@@ -71,7 +71,7 @@ def _apply(attempt: SoleAttempt, title: str, manifests: Sequence[Sequence[JsonOb
     for index, objects in enumerate(manifests, 1):
         phase = last_phase if index == len(manifests) else Phase.PREPARATION
         with _step(attempt, title, phase, index) as run:
-            run.apply(objects)
+            run.installer.apply(objects)
 
 
 def _samples(attempt: SoleAttempt, last_step: int) -> list[Sequence[JsonObject]]:
@@ -179,14 +179,14 @@ def _withhold(attempt: SoleAttempt, history: histories.LateDependency) -> None:
     others = [[obj for obj in objects if object_key(obj) != withheld] for objects in _samples(attempt, history.step)]
     _apply(attempt, "creating the samples", others, Phase.PREPARATION)
     with _step(attempt, f"creating {describe(history.key)}", Phase.EXTERNAL_CHANGE, history.step) as run:
-        run.apply([history.manifest])
+        run.installer.apply([history.manifest])
 
 
 def _take_name(attempt: SoleAttempt, history: histories.ExistingObject) -> None:
     """Create a user's object with the name of a child, and then create and delete the samples."""
     attempt.follow(0)
     with _step(attempt, "creating the user's object", Phase.PREPARATION, 0) as run:
-        run.apply([to_manifest(history.changed)])
+        run.installer.apply([to_manifest(history.changed)])
     samples = _samples(attempt, history.step)
     _apply(attempt, "creating the samples", samples, Phase.EXTERNAL_CHANGE)
     _delete_custom_resources(attempt, "deleting the samples", samples)

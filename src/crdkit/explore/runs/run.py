@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from tempfile import TemporaryFile
 from typing import Final
 
-from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore import scenario
 from crdkit.explore.runs.cluster import Cluster
 from crdkit.explore.runs.journal import Activity
@@ -56,7 +55,7 @@ class Run:
             case None:
                 self.start(self.cluster.release)
             case scenario.Apply(objects):
-                self.apply(objects)
+                self.installer.apply(objects)
             case scenario.Delete(objects, namespace):
                 self.installer.delete(scenario.in_namespace(objects, namespace), self.cluster.delete)
             case scenario.DeleteByName(kind, name, namespace):
@@ -70,15 +69,7 @@ class Run:
 
     def start(self, release: Release) -> None:
         """Start a release and complete its installation. Then raise one `Rejected` for all that is not installed."""
-        try:
-            self.installer.install(lambda: self.operator.start(release))
-        except ExploreError:
-            self.installer.raise_rejections()  # These are the likely cause.
-            raise
-
-    def apply(self, objects: Sequence[JsonObject]) -> None:
-        """Apply objects, with their namespaces and once their CRDs exist. Raises one `Rejected` for all failures."""
-        self.installer.apply(objects)
+        self.installer.install(lambda: self.operator.start(release))
 
     def wait_for_operator(self, is_done: Callable[[], bool]) -> None:
         """Wait until the operator is at rest. Unless ``is_done`` by then, allow for a pause, or for a recovery."""

@@ -18,6 +18,7 @@ from crdkit.explore.traces.trace import Exploration
 
 _FORMAT: Final = "crdkit explore traces, version 5"
 _TYPE_KEY: Final = "class"
+_type_hints: Final = cache(typing.get_type_hints)
 
 
 def save(explorations: list[Exploration], path: Path) -> None:
@@ -83,8 +84,3 @@ def _decode_union(alternatives: tuple[Any, ...], value: Any) -> Any:
         by_name = {alternative.__name__: alternative for alternative in alternatives}
         return _decode(by_name[value[_TYPE_KEY]], value)
     return _decode(alternatives[0], value)
-
-
-@cache
-def _type_hints(cls: type) -> dict[str, Any]:
-    return typing.get_type_hints(cls)

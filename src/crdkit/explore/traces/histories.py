@@ -41,16 +41,7 @@ _FIELDS_IN_IDS: Final = (
 
 
 class _History:
-    """The properties by which verdicts distinguish histories, with the values that most have."""
-
-    ends_as_reference: ClassVar[bool] = False
-    """Whether an external change must end with the objects of the reference."""
-    obstructs: ClassVar[bool] = False
-    """Whether the history may block the operator for good, as a taken name does, so that endless retries are right."""
-    renames: ClassVar[bool] = False
-    """Whether the samples get other names or another namespace."""
-    changes_samples: ClassVar[bool] = False
-    """Whether the samples are created in another way than in the scenario, so that a webhook may reject them."""
+    """The properties that all histories have."""
 
     @property
     def check(self) -> str:
@@ -61,11 +52,6 @@ class _History:
     def topic(self) -> object:
         """The sort of history, unless a subclass distinguishes further. It is None for a reference."""
         return None if self.check == "reference" else type(self)
-
-    @property
-    def keeps_children(self) -> bool:
-        """Whether the user asks for the children to outlive the samples."""
-        return False
 
 
 @record
@@ -159,7 +145,6 @@ class Deletion(_History):
 class ManualChange(_History):
     """A change by hand to one field of one of the operator's objects, after a step."""
 
-    ends_as_reference: ClassVar[bool] = True
     step: int
     key: ObjectKey
     path: FieldPath
@@ -252,11 +237,6 @@ class CascadingDeletion(_History):
         """The value of kubectl's ``--cascade``."""
         return "foreground" if self.held else "orphan"
 
-    @property
-    @override
-    def keeps_children(self) -> bool:
-        return self.held is None
-
     def __str__(self) -> str:
         delay = f", while a finalizer holds {describe(self.held)} for some seconds" if self.held else ""
         return f"The samples are deleted with --cascade={self.topic}{delay}."
@@ -266,8 +246,6 @@ class CascadingDeletion(_History):
 class LateDependency(_History):
     """A Secret, ConfigMap or custom resource that a sample refers to is created only after the steps up to ``step``."""
 
-    changes_samples: ClassVar[bool] = True
-    ends_as_reference: ClassVar[bool] = True
     step: int
     key: ObjectKey
     manifest: JsonObject = field(compare=False)
@@ -285,7 +263,6 @@ class LateDependency(_History):
 class ExistingObject(_History):
     """A user's object already has the name of one that the operator creates in the steps up to ``step``."""
 
-    obstructs: ClassVar[bool] = True
     step: int
     key: ObjectKey
     path: FieldPath
@@ -309,8 +286,6 @@ class ExistingObject(_History):
 class Neighbor(_History):
     """A copy of the samples, which differs in its ``name`` or its ``namespace``, comes and goes beside them."""
 
-    renames: ClassVar[bool] = True
-    changes_samples: ClassVar[bool] = True
     step: int
     differs_in: str
     manifests: list[list[JsonObject]] = field(compare=False)
@@ -338,9 +313,6 @@ class Neighbor(_History):
 class Renaming(_History):
     """The steps up to ``step``, with another valid ``name`` for one ``sample``."""
 
-    obstructs: ClassVar[bool] = True
-    renames: ClassVar[bool] = True
-    changes_samples: ClassVar[bool] = True
     id: str
     step: int
     sample: ObjectKey
@@ -448,5 +420,13 @@ ExternalChange = (
     | Renaming
 )
 """The histories that change the names or surroundings of the samples. Each has its own rule for what must hold."""
+PassingChange = ManualChange | LateDependency
+"""The external changes that must end with the objects of the reference."""
+Obstruction = ExistingObject | Renaming
+"""The histories that may block the operator for good, as a taken name does, so that endless retries are right."""
+RenamedSamples = Neighbor | Renaming
+"""The histories in which the samples get other names or another namespace."""
+AlteredSamples = RenamedSamples | LateDependency
+"""The histories that create the samples in another way than the scenario, so that a webhook may reject them."""
 PlannedHistory = Edit | Deletion | ExternalChange | InjectedFault | Upgrade
 History = ReferenceRun | TimeoutReference | PlannedHistory

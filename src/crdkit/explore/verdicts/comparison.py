@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Deletion, Edit
+from crdkit.explore.traces.histories import Deletion, Edit, Obstruction, PassingChange, RenamedSamples
 from crdkit.explore.traces.requests import REPEATS
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts import activity, differences, invariants
@@ -62,7 +62,7 @@ class Comparison:
                 self.counterpart = self.expected
             case Phase.UPGRADE:
                 self.counterpart = self.previous
-            case Phase.EXTERNAL_CHANGE if self.trace.history.ends_as_reference:
+            case Phase.EXTERNAL_CHANGE if isinstance(self.trace.history, PassingChange):
                 self.counterpart = self.previous
 
     @property
@@ -94,7 +94,7 @@ class Comparison:
         found += activity.terminating_objects(self.actual)
         if step.phase is not Phase.SCENARIO:
             found += self._violations()
-        found += activity.endless_writes(step, self.actual, is_obstructed=self.trace.history.obstructs)
+        found += activity.endless_writes(step, self.actual, is_obstructed=isinstance(self.trace.history, Obstruction))
         if step.phase is Phase.EDIT:
             found += self._errors_of_fresh_create()
         found += self._stack_traces()
@@ -127,7 +127,7 @@ class Comparison:
         reference has right after its start. After a fault, the operator may create those later, as if for a sample.
         """
         found = invariants.violations(self.trace.steps[: self.position + 1], self.states.steps[: self.position + 1])
-        allowed = self.actual.keys if self.trace.history.keeps_children else self.reference.states[0].keys
+        allowed = self.actual.keys if self.trace.history.id == "drift:orphan" else self.reference.states[0].keys
         return [violation for violation in found if violation.rule is not Rule.LEFTOVER or violation.key not in allowed]
 
     def state_differences(self) -> Iterable[Difference]:
@@ -141,7 +141,7 @@ class Comparison:
         update an immutable field, and gives up.
         """
         differing = {other.key for other in others if not other.is_in_status and other.rule is not Rule.RECREATED}
-        if self.trace.history.renames and any(other.rule is Rule.MISSING for other in others):
+        if isinstance(self.trace.history, RenamedSamples) and any(other.rule is Rule.MISSING for other in others):
             differing |= {request.key for request in self.step.requests}  # The missing object has another name.
         found = []
         for request, seconds in activity.failed_requests(self.step, self.actual).items():

@@ -82,6 +82,10 @@ class Result:
             return ""
         return self.verdicts[-1].incomplete if self.verdicts else "not tried"
 
+    def sightings(self, observation: Observation) -> int:
+        """Return how many of the runs have shown an observation."""
+        return sum(any(map(observation.recurs_as, verdict.observations)) for verdict in self.verdicts)
+
     def accept(self, is_accepted: Callable[[Observation], bool]) -> None:
         """Remove the observations that the user has accepted. An incomplete history stays inconclusive."""
         accepted = list(filter(is_accepted, (*self.confirmed, *self.unconfirmed)))
@@ -118,8 +122,6 @@ class Evaluator:
         self._verdicts: dict[str, list[Verdict]] = {}
         self.lasting: set[object] = set()
         """The wait keys of the differences that have lasted for the whole recovery timeout in some run."""
-        self.sightings: dict[Observation, int] = {}
-        """How many runs of its history have shown each observation, as of the last call of `results`."""
         self.interference: Observation | None = None
         """An observation that an edit has had together with others but not alone, as of the last call of `results`."""
         self.internal_errors: list[str] = []
@@ -196,18 +198,24 @@ class Evaluator:
         return learn_masks(self.reference.masks, runs) if len(runs) > 1 else self.reference.masks
 
     def verdicts(self, history_id: str, *, shared: bool = False) -> list[Verdict]:
-        """Return the verdict on each finished run that a planned history has had alone, or has ``shared``."""
+        """Return the verdict on each finished run of a history alone or, with ``shared``, together with others."""
         if history_id not in self._verdicts:
             self._verdicts[history_id] = list(map(self.evaluate, self.attempts(history_id)))
         return [verdict for verdict in self._verdicts[history_id] if verdict.trace.is_copy == shared]
 
     def _only_when_shared(self) -> Iterator[Observation]:
-        """Yield the lasting observations of shared runs that the same edits do not have when they run alone."""
-        for history in self.exploration.plan:
-            alone = [verdict for verdict in self.verdicts(history.id) if not verdict.incomplete]
-            symptoms = {observation.difference.symptom for observation in _observations(alone)}
+        """Yield the lasting observations of shared runs that the same edits do not have when they run alone.
+
+        One edit's crash ends the others too, so a crash counts only once no edit is left to blame.
+        """
+        edits = [history.id for history in self.exploration.plan if isinstance(history, Edit)]
+        latest = [verdict for edit in edits for verdict in self.verdicts(edit) or self.verdicts(edit, shared=True)]
+        crashes = {found.difference.symptom for found in _observations(latest) if found.difference.rule is Rule.CRASH}
+        for edit in edits:
+            alone = [verdict for verdict in self.verdicts(edit) if not verdict.incomplete]
+            symptoms = crashes | {observation.difference.symptom for observation in _observations(alone)}
             symptoms |= {difference.symptom for verdict in alone for _, difference in verdict.exempted}
-            for observation in _observations(self.verdicts(history.id, shared=True)):
+            for observation in _observations(self.verdicts(edit, shared=True)):
                 if alone and observation.has_lasted and observation.difference.symptom not in symptoms:
                     yield observation
 
@@ -232,8 +240,7 @@ class Evaluator:
         Each observation is confirmed, or unconfirmed with a doubt, or dropped because a later attempt has shown that
         the operator was only slow.
         """
-        self.interference = next(self._only_when_shared(), None)
-        self.sightings.clear()
+        self.interference = min(self._only_when_shared(), key=lambda found: found.difference.rank, default=None)
         results = [Result(history) for history in self.exploration.plan]
         references = self._reference_verdicts()
         if any(verdict.observations for verdict in references):
@@ -247,9 +254,6 @@ class Evaluator:
                 result.verdicts = self.verdicts(result.history.id) or self._shared_verdicts(result.history.id)
             for alike in grouped((observation.identity, observation) for observation in _observations(result.verdicts)):
                 observation = max(alike, key=lambda other: other.has_lasted or other.is_in_fresh_install)
-                self.sightings[observation] = sum(
-                    any(map(observation.recurs_as, verdict.observations)) for verdict in result.verdicts
-                )
                 doubt = self._doubt(observation, result)
                 if doubt is None:
                     result.confirmed.append(observation)
@@ -271,7 +275,7 @@ class Evaluator:
         if result.is_shared:
             return Doubt.SHARED
         difference = observation.difference
-        sightings = self.sightings[observation]
+        sightings = result.sightings(observation)
         # If the reference is broken, no later run can wait for the recovery timeout. A failed request then counts as
         # having lasted, since the reference run has already waited for a retry.
         is_settled_request = self.reference.is_broken and difference.rule in _FAILED_REQUESTS

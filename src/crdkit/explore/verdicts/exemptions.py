@@ -20,6 +20,7 @@ from crdkit.checkers.comparison import is_empty_or_zero
 from crdkit.checkers.manifests.identity import ObjectKey, defined_kind
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import ORDERED_LISTS, without_times
+from crdkit.explore.traces.histories import AlteredSamples
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, requests_in
 from crdkit.explore.verdicts.comparison import Comparison
@@ -217,7 +218,7 @@ def _is_rejected_change(difference: Difference, context: Context) -> bool:
     For example, the CRD of Ceph's CSI operator allows only certain names for a Driver, and rejects a renamed sample.
     """
     comparison = context.comparison
-    is_change = comparison.step.phase in _CHANGES or comparison.trace.history.changes_samples
+    is_change = comparison.step.phase in _CHANGES or isinstance(comparison.trace.history, AlteredSamples)
     return difference.rule is Rule.STEP_REJECTED and is_change
 
 

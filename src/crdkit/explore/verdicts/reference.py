@@ -45,7 +45,16 @@ class Reference:
         ]
         self.problems = list(dict.fromkeys(problem.description for problem in max(problems, key=len)))
         """The problems of the setup, each with its remedy, from the run that has the most."""
-        self.has_acted = any(_has_acted(step) for trace in traces for step in trace.steps[1:])
+        steps = [step for trace in traces for step in trace.steps[1:]]
+        self.has_children = any(
+            request.is_create or (request.changed and not keys.is_custom(request.key)) for request in requests_in(steps)
+        )
+        """Whether the scenario has made the operator create an object, or change one that is no custom resource."""
+        # kopf records a failed handler in the custom resource and in an Event, which is no work of the operator.
+        has_failed = any(state.unfinished_handlers() for state in self.states)
+        self.has_acted = self.has_children or (
+            not has_failed and any(step.has_writes or step.has_events for step in steps)
+        )
         """Whether the operator has reacted to the scenario at all."""
         self.timeout_steps: set[int] = set()
         """The steps for which there is a `TimeoutReference`."""
@@ -159,18 +168,6 @@ class Reference:
         for state in states[1:]:
             states[0].deletions |= state.deletions
         return states[0]
-
-
-def _has_acted(step: StepTrace) -> bool:
-    """Return whether the operator has changed an object or written an Event in a step.
-
-    kopf records a failed handler in the custom resource and in an Event, which is no work of the operator.
-    """
-    if State(step.snapshot, Masks()).unfinished_handlers():
-        return any(
-            request.is_create or (request.changed and not keys.is_custom(request.key)) for request in step.requests
-        )
-    return step.has_writes or step.has_events
 
 
 def learn_masks(masks: Masks, runs: Sequence[Sequence[StepTrace]]) -> Masks:

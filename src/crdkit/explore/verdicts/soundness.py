@@ -57,7 +57,7 @@ def problems_of(trace: Trace, step: StepTrace, ignore: Ignore) -> list[Problem]:
     state = State(step.snapshot, Masks())
     problems = [*lacking_parts(trace, step, ignore), *_failing_pods(step, state, ignore)]
     if step.failure:
-        problems.append(Problem(f"{step.title} failed: {step.failure.message}", is_final=True))
+        return [*problems, Problem(f"{step.title} failed: {step.failure.message}", is_final=True)]
     if key := activity.restless_key(step):
         remedy = f"If that is intended, pass --ignore '{describe(key)}: FIELD'."
         problems.append(Problem(f"{describe(key)} keeps changing. {remedy}", is_final=True))

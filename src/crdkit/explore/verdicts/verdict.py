@@ -17,7 +17,7 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Edit, InjectedFault
+from crdkit.explore.traces.histories import AlteredSamples, Edit, InjectedFault, RenamedSamples
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import fresh_install, soundness
@@ -225,9 +225,11 @@ def _why_not_performed(trace: Trace, position: int, ignore: Ignore) -> str:
     if position and trace.steps[position - 1].phase is Phase.DOWN:
         return "the next step needs the operator"
     # crdkit also puts a new name into the specs that refer to the sample, and their schemas may forbid that name.
-    is_invalid_copy = trace.history.renames and _INVALID_SPEC.match(step.failure.message)
+    is_invalid_copy = isinstance(trace.history, RenamedSamples) and _INVALID_SPEC.match(step.failure.message)
     # If the server rejects samples that the history has altered, the exemption rejected-change deals with that.
-    is_unprepared = step.phase is Phase.PREPARATION and not (trace.history.changes_samples and step.failure.code)
+    is_unprepared = step.phase is Phase.PREPARATION and not (
+        isinstance(trace.history, AlteredSamples) and step.failure.code
+    )
     is_own_change = step.phase.is_external or step.phase is Phase.EDIT
     if is_own_change and (step.failure.code == 404 or is_invalid_copy or is_unprepared):
         return f"{step.title} failed: {step.failure.message}"

@@ -67,7 +67,8 @@ def prepare(backend: Backend, objects: Sequence[Document], samples: Sequence[Jso
 class SupervisedInstaller:
     """Completes a prepared installation after a reset of its server, and applies further objects.
 
-    Each method applies all that it can, and then raises one `Rejected` with every problem.
+    Each method applies all that it can, and then raises one `Rejected` with every problem. If the supervisor
+    raises first, as when the operator crashes, its error gets the problems so far as a note.
     """
 
     def __init__(self, prepared: Prepared, supervisor: Supervisor) -> None:
@@ -80,17 +81,17 @@ class SupervisedInstaller:
         self._run(self._installation.prepare())
         start_operator()
         self._run(self._installation.complete(), poll_seconds=_POLL_SECONDS)
-        self.raise_rejections()
+        self._raise_rejections()
 
     def begin_upgrade(self, objects: Sequence[Document]) -> None:
         """Apply a new release's built-in objects, and scale down the old workloads. `install` applies the rest."""
         self._run(self._installation.begin_upgrade(objects))
-        self.raise_rejections()
+        self._raise_rejections()
 
     def apply(self, objects: Sequence[JsonObject]) -> None:
         """Apply some objects, in new namespaces if need be, and wait for the CRDs that the operator creates."""
         self._run(self._installation.apply([Document("", obj, Source(b"", 1)) for obj in objects]))
-        self.raise_rejections()
+        self._raise_rejections()
 
     def delete(self, objects: Sequence[JsonObject], delete: Callable[[Sequence[JsonObject]], None]) -> None:
         """Pass objects to ``delete``, beginning with those that had to wait for their CRD, unless it is missing.
@@ -106,7 +107,7 @@ class SupervisedInstaller:
                 self._supervisor.wait_for_operator(lambda: not self._backend.call(installation.existing, existing))
         delete(others)
 
-    def raise_rejections(self) -> None:
+    def _raise_rejections(self) -> None:
         """Raise `Rejected` if there are problems that have not been raised yet."""
         if rejections := self._installation.rejections:
             self._installation.rejections = []
@@ -120,8 +121,10 @@ class SupervisedInstaller:
             while wait := self._next_wait(waits, poll_seconds):
                 self._supervisor.wait_for_operator(partial(self._backend.call, wait.is_done))
                 self._backend.call(wait.has_ended.set)
-        except BaseException:
+        except BaseException as error:
             self._backend.call(task.cancel)
+            if problems := self._backend.call(self._installation.problems):
+                error.add_note(str(combined(problems)))
             raise
         task.result()
 
@@ -148,8 +151,8 @@ class _Installation(Installer):
     def __init__(self, prepared: Prepared) -> None:
         super().__init__(prepared.applier.copy(), prepared.backend.simulation)
         self.rejections = list(prepared.rejections)
-        self.awaited_kinds: set[GroupKind] = set()
-        """The kinds that had no CRD when one of their objects was to be applied."""
+        self.awaited_kinds: dict[GroupKind, JsonObject] = {}
+        """The kinds that had no CRD when one of their objects was to be applied, each with that object."""
         self._backend = prepared.backend
         self._remaining = prepared.remaining
         self._waits: SimpleQueue[_Wait | None] = SimpleQueue()
@@ -217,6 +220,14 @@ class _Installation(Installer):
         """Apply objects that are not part of the release."""
         await self._apply(objects)
 
+    def problems(self) -> list[Rejection]:
+        """Return the rejections so far, and one for each kind that still waits for its CRD."""
+        custom = [document.value for document in self._remaining.objects if self._is_custom(document)]
+        missing = [
+            group_kind(obj) for obj in (*custom, *self.awaited_kinds.values()) if not self._applier.cluster.find(obj)
+        ]
+        return [*self.rejections, *(Rejection(f"no CRD for {kind} so far") for kind in missing)]
+
     def existing(self, objects: Sequence[JsonObject]) -> list[JsonObject]:
         """Return the manifests whose objects are stored."""
         cluster = self._applier.cluster
@@ -281,7 +292,7 @@ class _Installation(Installer):
     @override
     def _record(self, outcome: Outcome) -> None:
         self.rejections.extend(rejections_in(outcome))
-        self.awaited_kinds.update(group_kind(document.value) for document in outcome.deferred)
+        self.awaited_kinds |= {group_kind(document.value): document.value for document in outcome.deferred}
 
     @override
     def _fail(self, message: str) -> None:
