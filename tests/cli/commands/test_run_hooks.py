@@ -85,13 +85,15 @@ def test_the_policies_of_a_chart_check_the_config_maps_of_later_paths(paths: lis
     policy = obj("ValidatingAdmissionPolicy", "p", version, spec=spec)
     binding = obj(f"{policy['kind']}Binding", "p", version, spec={"policyName": "p", "validationActions": ["Deny"]})
     write(chart("c", hook(job()), policy, binding) | {"a.yaml": CONFIG_MAP})
-    assert "denied request" in run(*paths).stderr
+    result = run(*paths)
+    assert (result.returncode, "denied request" in result.stderr) == (2, True)
 
 
 def test_a_hook_gets_the_namespace_and_the_crd_of_a_later_path() -> None:
     namespace = obj("Namespace", "default", metadata={"labels": {"pod-security.kubernetes.io/enforce": "restricted"}})
     write(chart("c", hook(CART), hook(pod())) | {"a.yaml": namespace, "b.yaml": CRD})
-    assert "is forbidden: violates PodSecurity" in run("c", "a.yaml", "b.yaml").stderr
+    result = run("c", "a.yaml", "b.yaml")
+    assert (result.returncode, "is forbidden: violates PodSecurity" in result.stderr) == (2, True)
 
 
 def test_a_later_path_restores_a_deleted_hook() -> None:
@@ -125,7 +127,8 @@ def test_the_webhook_of_a_chart_checks_a_later_path(is_patched: bool) -> None:
         script = "kubectl annotate validatingwebhookconfiguration hook cert-manager.io/inject-ca-from=default/hook"
         manifests.append(hook(job(container=shell(script)), "post-install"))
     write(chart("c", *manifests) | {"a.yaml": CHECKED})
-    assert "denied the request" in run(*PROGRAMS, "c", "a.yaml").stderr
+    result = run(*PROGRAMS, "c", "a.yaml")
+    assert (result.returncode, "denied the request" in result.stderr) == (2, True)
 
 
 @pytest.mark.slow

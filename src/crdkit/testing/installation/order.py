@@ -80,15 +80,17 @@ def in_path_order(inputs: Sequence[Input], paths: Sequence[str]) -> list[Input]:
     """
     names = ["<stdin>" if path == STDIN else path for path in paths]
     matches = [match for name in names for match in (name, *sorted(glob.glob(name, recursive=True)))]  # noqa: PTH207
-    roots = [Path(match).resolve() for match in matches]
+    roots = {root: index for index, root in enumerate(dict.fromkeys(Path(match).resolve() for match in matches))}
     charts = {item.origin for _, item in inputs if isinstance(item, Document) and _events(item)}
 
     @cache
     def path_index(file: str, overlay: Overlay) -> int:
         # The file of an overlay's object may be in a base, outside the path that was named.
         entry_points = [] if overlay.is_plain else [Path(overlay.path, name) for name in (*FILE_NAMES, "Chart.yaml")]
-        places = (place.resolve() for place in (*entry_points, Path(file)))
-        return next((roots.index(root) for place in places for root in roots if place.is_relative_to(root)), len(roots))
+        for place in map(Path.resolve, (*entry_points, Path(file), Path(file).parent)):
+            if indexes := [roots[root] for root in (place, *place.parents) if root in roots]:
+                return min(indexes)
+        return len(roots)
 
     def position(item: Input) -> tuple[int, bool]:
         origin = item.document.origin if isinstance(item.document, Document) else PLAIN
