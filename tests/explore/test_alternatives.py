@@ -13,7 +13,11 @@ from tests.support.explore.builders import make
 def documents(*files: str) -> list[Document]:
     """Return the Kites of some files. ``a1`` stands for one with the name ``a`` and the spec ``a1``."""
     return [
-        Document(f"{number}.yaml", make("Kite", word[0], spec=word), Source(b"kind: Kite", line))
+        Document(
+            f"{number}.yaml",
+            make("Secret" if word[0] == "s" else "Kite", word[0], spec=word),
+            Source(b"kind: Kite", line),
+        )
         for number, file in enumerate(files)
         for line, word in enumerate(file.split(), 1)
     ]
@@ -25,6 +29,7 @@ def documents(*files: str) -> list[Document]:
         (["a1", "b1"], ["a1 b1"]),
         (["s1 a1", "s1 b1"], ["s1 a1 b1"]),
         (["a1", "a2", "s1"], ["a1 s1", "a2 s1"]),
+        (["s1 a1", "a2"], ["s1 a1", "s1 a2"]),
         (["s1 a1 a2"], ["s1 a1", "s1 a2"]),
         (["a1", "a2 s2", "a3 s3"], ["a1", "a2 s2", "a3 s3"]),
         (["s1 a1", "s2 b1"], ["s1 a1", "s2 b1"]),

@@ -114,5 +114,6 @@ def test_a_crash_hides_no_other_problem() -> None:
 
 def test_an_alternative_that_was_left_out_is_no_pass() -> None:
     Path("kite.yaml").write_text(kite(color="red") + kite())
-    result = explore("count", "--only=edits:Kite/a:remove:spec.color")
+    result = explore("count", "--only=edits:Kite/a:remove:spec.color", "--save=traces")
+    assert run_explore("--load=traces").returncode == 2
     assert (result.returncode, "not checked: Alternative 2 of 2" in result.stderr) == (2, True), result.stderr

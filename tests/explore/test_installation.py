@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+import threading
 import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
@@ -156,3 +157,21 @@ def test_an_operator_before_a_chart_with_hooks_starts_with_the_run() -> None:
     with new_run([*files([ADMINISTRATOR, MANAGER], [SHOP]), "c"]) as run:
         assert run.server.list("Deployment") == []
         assert follow(run, 0, 1) >= {"Deployment", "Job", "Shop"}
+
+
+@pytest.mark.slow
+def test_the_object_that_leads_to_a_crd_is_deleted_only_when_its_custom_resources_are_gone() -> None:
+    held = CART | {"metadata": {"name": "a", "finalizers": ["example.com/slow"]}}
+    with new_run(files([ADMINISTRATOR, MANAGER], [held, SHOP]), SCRIPT) as run:
+        follow(run, 0, 1)
+        shops = []
+
+        def finalize() -> None:
+            shops.extend(run.server.list("Shop"))
+            run.server.patch("Cart", "a", {"metadata": {"finalizers": None}})
+
+        timer = threading.Timer(3 * run.setup.timing.reference_quiet, finalize)
+        timer.start()
+        run.perform(2)
+        timer.join()
+        assert (len(shops), run.server.list("Shop")) == (1, [])

@@ -138,7 +138,10 @@ def test_the_reference_names_the_objects_that_are_gone_before_they_can_be_compar
 
 def test_the_fields_without_an_edit_are_listed(tmp_path: Path) -> None:
     result = load("correct", "--html", str(tmp_path / "report.html"))
-    assert "not edited. To test one, give it a value in a sample:\n  Kite.example.com: spec.tail\n" in result.stdout
+    assert (
+        "not edited. To test one, give it a value in a sample (text in lower case):\n  Kite.example.com: spec.tail\n"
+        in result.stdout
+    )
     assert "<pre>spec.tail</pre>" in (tmp_path / "report.html").read_text()
     assert json.loads(load("correct", "-o", "json").stdout)["unedited"] == {"Kite.example.com": ["spec.tail"]}
 

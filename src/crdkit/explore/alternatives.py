@@ -28,7 +28,7 @@ def split(documents: Sequence[Document], cluster_scoped: Collection[GroupKind] =
     """Yield enough alternatives for each sample to be in one.
 
     The objects of a directory or a file stay together if they can, since a sample often comes with its Secret. Each
-    later alternative also has the first one's files, apart from those in which it replaces an object.
+    later alternative also has the first one's files, apart from those in which it replaces a Secret or ConfigMap.
     """
     groups: list[_Samples] = []
     for unit in _units(documents, cluster_scoped):
@@ -40,7 +40,11 @@ def split(documents: Sequence[Document], cluster_scoped: Collection[GroupKind] =
             groups.append(unit)
     later_keys = {key for group in groups[1:] for key in group}
     for number, group in enumerate(groups, 1):
-        replaced_files = {document.file for key, document in groups[0].items() if key in group}
+        replaced_files = {
+            document.file
+            for key, document in groups[0].items()
+            if key in group and document.value["kind"] in ("Secret", "ConfigMap")
+        }
         replaced_files -= {document.file for document in group.values()}
         shared = {
             key: document for key, document in groups[0].items() if key in group or document.file not in replaced_files

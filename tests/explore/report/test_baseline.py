@@ -13,7 +13,7 @@ from crdkit.checkers.report.baseline import Baseline, encode
 from crdkit.explore.report.baseline import Accepted, entry_of
 from crdkit.explore.traces import archive
 from crdkit.explore.traces.histories import ReferenceRun
-from crdkit.explore.traces.trace import Line, Trace
+from crdkit.explore.traces.trace import Failure, Line, Trace
 from tests.support.cli.commands import crdkit
 from tests.support.explore.builders import (
     config,
@@ -130,3 +130,10 @@ def test_a_finding_of_the_reference_is_accepted_only_in_its_alternative(alternat
     (observation,) = source.evaluate(fault(OLD, requests=requests)).observations
     entry = replace(entry_of(observation, source.exploration), message="reference, after step 1 in alternative 1")
     assert Accepted(Baseline(encode([entry])), source.exploration).accepts(observation) == is_accepted
+
+
+def test_the_crash_of_a_shared_run_is_accepted_only_for_the_edit_that_has_it_alone() -> None:
+    guilty = edit(OLD, NEW, OLD, failure=Failure("the operator exited with status 1", is_crash=True))
+    innocent = replace(guilty, history=OTHER_APPLIED.history, is_copy=True)
+    assert explore("--write-baseline", [guilty, guilty, innocent]).exit_code == 0
+    assert explore("--baseline", [guilty, *[replace(innocent, is_copy=False)] * 2]).exit_code == 1

@@ -77,3 +77,10 @@ def test_an_error_in_the_create_of_an_edited_sample_shows_that_run() -> None:
     (finding,) = ExplorationReport(explored(evaluator([kite()]), edited, edited)).findings
     assert finding.title.startswith("If the sample is created with a change to spec.size, ")
     assert (finding.writes[1:], finding.explanation) == (["  0.0s 403 create configmaps default/a"], "")
+
+
+def test_a_write_is_shown_again_in_a_later_step() -> None:
+    edited = edit([kite()], [kite(size=2)], [kite()], requests=[request("patch", kite(), seconds=5)], timed_out=True)
+    edited.steps[1].requests = [request("patch", kite())]
+    (finding,) = ExplorationReport(explored(evaluator([kite()]), timeout_reference([kite()]), edited, edited)).findings
+    assert finding.writes[2:] == ["after edit:", "  5.0s 200 patch kites default/a"]

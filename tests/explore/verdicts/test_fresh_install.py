@@ -197,3 +197,8 @@ def test_a_rejected_create_is_no_error_if_it_succeeds_later() -> None:
     source = evaluator_of([trace(ReferenceRun(0), installed(requests=forbidden, timed_out=False))])
     source.add(trace(TimeoutReference(1), installed(requests=[*forbidden, request("create", secret(), 201)])))
     assert source.results() == []
+
+
+def test_a_failed_connection_comes_with_advice() -> None:
+    source = evaluator_of([trace(ReferenceRun(0), installed(output=[thrown("OSError: Connection refused")]))])
+    assert "--exec-allow" in ExplorationReport(source).findings[0].advice

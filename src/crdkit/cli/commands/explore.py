@@ -69,8 +69,6 @@ class _Outcome:
     """The evaluator with the traces of each alternative, and whether the user has stopped the runs."""
 
     evaluators: list[Evaluator]
-    omissions: list[str]
-    """The alternatives without an evaluator, each with the reason."""
     is_interrupted: bool = False
 
 
@@ -204,7 +202,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     run_options = _RunOptions(**values)
     try:
         if load:
-            outcome = _Outcome([Evaluator(saved, list(ignore), frozenset(no_exemption)) for saved in _load(load)], [])
+            outcome = _Outcome([Evaluator(saved, list(ignore), frozenset(no_exemption)) for saved in _load(load)])
         else:
             outcome = _explore(run_options, list(ignore), frozenset(no_exemption), baseline)
         if save:
@@ -265,7 +263,8 @@ def _explore(
         pending = pending[run_options.alternative - 1 : run_options.alternative]
     if not pending:
         raise ExploreError(f"the samples have no alternative {run_options.alternative}")
-    outcome = _Outcome([], [])
+    outcome = _Outcome([])
+    omissions: list[str] = []
     while pending and not outcome.is_interrupted:
         seconds = _share(deadline - time.monotonic(), len(pending), run_options.recovery_timeout)
         setup, jobs = _setup(run_options, pending.pop(0), ignore)
@@ -275,15 +274,13 @@ def _explore(
             outcome.evaluators.append(evaluator)
         except ExploreError as error:
             if not (outcome.evaluators or pending):
-                raise ExploreError("\n".join([*outcome.omissions, str(error)])) from error
-            outcome.omissions.append(
-                f"{setup.scenario.heading}, since {error}. Pass --alternative {setup.scenario.alternative}"
-            )
+                raise ExploreError("\n".join([*omissions, str(error)])) from error
+            omissions.append(f"{setup.scenario.heading}, since {error}. Choose one with --alternative")
         except KeyboardInterrupt:
             if not outcome.evaluators:
                 raise
             outcome.is_interrupted = True
-    outcome.evaluators[-1].exploration.omissions += outcome.omissions
+    outcome.evaluators[-1].exploration.omissions += omissions
     return outcome
 
 
@@ -493,5 +490,6 @@ def _exit_if_incomplete(reports: Sequence[ExplorationReport], outcome: _Outcome)
     for report in reports:
         if not has_errors and (reason := report.why_unchecked()):
             reporting.fail(report.exploration.qualified(reason))
-    if outcome.omissions and not has_errors:
-        reporting.fail(f"not checked: {outcome.omissions[0]}")
+    for omission in reports[-1].omissions:
+        if omission.startswith("Alternative ") and not has_errors:
+            reporting.fail(f"not checked: {omission}")

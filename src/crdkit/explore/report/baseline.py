@@ -61,6 +61,7 @@ def entries(results: Sequence[Result], exploration: Exploration) -> list[Finding
         entry_of(observation, exploration)
         for result in results
         for observation in (*result.confirmed, *result.unconfirmed)
+        if not (result.is_shared and observation.difference.rule is Rule.CRASH)  # Another edit may have caused it.
     ]
     found += [_gap(result, exploration) for result in results if result.incomplete and not result.is_accepted]
     return list(dict.fromkeys(found))

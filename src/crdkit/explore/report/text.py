@@ -140,7 +140,7 @@ def render(report: ExplorationReport) -> str:
             f"{result.history.id}: {result.incomplete.splitlines()[0][:_MAX_REASON_LENGTH]}"
             for result in report.with_status(Status.INCONCLUSIVE)
         ],
-        "Fields that were not edited. To test one, give it a value in a sample": fields,
+        "Fields that were not edited. To test one, give it a value in a sample (text in lower case)": fields,
         "Not checked": [f"{omission}." for omission in report.omissions],
         "Exemptions that were used (--html and -o json have each difference)": list(_exemption_lines(report)),
     }

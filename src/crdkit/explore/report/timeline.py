@@ -79,9 +79,9 @@ def last_writes(observation: Observation, own: Collection[ObjectKey]) -> list[st
     The first request that has met a fault is always among them.
     """
     steps = [step for step in observation.trace.steps if step.began <= observation.step.began]
-    requests = requests_in(steps)
-    shown = [request for request in requests if request.fault][:1]
-    shown += notable(request for request in requests if any(map(request.may_concern, own)))[-_LAST_WRITES:]
+    own_writes = [request for step in steps for request in notable(step.requests) if any(map(request.may_concern, own))]
+    faults = [request for request in requests_in(steps) if request.fault]
+    shown = faults[:1] + own_writes[-_LAST_WRITES:]
     lines = []
     for step in steps:
         if writes := [str(request) for request in dict.fromkeys(step.requests) if request in shown]:

@@ -71,11 +71,15 @@ class Run:
         """Start a release and complete its installation. Then raise one `Rejected` for all that is not installed."""
         self.installer.install(lambda: self.operator.start(release))
 
-    def wait_for_operator(self, is_done: Callable[[], bool]) -> None:
-        """Wait until the operator is at rest. Unless ``is_done`` by then, allow for a pause, or for a recovery."""
+    def wait_for_operator(self, is_done: Callable[[], bool], *, is_expected: bool = False) -> None:
+        """Wait until the operator is at rest. Unless ``is_done`` by then, allow for a pause.
+
+        Allow the whole recovery timeout after a fault, or if the result ``is_expected``.
+        """
         timing = self.setup.timing
         self.settle(timing.quiet)
-        deadline = time.monotonic() + (timing.recovery if self.operator.has_met_fault else timing.reference_quiet)
+        seconds = timing.recovery if is_expected or self.operator.has_met_fault else timing.reference_quiet
+        deadline = time.monotonic() + seconds
         while not is_done() and time.monotonic() < deadline:
             if self.operator.has_met_fault:
                 self.operator.stays_down = False

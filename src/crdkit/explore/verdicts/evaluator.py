@@ -222,7 +222,7 @@ class Evaluator:
     def _shared_verdicts(self, history_id: str) -> list[Verdict]:
         """Return the verdict on an edit's shared run. If edits affect each other, a pass there proves nothing."""
         verdicts = self.verdicts(history_id, shared=True)
-        if self.interference:
+        if self.interference or any(found.difference.rule is Rule.CRASH for found in _observations(verdicts)):
             return [replace(verdict, incomplete="it has only been tried with other edits") for verdict in verdicts]
         return verdicts
 

@@ -44,8 +44,8 @@ class Supervisor(Protocol):
     def poll(self) -> object:
         """Restart the operator if it has exited."""
 
-    def wait_for_operator(self, is_done: Callable[[], bool]) -> None:
-        """Wait until the operator is at rest, and for a limited time until ``is_done`` returns True."""
+    def wait_for_operator(self, is_done: Callable[[], bool], *, is_expected: bool = False) -> None:
+        """Wait until the operator is at rest, and then until ``is_done``: briefly, unless that ``is_expected``."""
 
 
 class Prepared(NamedTuple):
@@ -104,7 +104,9 @@ class SupervisedInstaller:
         if existing := self._backend.call(installation.existing, awaited):
             delete(existing)
             if others:
-                self._supervisor.wait_for_operator(lambda: not self._backend.call(installation.existing, existing))
+                self._supervisor.wait_for_operator(
+                    lambda: not self._backend.call(installation.existing, existing), is_expected=True
+                )
         delete(others)
 
     def _raise_rejections(self) -> None:
