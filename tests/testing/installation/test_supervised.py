@@ -30,7 +30,7 @@ class Supervisor:
     def poll(self) -> None:
         """Do nothing, since this operator never exits."""
 
-    def wait_for_operator(self, is_done: Callable[[], bool]) -> None:
+    def wait_for_operator(self, is_done: Callable[[], bool], *, is_expected: bool = False) -> None:
         self.waits += 1
         if not is_done():
             self.work()
