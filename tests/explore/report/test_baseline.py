@@ -135,5 +135,5 @@ def test_a_finding_of_the_reference_is_accepted_only_in_its_alternative(alternat
 def test_the_crash_of_a_shared_run_is_accepted_only_for_the_edit_that_has_it_alone() -> None:
     guilty = edit(OLD, NEW, OLD, failure=Failure("the operator exited with status 1", is_crash=True))
     innocent = replace(guilty, history=OTHER_APPLIED.history, is_copy=True)
-    assert explore("--write-baseline", [guilty, guilty, innocent]).exit_code == 0
+    assert explore("--write-baseline", [guilty, guilty, innocent]).exit_code == 2
     assert explore("--baseline", [guilty, *[replace(innocent, is_copy=False)] * 2]).exit_code == 1

@@ -21,7 +21,7 @@ from crdkit.explore.traces.histories import selects
 from crdkit.explore.traces.ignore import entry_for
 from crdkit.explore.traces.keys import describe
 from crdkit.explore.traces.trace import Exploration
-from crdkit.explore.verdicts.differences import Difference, Error, Rule
+from crdkit.explore.verdicts.differences import Difference, Error
 from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.verdict import Observation
@@ -110,8 +110,6 @@ class ExplorationReport:
         """The number of differences that the baseline has accepted, if there is one."""
         self.gone: list[str] = []
         """The differences in the baseline that no longer occur."""
-        self._accepts_crash = False
-        """Whether the baseline has accepted an edit's crash, which also explains the crash of a shared run."""
         self._uncovered: set[str] = set()
         """The IDs of the histories that were not finished when the baseline was written."""
         self.unchecked_errors = self._add_coverage(Report()).unchecked_errors() if fail_on_unchecked else []
@@ -154,7 +152,7 @@ class ExplorationReport:
         planned = [result for result in self.results if result.history.check != "reference"]
         for result in planned:
             errors = {observation.difference.error for observation in result.unconfirmed if observation.has_lasted}
-            if errors - {None, Error.CRASH} or (Error.CRASH in errors and result.is_shared and not self._accepts_crash):
+            if errors - {None, Error.CRASH} or (Error.CRASH in errors and result.is_shared):
                 return f"{result.history.id} had an error that was not confirmed. Try it again with --only"
         asked = [selector for selector in self.exploration.only if not selector.startswith("reference")]
         if asked and not planned:
@@ -183,9 +181,6 @@ class ExplorationReport:
             result.accept(accepted.accepts)
         self._uncovered = {result.history.id for result in self.results if not accepted.covers(result)}
         self.accepted = len(accepted.found)
-        self._accepts_crash = any(
-            entry.rule == Rule.CRASH.value and entry.message.startswith("edits:") for entry in accepted.found
-        )
         if not self.reference.is_broken:
             self.gone = accepted.gone(self.results)
         still_unchecked = self._add_coverage(Report()).unchecked_errors()

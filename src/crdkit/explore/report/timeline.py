@@ -79,7 +79,11 @@ def last_writes(observation: Observation, own: Collection[ObjectKey]) -> list[st
     The first request that has met a fault is always among them.
     """
     steps = [step for step in observation.trace.steps if step.began <= observation.step.began]
-    own_writes = [request for step in steps for request in notable(step.requests) if any(map(request.may_concern, own))]
+    own_writes = [
+        request
+        for step in steps
+        for request in notable(sent for sent in step.requests if any(map(sent.may_concern, own)))
+    ]
     faults = [request for request in requests_in(steps) if request.fault]
     shown = faults[:1] + own_writes[-_LAST_WRITES:]
     lines = []
