@@ -31,7 +31,7 @@ _VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "Validatin
 
 
 class Outcome(NamedTuple):
-    """What has become of some manifests."""
+    """The result of applying some manifests."""
 
     report: Report
     responses: dict[Subject, ValidationResult]
