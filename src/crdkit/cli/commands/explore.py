@@ -2,34 +2,22 @@
 
 from __future__ import annotations
 
-import asyncio
 import signal
 import sys
-import time
 from collections.abc import Iterator, Sequence
-from contextlib import closing
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 import click
 
 from crdkit.apimachinery.meta.paths import MalformedPath
-from crdkit.apimachinery.meta.records import record
-from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests.identity import object_key
-from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
 from crdkit.checkers.report.baseline import Baseline
 from crdkit.checkers.report.findings import FailOn, Finding, Severity
 from crdkit.cli import inputs, options, reporting
-from crdkit.simulation.supervision.command import forwarded_signals
-from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
-    from crdkit.explore.explorer import Jobs
     from crdkit.explore.report.report import ExplorationReport
-    from crdkit.explore.runs.setup import Setup
-    from crdkit.explore.scenario import Scenario
     from crdkit.explore.traces.trace import Exploration
     from crdkit.explore.verdicts.evaluator import Evaluator
 
@@ -39,37 +27,7 @@ _CHECKS: Final = ("reference", "edits", "drift", "neighbors", "names", "faults",
 _REPORTING: Final = ("fail_on", "html", "write_scenarios", "save", "output", "baseline", "write_baseline")
 _NOT_REPLAYED: Final = (*_REPORTING, "only", "alternative", "time_limit")
 _WITH_LOAD: Final = (*_REPORTING, "load", "ignore", "no_exemption")
-_MIN_TIMEOUTS: Final = 4
-"""The time that an exploration needs to confirm a finding, in recovery timeouts."""
 _INTERRUPTED: Final = 128 + signal.SIGINT
-
-
-@record(frozen=False)
-class _RunOptions:
-    """The arguments and options that say how to run the operator."""
-
-    paths: tuple[str, ...]
-    reading: ReadOptions
-    command: list[str]
-    only: tuple[str, ...]
-    alternative: int | None
-    commands: tuple[str, ...]
-    routes: tuple[str, ...]
-    upgrade_from: tuple[str, ...]
-    upgrade_from_program: tuple[str, ...]
-    time_limit: float
-    recovery_timeout: float
-    runs: int | None
-    simulation_rules: Path | None
-    kube_version: KubeVersion
-
-
-@record(frozen=False)
-class _Outcome:
-    """The evaluator with the traces of each alternative, and whether the user has stopped the runs."""
-
-    evaluators: list[Evaluator]
-    is_interrupted: bool = False
 
 
 @click.command(
@@ -199,15 +157,18 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     for path in filter(None, (html, save, baseline.write)):
         if not path.absolute().parent.is_dir():  # This is better found before the runs than after them.
             reporting.fail(f"{path}: No such file or directory")
-    run_options = _RunOptions(**values)
     try:
         if load:
-            outcome = _Outcome([Evaluator(saved, list(ignore), frozenset(no_exemption)) for saved in _load(load)])
+            evaluators = [Evaluator(saved, list(ignore), frozenset(no_exemption)) for saved in _load(load)]
+            is_interrupted = False
         else:
-            outcome = _explore(run_options, list(ignore), frozenset(no_exemption), baseline)
+            from crdkit.cli.exploration import RunOptions, explore_alternatives
+
+            given = RunOptions(**values, replayed=list(_replayed_options()))
+            evaluators, is_interrupted = explore_alternatives(given, list(ignore), frozenset(no_exemption), baseline)
         if save:
-            _save([evaluator.exploration for evaluator in outcome.evaluators], save)
-        reports = _reports(outcome, baseline, fail_on)
+            _save([evaluator.exploration for evaluator in evaluators], save)
+        reports = _reports(evaluators, baseline, fail_on)
     except (ExploreError, MalformedPath) as error:
         reporting.fail(str(error))
     except KeyboardInterrupt:
@@ -215,7 +176,9 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     _print(reports, output, fail_on)
     for report in reports:
         _write_files(report, html, write_scenarios)
-    _exit_if_incomplete(reports, outcome)
+    if is_interrupted:
+        sys.exit(_INTERRUPTED)
+    _exit_if_incomplete(reports, evaluators)
     reporting.exit_for(combined(reports), fail_on, "no history could be tried")
 
 
@@ -246,73 +209,9 @@ def _save(explorations: list[Exploration], path: Path) -> None:
         reporting.warn(f"crdkit: warning: the traces were not saved: {path}: {error.strerror}")
 
 
-def _explore(
-    run_options: _RunOptions, ignore: list[str], disabled: frozenset[str], baseline: reporting.BaselineFiles
-) -> _Outcome:
-    """Explore each alternative. Raises `ExploreError` or `KeyboardInterrupt` if that leaves none with a result."""
-    from crdkit.explore.scenario import ExploreError, load
-    from crdkit.explore.verdicts.evaluator import Evaluator
-
-    deadline = time.monotonic() + run_options.time_limit
-    _check_usage(run_options)
-    known = None if baseline.write else baseline.load([])
-    for number in forwarded_signals():
-        signal.signal(number, signal.default_int_handler)
-    pending = load(run_options.paths, run_options.reading)
-    if run_options.alternative:
-        pending = pending[run_options.alternative - 1 : run_options.alternative]
-    if not pending:
-        raise ExploreError(f"the samples have no alternative {run_options.alternative}")
-    outcome = _Outcome([])
-    omissions: list[str] = []
-    while pending and not outcome.is_interrupted:
-        seconds = _share(deadline - time.monotonic(), len(pending), run_options.recovery_timeout)
-        setup, jobs = _setup(run_options, pending.pop(0), ignore)
-        evaluator = Evaluator(_exploration(setup, run_options), ignore, disabled)
-        try:
-            outcome.is_interrupted = _run(setup, evaluator, jobs, known, time.monotonic() + seconds)
-            outcome.evaluators.append(evaluator)
-        except ExploreError as error:
-            if not (outcome.evaluators or pending):
-                raise ExploreError("\n".join([*omissions, str(error)])) from error
-            omissions.append(f"{setup.scenario.heading}, since {error}. Choose one with --alternative")
-        except KeyboardInterrupt:
-            if not outcome.evaluators:
-                raise
-            outcome.is_interrupted = True
-    outcome.evaluators[-1].exploration.omissions += omissions
-    return outcome
-
-
-def _share(seconds: float, alternatives: int, recovery_timeout: float) -> float:
-    """Return how many of the remaining ``seconds`` the next of some ``alternatives`` gets.
-
-    If an equal share is too short to confirm a finding, it gets more, but leaves the others time for their references.
-    """
-    spare = seconds - (alternatives - 1) * recovery_timeout
-    return min(seconds, max(seconds / alternatives, min(spare, _MIN_TIMEOUTS * recovery_timeout)))
-
-
-def _run(setup: Setup, evaluator: Evaluator, jobs: Jobs, known: Baseline | None, deadline: float) -> bool:
-    """Make the runs for one scenario, and return whether the user has stopped them after the references."""
-    from crdkit.explore.explorer import Explorer
-    from crdkit.explore.report import text
-
-    with reporting.progress() as progress, closing(Explorer(setup, evaluator, jobs, progress, _announce)) as explorer:
-        explorer.make_references(deadline)
-        _announce(text.describe_reference(evaluator.reference, setup.scenario.heading))
-        try:
-            explorer.explore(known)
-        except KeyboardInterrupt:
-            return True
-    return False
-
-
-def _announce(notice: str) -> None:
-    reporting.write(notice, err=True)
-
-
-def _reports(outcome: _Outcome, baseline: reporting.BaselineFiles, fail_on: FailOn) -> list[ExplorationReport]:
+def _reports(
+    evaluators: Sequence[Evaluator], baseline: reporting.BaselineFiles, fail_on: FailOn
+) -> list[ExplorationReport]:
     """Return the report for each alternative. A new baseline gets the entries of all."""
     from crdkit.explore.report.report import ExplorationReport
 
@@ -322,105 +221,7 @@ def _reports(outcome: _Outcome, baseline: reporting.BaselineFiles, fail_on: Fail
         entries.extend(found)
         return baseline.load(entries)
 
-    return [ExplorationReport(evaluator, load, fail_on_unchecked=fail_on.unchecked) for evaluator in outcome.evaluators]
-
-
-def _check_usage(given: _RunOptions) -> None:
-    from crdkit.simulation.programs.options import parse_commands, resolve_commands
-
-    if not given.paths:
-        raise click.UsageError("give a scenario or manifests as PATH, or traces with --load")
-    if bool(given.command) == bool(given.commands):
-        raise click.UsageError("give either --exec, or the command that starts the operator after --")
-    _check_selection(given.only, given)
-    if given.command and len(given.upgrade_from_program) > 1:
-        raise click.UsageError("without --exec, --upgrade-from-program can be given only once")
-    options.parse_programs(given.commands, given.routes)  # Each cluster parses these again.
-    if given.commands:
-        options.parsed(
-            "--upgrade-from-program",
-            lambda values: resolve_commands(parse_commands(values)),
-            given.upgrade_from_program,
-        )
-
-
-def _check_selection(only: Sequence[str], given: _RunOptions) -> None:
-    from crdkit.explore.traces.histories import normalized_id
-
-    for selector in only:
-        if normalized_id(selector).partition(":")[0] not in _CHECKS:
-            raise click.UsageError(f"--only {selector}: expected one of {', '.join(_CHECKS)}")
-    if not given.upgrade_from_program and (given.upgrade_from or any(name.startswith("upgrade") for name in only)):
-        raise click.UsageError("an upgrade needs --upgrade-from-program")
-
-
-def _setup(given: _RunOptions, loaded: Scenario, ignore: list[str]) -> tuple[Setup, Jobs]:
-    """Return what the runs of a scenario need, and how many of them may work at a time."""
-    from crdkit.explore import scenario
-    from crdkit.explore.explorer import Jobs
-    from crdkit.explore.runs.setup import Setup, Timing, previous_pods
-    from crdkit.simulation.supervision.runtime import isolation_error
-
-    _check_selection(given.only or loaded.only, given)
-    if given.commands and (loaded.service_account or loaded.in_cluster):
-        raise click.UsageError("with --exec, the pods decide what serviceAccount and inCluster would; remove those")
-    release = scenario.Release(loaded.setup, given.command)
-    programs = list(given.commands)
-    previous = None
-    if given.upgrade_from_program:
-        manifests = (
-            scenario.previous_setup(loaded, given.upgrade_from, given.reading) if given.upgrade_from else loaded.setup
-        )
-        if given.command:
-            previous = scenario.Release(manifests, ["/bin/sh", "-c", f"exec {given.upgrade_from_program[0]}"])
-        else:
-            previous, rules = previous_pods(manifests, release, given.upgrade_from_program)
-            programs += rules
-    is_isolated = not asyncio.run(isolation_error())
-    cores = SYSTEM.available_cores()
-    jobs = Jobs(2 * cores, 4 * cores)
-    if given.runs:
-        jobs = Jobs(given.runs, given.runs)
-    elif given.commands and not is_isolated:
-        jobs = Jobs(1, 1)  # Pods have fixed ports.
-    setup = Setup(
-        scenario=loaded,
-        release=release,
-        timing=Timing(recovery=given.recovery_timeout),
-        previous=previous,
-        ignore=[*loaded.ignore, *ignore],
-        kube=given.kube_version,
-        programs=programs,
-        routes=given.routes,
-        rules=given.simulation_rules,
-        is_isolated=is_isolated,
-        is_exclusive=jobs.most == 1 and not is_isolated,
-    )
-    return setup, jobs
-
-
-def _exploration(setup: Setup, given: _RunOptions) -> Exploration:
-    """Return an exploration without traces."""
-    from crdkit.explore.traces.trace import Exploration, StepOutline
-    from crdkit.explore.verdicts.verdict import encoded_scalars
-
-    manifests = list(setup.release.manifests)
-    if setup.previous:
-        manifests += setup.previous.manifests
-    return Exploration(
-        file=setup.scenario.file,
-        steps=[StepOutline(step.title, step.line, step.entries) for step in setup.scenario.steps],
-        given=frozenset(encoded_scalars(setup.scenario.given_values())),
-        installed=frozenset(object_key(obj, namespaced=False) for obj in manifests),
-        ignore=list(setup.scenario.ignore),
-        only=list(given.only or setup.scenario.only),
-        settings=setup.scenario.settings,
-        paths=list(given.paths),
-        options=list(_replayed_options()),
-        command=given.command,
-        alternative=setup.scenario.alternative,
-        heading=setup.scenario.heading,
-    )
+    return [ExplorationReport(evaluator, load, fail_on_unchecked=fail_on.unchecked) for evaluator in evaluators]
 
 
 def _replayed_options() -> Iterator[str]:
@@ -453,7 +254,7 @@ def _print(reports: Sequence[ExplorationReport], output: str, fail_on: FailOn) -
     if not reports[0].exploration.only:  # With fewer histories, entries for the others would match nothing.
         for entry in sorted(set.intersection(*(set(report.ignore.unused()) for report in reports))):
             reporting.warn(f"crdkit: warning: nothing was ignored by {entry!r}")
-    _announce(text.summary(*reports))
+    reporting.write(text.summary(*reports), err=True)
     if names := list(dict.fromkeys(error.subject.name for report in reports for error in report.unchecked_errors)):
         reporting.warn(f"crdkit: not checked: {formats.abbreviate(names)}")
 
@@ -474,17 +275,17 @@ def _write_files(report: ExplorationReport, html: Path | None, directory: Path |
         reporting.fail(f"{error.filename}: {error.strerror}")
 
 
-def _exit_if_incomplete(reports: Sequence[ExplorationReport], outcome: _Outcome) -> None:
-    """Exit if the user has stopped the exploration, or with a message if an alternative was not checked."""
+def _exit_if_incomplete(reports: Sequence[ExplorationReport], evaluators: Sequence[Evaluator]) -> None:
+    """Exit with a message if an alternative was not checked."""
     from crdkit.explore.report import text
 
-    if outcome.is_interrupted:
-        sys.exit(_INTERRUPTED)
-    if errors := [error for evaluator in outcome.evaluators for error in evaluator.internal_errors]:
+    if errors := [error for evaluator in evaluators for error in evaluator.internal_errors]:
         reporting.fail(f"the results are incomplete because of an internal error: {errors[0]}")
     has_errors = any(finding.severity is Severity.ERROR for report in reports for finding in report.findings)
     if broken := [report for report in reports if report.reference.is_broken]:
-        _announce("\n".join(text.describe_problems(report.reference, report.exploration) for report in broken))
+        reporting.write(
+            "\n".join(text.describe_problems(report.reference, report.exploration) for report in broken), err=True
+        )
         is_finding = has_errors or any(report.findings and not report.reference.problems for report in broken)
         sys.exit(1 if is_finding else reporting.EXIT_CANNOT_RUN)
     for report in reports:
