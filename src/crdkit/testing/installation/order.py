@@ -61,14 +61,13 @@ def arrange(objects: Sequence[Document], *, has_programs: bool, action: str = "i
         webhooks, objects = partition(objects, is_webhook_configuration)
     stages = []
     remaining = list(objects)
-    for chart in grouped(filter(_events, objects), lambda hook: hook.origin).values():
+    for origin, chart in grouped(filter(_events, objects), lambda hook: hook.origin).items():
         for event in (f"pre-{action}", f"post-{action}"):
             if selected := [hook for hook in chart if event in _events(hook)]:
                 due = Hooks(event, sorted(selected, key=hooks.order))
                 early, remaining = _split_at_hooks(remaining, due)
                 stages.append(Stage(early, due))
-        finished = set(map(id, chart))
-        remaining = [document for document in remaining if id(document) not in finished]
+        remaining = [document for document in remaining if not (document.origin == origin and _events(document))]
     lasting = [document for document in webhooks if not (_events(document) and hooks.is_temporary(document))]
     return Order(stages, remaining, lasting)
 
@@ -123,24 +122,26 @@ def _split_at_hooks(remaining: Sequence[Document], due: Hooks) -> tuple[list[Doc
     chart = due.documents[0].origin
     unfinished = {document.origin for document in remaining if _events(document)}
     end = max(index for index, document in enumerate(remaining) if document.origin == chart)
-    reached = [document for document in remaining[: end + 1] if due.follow_chart or document.origin != chart]
-    selected = set(map(id, reached))
+    selected = {index for index in range(end + 1) if due.follow_chart or remaining[index].origin != chart}
     # Helm does not create a chart's own Namespace for its hooks.
-    namespaces = {object_key(document.value).namespace for document in reached}
+    namespaces = {object_key(remaining[index].value).namespace for index in selected}
     hook_namespaces = {object_key(hook.value).namespace for hook in due.documents}
     late_kinds = {}
-    for document in remaining:
+    for index, document in enumerate(remaining):
         key = object_key(document.value)
         if key.group_kind == _NAMESPACE:
             if key.name in namespaces or (key.name in hook_namespaces and document.origin != chart):
-                selected.add(id(document))
+                selected.add(index)
         elif document.is_in_crds_directory or (is_crd(document.value) and document.origin not in unfinished):
-            selected.add(id(document))
-        elif is_crd(document.value) and (id(document) not in selected or _events(document)):
+            selected.add(index)
+        elif is_crd(document.value) and (index not in selected or _events(document)):
             late_kinds[defined_kind(document.value)] = document.origin
-
-    def is_early(document: Document) -> bool:
+    early = []
+    later = []
+    for index, document in enumerate(remaining):
         waits_for_crd = late_kinds.get(group_kind(document.value)) not in (None, document.origin)
-        return id(document) in selected and not _events(document) and not waits_for_crd
-
-    return partition(remaining, is_early)
+        if index in selected and not _events(document) and not waits_for_crd:
+            early.append(document)
+        else:
+            later.append(document)
+    return early, later
