@@ -93,7 +93,7 @@ def explore_alternatives(
             if not evaluators:
                 raise
             is_interrupted = True
-    evaluators[-1].exploration.omissions += omissions
+    evaluators[-1].exploration.omitted_alternatives = omissions
     return evaluators, is_interrupted
 
 

@@ -62,6 +62,17 @@ def test_a_problem_is_named_once_unless_it_is_ignored(
     assert problems(objects, entry, **details) == []
 
 
+def test_a_crash_is_a_problem_although_an_earlier_container_waits_for_its_image() -> None:
+    pulling = {"name": "proxy", "restartCount": 0, "state": {"waiting": {"reason": "ImagePullBackOff"}}}
+    crashed = {"name": "app", "restartCount": 1, "state": {"terminated": {"exitCode": 1}}}
+    (problem,) = problems([pod("Pending", containerStatuses=[pulling, crashed])])
+    assert "{behavior: succeed, container: app}" in problem
+
+
+def test_the_message_of_a_pod_does_not_make_it_a_problem() -> None:
+    assert problems([pod("Failed", reason="Evicted", message="The node has become unschedulable.")]) == []
+
+
 def test_a_pod_may_fail_if_a_rule_says_so() -> None:
     assert evaluator_of([trace(ReferenceRun(0), step([CRASHING], scripted=[CRASHING]))]).reference.problems == []
 

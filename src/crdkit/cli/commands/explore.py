@@ -291,6 +291,5 @@ def _exit_if_incomplete(reports: Sequence[ExplorationReport], evaluators: Sequen
     for report in reports:
         if not has_errors and (reason := report.why_unchecked()):
             reporting.fail(report.exploration.qualified(reason))
-    for omission in reports[-1].omissions:
-        if omission.startswith("Alternative ") and not has_errors:
-            reporting.fail(f"not checked: {omission}")
+    if not has_errors and (omitted := reports[-1].exploration.omitted_alternatives):
+        reporting.fail(f"not checked: {omitted[0]}")

@@ -55,13 +55,14 @@ def entries(results: Sequence[Result], exploration: Exploration) -> list[Finding
     """Return the content of a new baseline.
 
     It has the unconfirmed differences too, and an entry for each unfinished history. A later exploration may confirm
-    such a difference, or finish such a history, although the operator has not changed.
+    such a difference, or finish such a history, although the operator has not changed. A crash in a shared run is left
+    out, since another edit may have caused it.
     """
     found = [
         entry_of(observation, exploration)
         for result in results
         for observation in (*result.confirmed, *result.unconfirmed)
-        if not (result.is_shared and observation.difference.rule is Rule.CRASH)  # Another edit may have caused it.
+        if not (result.is_shared and observation.difference.rule is Rule.CRASH)
     ]
     found += [_gap(result, exploration) for result in results if result.incomplete and not result.is_accepted]
     return list(dict.fromkeys(found))

@@ -104,7 +104,11 @@ class ExplorationReport:
         self.results = evaluator.results()
         self.interference = _describe_interference(evaluator.interference) if evaluator.interference else ""
         """A description of how edits that shared a run have affected each other, or an empty string."""
-        self.omissions = [*self.exploration.omissions, *_uncompared_objects(self.reference)]
+        self.omissions = [
+            *self.exploration.omissions,
+            *self.exploration.omitted_alternatives,
+            *_uncompared_objects(self.reference),
+        ]
         """A description of each thing that could not be checked, with the reason."""
         self.accepted: int | None = None
         """The number of differences that the baseline has accepted, if there is one."""
@@ -276,8 +280,8 @@ def combined(reports: Sequence[ExplorationReport]) -> Report:
 
 def _describe_interference(observation: Observation) -> str:
     return (
-        "Edits have other results together, in copies of the namespace, than alone. crdkit has gone on with one edit "
-        "in each run. To see whether custom resources affect each other, try --only neighbors:namespace. "
+        "Edits have other results together, in copies of the namespace, than alone. Custom resources probably affect "
+        "each other, as when the operator lists objects in all namespaces. crdkit has gone on with one edit per run. "
         f"{observation.trace.history.id} had this only in the shared run: {observation.difference}"
     )
 

@@ -107,7 +107,11 @@ class Request(NamedTuple):
 
     @property
     def lacks_permission(self) -> bool:
-        """Whether RBAC has forbidden the request. Admission also responds with 403, as for a pod with a priority."""
+        """Whether RBAC has forbidden the request. Admission also responds with 403, as for a pod with a priority.
+
+        Only kube-apiserver's messages distinguish them: ``User "NAME" cannot`` for a missing rule, and ``user "NAME"``
+        for a role that grants more than its author has.
+        """
         return self.code == 403 and ' is forbidden: user "' in self.message.lower()
 
     @property

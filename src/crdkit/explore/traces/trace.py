@@ -226,6 +226,8 @@ class Exploration:
     """If some samples have the same name, the number of the alternative that is explored, from 1."""
     heading: str = ""
     """The heading of that alternative, such as ``Alternative 2 of 3 (large.yaml)``."""
+    omitted_alternatives: list[str] = field(default_factory=list)
+    """In the last exploration of a command, a sentence for each alternative that could not be explored."""
 
     def qualified(self, text: str) -> str:
         """Return a text, such as the ID of a history, with the number of the alternative if there is one."""

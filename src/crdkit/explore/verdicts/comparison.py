@@ -17,7 +17,14 @@ from crdkit.apimachinery.meta.paths import format_path
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Deletion, Edit, Obstruction, PassingChange, RenamedSamples
+from crdkit.explore.traces.histories import (
+    CascadingDeletion,
+    Deletion,
+    Edit,
+    Obstruction,
+    PassingChange,
+    RenamedSamples,
+)
 from crdkit.explore.traces.requests import REPEATS
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts import activity, differences, invariants
@@ -26,8 +33,6 @@ from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import State, TraceStates
 from crdkit.simulation.objects import uid_of
 
-IN_FRESH_CREATE: Final = "in a fresh install of the edited sample"
-"""The end of the detail of a difference that is not in the run with the edit."""
 _SIGNS_OF_NO_CREATE: Final = (Rule.MISSING, Rule.NOT_READY, Rule.UNFINISHED)
 """The rules which show that the operator has not finished creating the objects for a sample."""
 
@@ -118,7 +123,12 @@ class Comparison:
             for request, seconds in activity.failed_requests(step, self.expected).items():
                 if request.is_write and request.lacks_permission and seconds >= REPEATS:
                     found.append(activity.request_difference(request, self.expected))
-        return [difference._replace(detail=f"{difference.detail}, {IN_FRESH_CREATE}") for difference in found]
+        return [
+            difference._replace(
+                detail=f"{difference.detail}, in a fresh install of the edited sample", is_in_fresh_create=True
+            )
+            for difference in found
+        ]
 
     def _violations(self) -> list[Difference]:
         """Return the violations of invariants at the end of the step, without the leftovers that are allowed.
@@ -127,7 +137,8 @@ class Comparison:
         reference has right after its start. After a fault, the operator may create those later, as if for a sample.
         """
         found = invariants.violations(self.trace.steps[: self.position + 1], self.states.steps[: self.position + 1])
-        allowed = self.actual.keys if self.trace.history.id == "drift:orphan" else self.reference.states[0].keys
+        wants_orphans = isinstance(self.trace.history, CascadingDeletion) and self.trace.history.held is None
+        allowed = self.actual.keys if wants_orphans else self.reference.states[0].keys
         return [violation for violation in found if violation.rule is not Rule.LEFTOVER or violation.key not in allowed]
 
     def state_differences(self) -> Iterable[Difference]:

@@ -136,6 +136,8 @@ class Difference(NamedTuple):
     """The error that the difference shows. Without one, the difference is a warning."""
     log_pattern: str = ""
     """For a difference that was found in the log, the beginning of a shell-style pattern that matches its line."""
+    is_in_fresh_create: bool = False
+    """Whether the difference is not in the run with an edit, but in the run that creates the edited sample."""
 
     @property
     def place(self) -> tuple[Rule, ObjectKey | None, FieldPath, str]:

@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.values import items_at, mapping_at
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.checkers.comparison import show
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.ignore import Ignore
@@ -20,22 +21,20 @@ from crdkit.explore.traces.trace import StepTrace, Trace
 from crdkit.explore.verdicts import activity
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.simulation.objects import is_deleted
-from crdkit.testing.traces.stuck import fault_of
+from crdkit.testing.traces.stuck import faults_of
 
 REPEAT_SECONDS: Final = 15.0
 """How long to wait for the operator to repeat a failure. It may only have been checking what it can do."""
 _CRASHES: Final = (
-    "crashes. If --exec must not apply to a container, add the rule {{behavior: succeed, container: NAME}}."
+    "crashes. If --exec must not apply to {container}, add the rule {{behavior: succeed, container: {container}}}."
 )
 _POD_REMEDIES: Final = {
-    "persistentvolumeclaim": "is unschedulable. Add its claim or the StorageClass to the setup.",
-    "node affinity/selector": "is unschedulable. Add a Node that fits its affinity and nodeSelector {selector}.",
-    "unschedulable": "is unschedulable. Add Nodes to the setup.",
-    "createcontainerconfigerror": "cannot start. Add the Secret or ConfigMap that it lacks to the setup.",
-    "crashloopbackoff": _CRASHES,
-    " exited with ": _CRASHES,
+    "Unschedulable": "is unschedulable. Add {lacking} to the setup.",
+    "CreateContainerConfigError": "cannot start. Add the Secret or ConfigMap that it lacks to the setup.",
+    "CrashLoopBackOff": _CRASHES,
+    "Error": _CRASHES,
 }
-"""The faults of a pod that are problems, by a text in its status. The summary of the run has the details."""
+"""The faults of a pod that are problems, by their reason. The summary of the run has the details."""
 
 
 class Problem(NamedTuple):
@@ -115,14 +114,19 @@ def _failing_pods(step: StepTrace, state: State, ignore: Ignore) -> Iterator[Pro
         key = key_of(pod)
         if key in step.snapshot.scripted or is_deleted(pod) or ignore.matches(key):
             continue
-        fault = fault_of(pod)
-        if remedies := [remedy for sign, remedy in _POD_REMEDIES.items() if sign in fault.lower()]:
+        if fault := next((fault for fault in faults_of(pod) if fault.reason in _POD_REMEDIES), None):
             name = describe(Masks().stable_key(pod))
-            remedy = remedies[0].format(selector=show(mapping_at(pod, "spec", "nodeSelector")))
-            statuses = [
-                *items_at(pod, "status", "initContainerStatuses"),
-                *items_at(pod, "status", "containerStatuses"),
-            ]
-            is_crashing = any(status["restartCount"] >= REPEATS for status in statuses)
+            remedy = _POD_REMEDIES[fault.reason].format(
+                container=fault.container, lacking=_lacking_for(pod, fault.text)
+            )
             description = f"{name} {remedy} If the pod is meant not to run, pass --ignore '{name}'."
-            yield Problem(description, is_final or is_crashing)
+            yield Problem(description, is_final or fault.restarts >= REPEATS)
+
+
+def _lacking_for(pod: JsonObject, message: str) -> str:
+    """Name what an unschedulable pod needs, for its remedy. kube-scheduler gives the cause only in its message."""
+    if "persistentvolumeclaim" in message.lower():
+        return "its claim or the StorageClass"
+    if "node affinity/selector" in message:
+        return f"a Node that fits its affinity and nodeSelector {show(mapping_at(pod, 'spec', 'nodeSelector'))}"
+    return "Nodes"

@@ -21,7 +21,7 @@ from crdkit.explore.traces.histories import AlteredSamples, Edit, InjectedFault,
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import fresh_install, soundness
-from crdkit.explore.verdicts.comparison import IN_FRESH_CREATE, Comparison
+from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule, merged_items
 from crdkit.explore.verdicts.errors import error_of
 from crdkit.explore.verdicts.exemptions import EXEMPTIONS, IGNORED, Context, Exemption, Policy
@@ -51,7 +51,7 @@ class Observation:
     @property
     def is_in_fresh_create(self) -> bool:
         """Whether the difference is not in the run with an edit, but in the run that creates the edited sample."""
-        return any(step.failure for step in self.trace.fresh) or self.difference.detail.endswith(IN_FRESH_CREATE)
+        return any(step.failure for step in self.trace.fresh) or self.difference.is_in_fresh_create
 
     @property
     def scope(self) -> str:
@@ -88,10 +88,8 @@ class Observation:
         An error may hit another object of the same kind. ClusterSecret goes through its namespaces in a random order,
         and stops at the first rejection.
         """
-        if self.difference.error and (self.difference.error, self.step.title) == (
-            other.difference.error,
-            other.step.title,
-        ):
+        error = self.difference.error
+        if error and error is other.difference.error and self.step.title == other.step.title:
             return self.difference.symptom == other.difference.symptom
         return self.identity == other.identity
 

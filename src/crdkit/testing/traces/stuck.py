@@ -19,6 +19,15 @@ _STARTING: Final = ("ContainerCreating", "PodInitializing")
 _CONTAINERS: Final = ("initContainerStatuses", "containerStatuses")
 
 
+class PodFault(NamedTuple):
+    """Something that a pod's status says is wrong. The ``reason`` of any exit with a failure is ``Error``."""
+
+    reason: str
+    text: str
+    container: str = ""
+    restarts: int = 0
+
+
 class _Finding(NamedTuple):
     """An object that is stuck. Those with the same ``cause`` share a fact, which has the ``text`` of the first."""
 
@@ -110,9 +119,10 @@ class _Pods:
             earlier = findings.setdefault(workload, {})
             pod = change.object
             seconds = self._ends.get(uid, self._end) - change.time
+            fault = next((fault.text for fault in faults_of(pod)), "")
             if _is_ready(pod):
                 findings[workload] = {other: earlier[other] for other in earlier if not self._is_replaced(other, uid)}
-            elif cause := fault_of(pod) or (seconds >= _STARTING_SECONDS and self._delay(uid, pod)):
+            elif cause := fault or (seconds >= _STARTING_SECONDS and self._delay(uid, pod)):
                 state = "a pod was not ready when it was deleted" if uid in self._ends else "a pod is not ready"
                 earlier[uid] = _Finding(workload, cause, f"{state}: {cause}", change)
         return (list(by_pod.values())[-1] for by_pod in findings.values() if by_pod)
@@ -152,19 +162,21 @@ def _is_ready(pod: JsonObject) -> bool:
     return is_ready or string_at(pod, "status", "phase") == "Succeeded"
 
 
-def fault_of(pod: JsonObject) -> str:
-    """Return what the status of a pod says is wrong with it, or the empty string."""
+def faults_of(pod: JsonObject) -> Iterator[PodFault]:
+    """Yield the faults in the status of a pod: that of its scheduling, those of its containers, and its own."""
     for condition in items_at(pod, "status", "conditions"):
         if string_at(condition, "type") == "PodScheduled" and _has_status(condition, "False"):
-            return _reason_and_message(condition)
+            yield PodFault(string_at(condition, "reason"), _reason_and_message(condition))
     for container in (container for name in _CONTAINERS for container in items_at(pod, "status", name)):
         name = string_at(container, "name")
+        restarts = value_at(container, "restartCount") or 0
         waiting = mapping_at(container, "state", "waiting")
         if string_at(waiting, "reason") not in ("", *_STARTING):
-            return f"container {name}: {_reason_and_message(waiting)}"
+            yield PodFault(waiting["reason"], f"container {name}: {_reason_and_message(waiting)}", name, restarts)
         if code := mapping_at(container, "state", "terminated").get("exitCode"):
-            return f"container {name} exited with {code}"
-    return _reason_and_message(mapping_at(pod, "status"))
+            yield PodFault("Error", f"container {name} exited with {code}", name, restarts)
+    if text := _reason_and_message(mapping_at(pod, "status")):
+        yield PodFault(string_at(pod, "status", "reason"), text)
 
 
 def _reason_and_message(fields: JsonObject) -> str:
