@@ -174,9 +174,9 @@ class SoleAttempt(Attempt):
         if self.recorder.steps[-1].timed_out:
             raise StepFailed
 
-    def follow(self, last: int) -> None:
-        """Perform the steps of the scenario up to ``last``. The attempt fails if one of them times out."""
-        for index in range(last + 1):
+    def follow(self, last: int, *, first: int = 0) -> None:
+        """Perform the steps of the scenario from ``first`` to ``last``. The attempt fails if one of them times out."""
+        for index in range(first, last + 1):
             self.perform(index)
             self.wait_or_fail()
 

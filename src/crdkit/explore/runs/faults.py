@@ -83,9 +83,7 @@ def _rewind(attempt: SoleAttempt, history: InjectedFault) -> None:
     attempt.perform(history.number)
     revision = run.cluster.monitor.revision
     attempt.wait_or_fail()
-    for index in range(history.number + 1, history.step + 1):
-        attempt.perform(index)
-        attempt.wait_or_fail()
+    attempt.follow(history.step, first=history.number + 1)
     conditions = run.setup.scenario.steps[history.step].conditions
     attempt.recorder.begin("the restart", Phase.FAULT, history.step, conditions)
     faults = _stale_view(history, revision, _REWIND_LAG_SECONDS)

@@ -91,8 +91,8 @@ class Journal:
         self.aliases: dict[str, str] = {}
         """The namespace of the samples, for each namespace with a copy of them."""
         self._touched: dict[str, JsonObject] = {}
-        self._originals: list[JsonObject] = []
-        self._seen: set[str] = set()
+        self._originals: dict[str, JsonObject | None] = {}
+        """Each written object as it was before its first write, or None if that has created it."""
         self._written: set[ObjectKey] = set()
         self._with_status: set[ObjectKey] = set()
         self._deleted: list[JsonObject] = []
@@ -151,7 +151,7 @@ class Journal:
         """Return the objects that have been written in a namespace, or by default in the whole cluster."""
         objects = [obj for obj in self._touched.values() if namespace in ("", obj["metadata"].get("namespace"))]
         unready = [obj for obj in objects if key_of(obj).group_kind == keys.POD and not is_ready(obj)]
-        originals = [] if namespace else list(self._originals)
+        originals = [] if namespace else list(filter(None, self._originals.values()))
         return Snapshot(
             objects=objects,
             compared=frozenset(key_of(obj) for obj in objects if self._is_compared(obj)),
@@ -252,9 +252,7 @@ class Journal:
 
     def _note_write(self, storage_key: str, old: JsonObject | None, new: JsonObject | None) -> None:
         """Note an object for snapshots. If it is from the setup, also keep it as it was before its first write."""
-        if old and storage_key not in self._seen:
-            self._originals.append(old)
-        self._seen.add(storage_key)
+        self._originals.setdefault(storage_key, old)
         if new:
             self._touched[storage_key] = new
         else:
