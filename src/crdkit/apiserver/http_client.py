@@ -152,10 +152,10 @@ class Exchange:
 
         if self._error:
             raise self._error
-        if self.received_bytes:
-            await asyncio.sleep(0)  # Nothing else waits while the server keeps sending.
-        if self._needs_data:
+        if self._needs_data:  # The reader's buffer is bounded and fills only while other tasks run.
             self._protocol.receive_data(await self._read())
+        else:
+            await asyncio.sleep(0)
         try:
             self._parse()
         except h11.RemoteProtocolError as error:
