@@ -117,3 +117,27 @@ def test_an_alternative_that_was_left_out_is_no_pass() -> None:
     result = explore("count", "--only=edits:Kite/a:remove:spec.color", "--save=traces")
     assert run_explore("--load=traces").returncode == 2
     assert (result.returncode, "not checked: Alternative 2 of 2" in result.stderr) == (2, True), result.stderr
+
+
+def test_crdkit_imports_nothing_from_the_working_directory_but_the_operator_may(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.delenv("PYTHONSAFEPATH", raising=False)
+    Path("multiprocessing.py").write_text("open('imported', 'w').close()")
+    Path("sibling.py").write_text(f"import runpy; runpy.run_path({OPERATOR[-1]!r}, run_name='__main__')")
+    Path("main.py").write_text("import sibling")
+    crdkit = Path(sys.executable).with_name("crdkit")  # With -P, its child processes would inherit that option.
+    command = [
+        crdkit,
+        "explore",
+        "crd.yaml",
+        "kite.yaml",
+        "--only=reference",
+        "--",
+        sys.executable,
+        "main.py",
+        "status",
+    ]
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stderr
+    assert not Path("imported").exists()

@@ -7,6 +7,7 @@ may end. crdkit's other pools return only one result for each task, so they cann
 from __future__ import annotations
 
 import multiprocessing
+import os
 import time
 from collections.abc import Iterator
 from contextlib import suppress
@@ -32,9 +33,12 @@ class WorkerProcess:
         context.set_forkserver_preload(_PRELOADED)
         self.connection, remote = context.Pipe()
         self.process = context.Process(  # type: ignore[attr-defined, unused-ignore]  # Windows has no fork server.
-            target=worker.main, args=(remote, setup), name="crdkit explore worker"
+            target=worker.main, args=(remote, setup, dict(os.environ)), name="crdkit explore worker"
         )
+        # The fork server starts as "python -c", and would take a project's operator.py for the standard module.
+        os.putenv("PYTHONSAFEPATH", "1")
         self.process.start()
+        os.putenv("PYTHONSAFEPATH", os.environ.get("PYTHONSAFEPATH", ""))
         remote.close()
         self.job: Job | None = None
         self.open: dict[str, History] = {}
@@ -73,13 +77,10 @@ class Pool:
 
     def receive(self, timeout: float) -> Iterator[tuple[WorkerProcess, Message]]:
         """Wait for messages from busy workers, and yield them. The job of one that has died ends with an error."""
-        by_connection = {process.connection: process for process in self.busy}
-        ready = wait(by_connection, timeout)
-        for connection, process in by_connection.items():
-            if connection not in ready:
-                continue
+        ready = wait([process.connection for process in self.busy], timeout)
+        for process in [process for process in self.busy if process.connection in ready]:
             try:
-                message = connection.recv()
+                message = process.connection.recv()
             except (EOFError, ConnectionError):
                 self._workers.remove(process)
                 process.process.join()

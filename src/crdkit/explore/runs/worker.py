@@ -60,8 +60,10 @@ class JobEnded(NamedTuple):
 Message = Question | Trace | JobEnded
 
 
-def main(connection: Connection, setup: Setup) -> None:
+def main(connection: Connection, setup: Setup, environment: dict[str, str]) -> None:
     """Perform the jobs that arrive over a connection, until it is closed."""
+    os.environ.clear()  # The operator must get the user's variables, and not those of the fork server.
+    os.environ.update(environment)
     os.setsid()  # Ctrl-C would otherwise kill the operators, which would look like crashes.
     signal.signal(signal.SIGTERM, _exit)
     gc.freeze()  # As in a server process, collections need not scan the imported modules.
