@@ -62,10 +62,9 @@ class Apply(NamedTuple):
 
 
 class Delete(NamedTuple):
-    """Deletes the objects that still exist among ``objects``. ``namespace`` is the default namespace."""
+    """Deletes the objects that still exist among ``objects``, each of which names its namespace."""
 
     objects: Sequence[JsonObject]
-    namespace: str
 
 
 class DeleteByName(NamedTuple):
@@ -158,8 +157,8 @@ def _entry(action: Action) -> JsonObject:
     match action:
         case Apply(objects):
             return {"apply": list(objects)}
-        case Delete(objects, namespace):
-            return {"delete": list(objects), "namespace": namespace}
+        case Delete(objects):
+            return {"delete": list(objects)}
         case DeleteByName(kind, name, namespace):
             return {"delete": f"{kind}/{name}", "namespace": namespace}
         case Patch(kind, name, namespace, body, subresource):
@@ -186,7 +185,7 @@ class Release(NamedTuple):
 
     def objects_for_samples(self, namespace: str) -> list[JsonObject]:
         """Return the objects in a namespace that a sample may refer to, each of which names that namespace."""
-        objects = in_namespace([obj for obj in self.manifests if obj["kind"] in _REFERABLE], "default")
+        objects = _in_namespace([obj for obj in self.manifests if obj["kind"] in _REFERABLE], "default")
         return [obj for obj in objects if obj["metadata"]["namespace"] == namespace]
 
 
@@ -280,8 +279,8 @@ def _from_manifests(paths: Sequence[str], sources: Sequence[list[Document]], rea
         custom = [obj for obj in objects if needs_operator(obj, reading.kube)]
         steps = [
             *scenario.steps,
-            Step("apply the samples", Apply(in_namespace(objects, "default"))),
-            Step("delete the samples", Delete(custom, "default")),
+            Step("apply the samples", Apply(_in_namespace(objects, "default"))),
+            Step("delete the samples", Delete(_in_namespace(custom, "default"))),
         ]
         scenarios.append(replace(scenario, steps=steps, alternative=number, heading=heading))
     return scenarios
@@ -317,7 +316,7 @@ def _has(source: Sequence[Document], *kinds: str) -> bool:
     return any(document.value["kind"] in kinds for document in source)
 
 
-def in_namespace(objects: Sequence[JsonObject], namespace: str) -> list[JsonObject]:
+def _in_namespace(objects: Sequence[JsonObject], namespace: str) -> list[JsonObject]:
     """Return copies of some objects, in ``namespace`` unless they have their own."""
     return [obj | {"metadata": {"namespace": namespace} | obj["metadata"]} for obj in objects]
 
@@ -390,11 +389,11 @@ def _parse_step(entry: Any, directory: Path, reading: ReadOptions) -> Step | Con
     title = f"{verb} {_describe(value)}"
     match verb:
         case "apply":
-            return Step(title, Apply(in_namespace(_values(read(value, directory, reading)), namespace)))
+            return Step(title, Apply(_in_namespace(_values(read(value, directory, reading)), namespace)))
         case "delete" if isinstance(value, str) and value.count("/") == 1 and not (directory / value).exists():
             return Step(title, DeleteByName(*_kind_and_name(value), namespace))
         case "delete":
-            return Step(title, Delete(_values(read(value, directory, reading)), namespace))
+            return Step(title, Delete(_in_namespace(_values(read(value, directory, reading)), namespace)))
         case "patch":
             if not isinstance(entry.get("with"), dict | list):
                 raise ValueError("patch needs a merge patch or a JSON Patch in 'with'")  # noqa: TRY004 (bad input)

@@ -56,8 +56,8 @@ class Run:
                 self.start(self.cluster.release)
             case scenario.Apply(objects):
                 self.installer.apply(objects)
-            case scenario.Delete(objects, namespace):
-                self.installer.delete(scenario.in_namespace(objects, namespace), self.cluster.delete)
+            case scenario.Delete(objects):
+                self.installer.delete(objects, self.cluster.delete)
             case scenario.DeleteByName(kind, name, namespace):
                 server.delete(kind, name, namespace=namespace)
             case scenario.Patch(kind, name, namespace, body, subresource):
