@@ -99,3 +99,11 @@ def test_update_is_repeated_if_an_operator_writes_in_between(apiserver: Server) 
     assert files.apply(config_map("a") | {"data": {"new": "value"}}) == []
     found = apiserver.get("ConfigMap", "a")
     assert (found["data"]["new"], found["metadata"]["labels"]) == ("value", {"seen": "yes"})
+
+
+def test_an_object_of_an_extension_server_is_not_said_to_lack_a_crd(apiserver: Server) -> None:
+    spec = {"group": "example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1}
+    spec["service"] = {"namespace": "default", "name": "kites"}
+    api_service = obj("APIService", "v1.example.com", "apiregistration.k8s.io/v1", spec=spec)
+    (finding,) = Files(apiserver).apply(api_service, obj("Kite", "a", "example.com/v1"))
+    assert finding == "not applied: not supported: APIService v1.example.com has this kind; apply it with a client"

@@ -53,6 +53,7 @@ class Applier:
     def __init__(self, registry: Registry, validation: FieldValidation, *, webhooks: bool) -> None:
         self.cluster = TargetCluster(registry)
         self.kube = registry.kube
+        self._remote_apis = registry.remote_apis
         self._validation = validation
         self._applies_webhooks = webhooks
         self._applied: set[bytes] = set()
@@ -136,6 +137,8 @@ class Applier:
             return Unchecked(Reason.NOT_APPLICABLE, "its webhook server is not running")
         if problem := self._unusable_crds.get(kind):
             return Unchecked(Reason.OTHER_FINDING, f"the CRD for {kind} {problem}")
+        if api := self._remote_apis.for_path(f"/apis/{manifest.get('apiVersion')}"):
+            return Unchecked(Reason.UNSUPPORTED, f"APIService {api.name} has this kind; apply it with a client")
         if not self.cluster.find(manifest) and unknown_kinds.may_have_crd(manifest, self._kinds):
             return Unchecked(Reason.NO_CRD, str(kind))
         return None

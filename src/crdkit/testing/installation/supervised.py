@@ -303,7 +303,7 @@ class _Installation(Installer):
     @override
     async def _wait_for_hook(self, hook: JsonObject, subject: str) -> None:
         if problem := await wait_for_completion(self._simulation.cluster(), hook, _HOOK_SECONDS):
-            lines = [f"{subject} {problem}", *self._simulation.last_output(running=False), HOOK_ADVICE]
+            lines = [f"{subject} {problem}", *self._simulation.last_output(running=True), HOOK_ADVICE]
             self._fail("\n".join(lines) + exec_hint(self._simulation, hook))
             await self._delete(hook)  # A checkpoint and each reset would wait for its program.
 
