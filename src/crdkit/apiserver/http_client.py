@@ -152,10 +152,11 @@ class Exchange:
 
         if self._error:
             raise self._error
-        if self._needs_data:  # The reader's buffer is bounded and fills only while other tasks run.
-            self._protocol.receive_data(await self._read())
-        else:
+        # A read waits by itself once the reader's bounded buffer is empty. Only headers are too slow to rely on that.
+        if not self._needs_data or (self.received_bytes and not self._has_headers):
             await asyncio.sleep(0)
+        if self._needs_data:
+            self._protocol.receive_data(await self._read())
         try:
             self._parse()
         except h11.RemoteProtocolError as error:
