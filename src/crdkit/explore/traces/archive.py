@@ -16,7 +16,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import FieldPath, Key
 from crdkit.explore.traces.trace import Exploration
 
-_FORMAT: Final = "crdkit explore traces, version 5"
+_FORMAT: Final = "crdkit explore traces, version 6"
 _TYPE_KEY: Final = "class"
 _type_hints: Final = cache(typing.get_type_hints)
 
