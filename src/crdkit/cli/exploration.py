@@ -120,7 +120,6 @@ def _run(setup: Setup, evaluator: Evaluator, jobs: Jobs, known: Baseline | None,
 
 
 def _check_usage(given: RunOptions) -> None:
-
     if not given.paths:
         raise click.UsageError("give a scenario or manifests as PATH, or traces with --load")
     if bool(given.command) == bool(given.commands):
@@ -138,7 +137,6 @@ def _check_usage(given: RunOptions) -> None:
 
 
 def _check_selection(only: Sequence[str], given: RunOptions) -> None:
-
     for selector in only:
         if normalized_id(selector).partition(":")[0] not in CHECKS:
             raise click.UsageError(f"--only {selector}: expected one of {', '.join(CHECKS)}")

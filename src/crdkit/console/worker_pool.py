@@ -3,8 +3,8 @@
 Analyzing a CRD can take seconds, or never end if it is hostile. Unlike a thread, a process does not compete with API
 requests for the GIL, and can be killed.
 
-The other pools use `multiprocessing`, which would start a worker with the working directory in its import path, unless
-it forks. The console cannot fork, since it has threads and also runs on Windows.
+This pool does not use `multiprocessing`, which by default starts a worker with the working directory in its
+import path, unless it forks. The console cannot fork, since it has threads and also runs on Windows.
 """
 
 from __future__ import annotations

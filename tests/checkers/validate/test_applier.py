@@ -106,4 +106,7 @@ def test_an_object_of_an_extension_server_is_not_said_to_lack_a_crd(apiserver: S
     spec["service"] = {"namespace": "default", "name": "kites"}
     api_service = obj("APIService", "v1.example.com", "apiregistration.k8s.io/v1", spec=spec)
     (finding,) = Files(apiserver).apply(api_service, obj("Kite", "a", "example.com/v1"))
-    assert finding == "not applied: not supported: APIService v1.example.com has this kind; apply it with a client"
+    assert (
+        finding
+        == "not applied: not supported: Kite.example.com belongs to APIService v1.example.com; apply it with a client"
+    )

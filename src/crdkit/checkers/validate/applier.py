@@ -138,7 +138,7 @@ class Applier:
         if problem := self._unusable_crds.get(kind):
             return Unchecked(Reason.OTHER_FINDING, f"the CRD for {kind} {problem}")
         if api := self._remote_apis.for_path(f"/apis/{manifest.get('apiVersion')}"):
-            return Unchecked(Reason.UNSUPPORTED, f"APIService {api.name} has this kind; apply it with a client")
+            return Unchecked(Reason.UNSUPPORTED, f"{kind} belongs to APIService {api.name}; apply it with a client")
         if not self.cluster.find(manifest) and unknown_kinds.may_have_crd(manifest, self._kinds):
             return Unchecked(Reason.NO_CRD, str(kind))
         return None

@@ -157,7 +157,7 @@ class ExplorationReport:
         for result in planned:
             errors = {observation.difference.error for observation in result.unconfirmed if observation.has_lasted}
             if errors - {None, Error.CRASH} or (Error.CRASH in errors and result.is_shared):
-                return f"{result.history.id} had an error that was not confirmed. Try it again with --only"
+                return f"{result.history.id} had an error that was not confirmed. Raise --time-limit, or use --only"
         asked = [selector for selector in self.exploration.only if not selector.startswith("reference")]
         if asked and not planned:
             return f"there is no history to try for --only {asked[0]}"
@@ -280,8 +280,9 @@ def combined(reports: Sequence[ExplorationReport]) -> Report:
 
 def _describe_interference(observation: Observation) -> str:
     return (
-        "Edits have other results together, in copies of the namespace, than alone. Custom resources probably affect "
-        "each other, as when the operator lists objects in all namespaces. crdkit has gone on with one edit per run. "
+        "Edits have other results together, in copies of the namespace, than alone. Custom resources may affect each "
+        "other, as when the operator lists objects in all namespaces, or it depends on timing or the namespace's name. "
+        "crdkit has gone on with one edit per run. "
         f"{observation.trace.history.id} had this only in the shared run: {observation.difference}"
     )
 
