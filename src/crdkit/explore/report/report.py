@@ -157,7 +157,10 @@ class ExplorationReport:
         for result in planned:
             errors = {observation.difference.error for observation in result.unconfirmed if observation.has_lasted}
             if errors - {None, Error.CRASH} or (Error.CRASH in errors and result.is_shared):
-                return f"{result.history.id} had an error that was not confirmed. Raise --time-limit, or use --only"
+                return (
+                    f"{result.history.id} had an error that was not confirmed. "
+                    "Try it again with --only, or raise --time-limit if time ran out"
+                )
         asked = [selector for selector in self.exploration.only if not selector.startswith("reference")]
         if asked and not planned:
             return f"there is no history to try for --only {asked[0]}"
@@ -281,8 +284,8 @@ def combined(reports: Sequence[ExplorationReport]) -> Report:
 def _describe_interference(observation: Observation) -> str:
     return (
         "Edits have other results together, in copies of the namespace, than alone. Custom resources may affect each "
-        "other, as when the operator lists objects in all namespaces, or it depends on timing or the namespace's name. "
-        "crdkit has gone on with one edit per run. "
+        "other, as when the operator lists objects in all namespaces. The result may also depend on timing or on the "
+        "namespace's name. crdkit has gone on with one edit per run. "
         f"{observation.trace.history.id} had this only in the shared run: {observation.difference}"
     )
 
