@@ -13,7 +13,7 @@ from crdkit.apiextensions.crd import preparing, validation
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.resources.apiextensions.crd_resource import decode_crd
-from tests.support.shared_data import GATEWAY_API
+from scripts.support.shared_data import GATEWAY_API
 
 CRD_DIRECTORY: Final = GATEWAY_API / "config/crd/standard"
 

@@ -18,7 +18,7 @@ from crdkit.checkers.manifests.documents import Input, scan_bytes
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
 from crdkit.testing import Server
-from tests.support.shared_data import SHARED
+from scripts.support.shared_data import SHARED
 
 OBJECTS: Final = 1000
 PUBLIC_CRDS: Final = 20

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.explore.verdicts.exemptions import EXEMPTIONS
-from tests.support import ROOT
+from scripts.support import ROOT
 
 PATH = ROOT / "docs/reference/exemptions.md"
 _PAGE = """\

@@ -18,14 +18,14 @@ from unittest.mock import Mock
 
 import click
 import yaml
+from click.testing import CliRunner
 
 import crdkit.testing
 from crdkit.checkers.crd_tests import file_format
 from crdkit.cli import config
 from crdkit.cli.main import main
 from crdkit.testing import plugin
-from tests.support import ROOT
-from tests.support.cli.commands import crdkit as run
+from scripts.support import ROOT
 
 DIRECTORY: Final = ROOT / "tests/stability"
 _CONSTRUCTED_BY_USERS: Final = (crdkit.testing.Server,)
@@ -90,7 +90,7 @@ def json_output() -> Iterator[str]:
     """Yield the exit code of each command in ``commands.txt``, and the keys and types in the JSON that it prints."""
     with chdir(DIRECTORY / "inputs"):
         for line in Path("commands.txt").read_text(encoding="utf-8").splitlines():
-            result = run(*shlex.split(line))
+            result = CliRunner().invoke(main, shlex.split(line), catch_exceptions=False)
             yield f"crdkit {line}: exit code {result.exit_code}"
             if line.endswith("-o json"):
                 yield from sorted({f"    {key}" for key in _json_keys(json.loads(result.stdout), "")})

@@ -18,7 +18,7 @@ from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.version import V1_36, KubeVersion
 from crdkit.checkers.dry_run.crd import InternalCRD, validate_crd
 from crdkit.checkers.dry_run.result import ValidationResult
-from tests.support.shared_data import SHARED
+from scripts.support.shared_data import SHARED
 
 DIRECTORY = SHARED / "crds"
 

@@ -13,7 +13,7 @@ from hypothesis import HealthCheck, settings
 
 pytest.register_assert_rewrite("tests.support", "scripts")
 
-from tests.support.etcd import Etcd, running  # noqa: E402 (its assertions must be rewritten too)
+from scripts.support.etcd import Etcd, running  # noqa: E402 (its assertions must be rewritten too)
 
 pytest_plugins = ["tests.support.longest_first", "tests.support.skips"]
 

@@ -11,9 +11,9 @@ from benchmarks import __main__ as command
 from benchmarks import conversion, gateway, programs, releases, simulation, startup, tools
 from benchmarks.compare import report
 from benchmarks.compare.__main__ import compare, parse_arguments
+from scripts.support.shared_data import SHARED
 from tests.support.programs import needs_helm, needs_kustomize
 from tests.support.requirements import Requirement
-from tests.support.shared_data import SHARED
 
 pytestmark = pytest.mark.slow
 

@@ -21,5 +21,5 @@ def test_no_test_module_is_imported(importers: dict[str, set[str]]) -> None:
 
 def test_shared_helpers_are_in_the_support_package(importers: dict[str, set[str]]) -> None:
     shared = [module for module, users in importers.items() if len(users) > 1]
-    assert "tests.support.waiting" in shared
+    assert "tests.support.programs" in shared
     assert [module for module in shared if not module.startswith("tests.support")] == []

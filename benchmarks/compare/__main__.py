@@ -23,7 +23,7 @@ from benchmarks.server import server_process
 from scripts.control_plane import modules
 from scripts.control_plane.processes import ADMIN_TOKEN, control_plane
 from scripts.control_plane.programs import program
-from tests.support import etcd
+from scripts.support import etcd
 
 WORKLOADS: Final = {"operator": (workloads.operator, Size(30, 1200)), "growth": (workloads.growth, Size(1000, 100_000))}
 _LIKE_ENVTEST: Final = ("--no-controllers", "--disable-admission-plugins", "ServiceAccount")

@@ -9,9 +9,9 @@ from typing import Any, Final
 
 from crdkit.apiserver.resources.bootstrap.objects import RECORDED
 from scripts.compat import releases
-from scripts.compat.client import Client
 from scripts.control_plane.processes import ADMIN_TOKEN, control_plane
-from tests.support.waiting import wait_until
+from scripts.support.client import Client
+from scripts.support.waiting import wait_until
 
 _FLOW_SCHEMAS: Final = "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas"
 _COLLECTIONS: Final = (

@@ -14,7 +14,7 @@ import yaml
 
 from scripts.compat import releases
 from scripts.compat.comparison import Mismatch, Result, first_mismatch, mask_descriptions
-from tests.support import ROOT
+from scripts.support import ROOT
 
 CASES = ROOT / "tests/compat/cases"
 

@@ -19,8 +19,8 @@ from scripts.compat.known_failures import known_failures
 from scripts.compat.replay import print_mismatch
 from scripts.compat.runner import Target, run_cases
 from scripts.control_plane.processes import ADMIN_TOKEN, TOKENS
-from tests.support.programs import KUBECTL_VERSIONS
-from tests.support.server_process import server_process
+from scripts.support.programs import KUBECTL_VERSIONS
+from scripts.support.server_process import server_process
 
 DEFAULT_VERSION: Final = str(DEFAULT)
 KUBE_VERSIONS: Final = tuple(map(str, reversed(SUPPORTED)))

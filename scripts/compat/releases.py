@@ -6,7 +6,7 @@ import json
 from collections.abc import Collection
 from typing import Final
 
-from tests.support import ROOT
+from scripts.support import ROOT
 
 FILE: Final = ROOT / "tests/compat/releases.json"
 

@@ -20,9 +20,9 @@ from typing import Any
 from urllib.parse import quote
 
 from scripts.compat.case_files import Case, substitute, value_at
-from scripts.compat.client import CONNECTION_ERRORS, Client, Response
 from scripts.compat.comparison import Normalizer, Result, redact
 from scripts.compat.webhooks import WebhookServer
+from scripts.support.client import CONNECTION_ERRORS, Client, Response
 
 Step = dict[str, Any]
 

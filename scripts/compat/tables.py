@@ -10,7 +10,7 @@ from typing import Final
 from scripts.compat import kinds_table, recorded
 from scripts.compat.areas import AREAS
 from scripts.compat.known_failures import KNOWN_FAILURES, known_failures
-from tests.support import ROOT
+from scripts.support import ROOT
 
 _COMPATIBILITY: Final = ROOT / "docs/reference/compatibility.md"
 _KINDS: Final = ROOT / "docs/reference/kinds.md"

@@ -17,7 +17,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from scripts.compat.webhook_operations import build_response
-from tests.support.apiserver.webhook_servers import CertificateAuthority
+from scripts.support.certificate_authority import CertificateAuthority
 
 
 class _Handler(BaseHTTPRequestHandler):

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager, suppress
 from typing import Final
 
-from scripts.compat.client import Client
 from scripts.control_plane.programs import program
-from tests.support import ROOT, etcd
-from tests.support.waiting import wait_until
+from scripts.support import ROOT, etcd
+from scripts.support.client import Client
+from scripts.support.waiting import wait_until
 
 TOKENS: Final = ROOT / "tests/compat/tokens.csv"
 ADMIN_TOKEN: Final = "admintoken"

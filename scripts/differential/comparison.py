@@ -15,8 +15,8 @@ from scripts.compat.comparison import Mismatch, Normalizer
 from scripts.differential import messages
 from scripts.differential.histories import CRD_NAME, NAME, PROTOBUF, Request
 from scripts.differential.servers import Server
-from tests.support.crds import CRDS, MERGE
-from tests.support.waiting import wait_until
+from scripts.support.crds import CRDS, MERGE
+from scripts.support.waiting import wait_until
 
 ALLOCATED = re.compile(r'"10\.0\.\d+\.\d+"|(?<=odePort": )3[0-2]\d{3}\b')  # random cluster IPs and node ports
 

@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 
 from scripts.differential.histories import CRD_NAME, NAME, Request, Resource, requests
-from tests.support.crds import CRDS, MERGE, build_crd
+from scripts.support.crds import CRDS, MERGE, build_crd
 
 DATA = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text())
 

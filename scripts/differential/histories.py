@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from random import Random
 from typing import Any, NamedTuple
 
-from tests.support.crds import MERGE
+from scripts.support.crds import MERGE
 
 NAME = "unique-name"  # replaced by a new name each time a history is played
 CRD_NAME = f"items.{NAME}.example.com"

@@ -11,11 +11,11 @@ from typing import NamedTuple
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.protobuf import envelope
-from scripts.compat.client import Client, Response
 from scripts.control_plane import modules
 from scripts.control_plane.processes import ADMIN_TOKEN, TOKENS, control_plane
-from tests.support import etcd
-from tests.support.server_process import server_process
+from scripts.support import etcd
+from scripts.support.client import Client, Response
+from scripts.support.server_process import server_process
 
 RELEASE = modules.resolve(os.environ["KUBE_RELEASE"]) if os.environ.get("KUBE_RELEASE") else None
 """The release that the tests compare with. Without one, they use the programs on the PATH, and build nothing."""

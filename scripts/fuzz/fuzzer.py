@@ -13,7 +13,7 @@ import yaml
 from scripts.compat.case_files import substitute, value_at
 from scripts.fuzz.mutations import MEDIA_TYPES, PATCH_TYPES, Request, mutate, mutate_json
 from scripts.fuzz.target import Target
-from tests.support import ROOT
+from scripts.support import ROOT
 
 CASES = ROOT / "tests/compat/cases"
 MUTANTS_PER_STEP = 4

@@ -14,8 +14,8 @@ from urllib.parse import quote
 import psutil
 
 from scripts.fuzz.mutations import Request
-from tests.support import ROOT
-from tests.support.server_process import server_process
+from scripts.support import ROOT
+from scripts.support.server_process import server_process
 
 TOKENS = ROOT / "tests/compat/tokens.csv"
 ADMIN = {"Authorization": "Bearer admintoken"}

@@ -11,8 +11,8 @@ from scripts.gitops import git_server
 from scripts.gitops.cluster import Cluster
 from scripts.gitops.repositories import git
 from scripts.gitops.results import Rejected, Result
-from tests.support.etcd import free_ports
-from tests.support.waiting import wait_until
+from scripts.support.etcd import free_ports
+from scripts.support.waiting import wait_until
 
 API = "/apis/argoproj.io/v1alpha1/namespaces/argocd"
 MERGE_PATCH = "application/merge-patch+json"

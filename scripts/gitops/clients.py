@@ -6,7 +6,7 @@ from typing import Any
 from scripts.gitops.cluster import Cluster
 from scripts.gitops.repositories import from_yaml
 from scripts.gitops.results import Rejected, Result
-from tests.support.waiting import wait_until
+from scripts.support.waiting import wait_until
 
 
 class Helm:

@@ -14,7 +14,7 @@ from typing import Any
 from scripts.differential.servers import Server, kube_apiserver
 from scripts.gitops.repositories import to_yaml
 from scripts.gitops.results import Rejected
-from tests.support import etcd
+from scripts.support import etcd
 
 NAMESPACES = ("shop", "blog")
 """The namespaces that exist before a case is deployed."""

@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 
-from tests.support import ROOT
+from scripts.support import ROOT
 
 CASES = ROOT / "tests/gitops/cases"
 ORIGIN = "https://git.example.com/team/fleet.git"

@@ -9,7 +9,7 @@ from typing import Any
 import yaml
 
 from scripts.gitops.repositories import to_yaml
-from tests.support import ROOT
+from scripts.support import ROOT
 
 RECORDINGS = ROOT / "tests/gitops/recordings"
 CLUSTER_SCOPED = {"ClusterRole", "CustomResourceDefinition", "Namespace"}

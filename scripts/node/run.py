@@ -15,8 +15,8 @@ from typing import Any, NamedTuple
 import yaml
 
 from scripts.node.projection import masked, project_events, project_status
+from scripts.support import ROOT
 from scripts.workloads.client import API_VERSIONS, ApiError, Client, Object, dig, url
-from tests.support import ROOT
 
 DIRECTORY = ROOT / "tests/node/scenarios"
 SLACK_SECONDS = 20

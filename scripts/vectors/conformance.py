@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from typing import Any, Final
 
-from tests.support.shared_data import CEL_CONFORMANCE
+from scripts.support.shared_data import CEL_CONFORMANCE
 
 _FILES: Final = (
     "basic", "comparisons", "conversions", "fields", "fp_math", "integer_math", "lists", "logic", "macros", "macros2",

@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any, Final
 
 from scripts.compat import releases
+from scripts.support import ROOT
 from scripts.vectors import conformance
-from tests.support import ROOT
 
 Vector = dict[str, Any]
 Result = dict[str, Any]

@@ -12,9 +12,9 @@ from typing import Final
 
 from scripts.compat import releases
 from scripts.control_plane import modules
+from scripts.support.shared_data import CEL_CONFORMANCE
 from scripts.vectors import conformance, files
 from scripts.vectors.files import Result, Vector
-from tests.support.shared_data import CEL_CONFORMANCE
 
 _RECORDER: Final = Path(__file__).resolve().with_name("recorder")
 

@@ -15,10 +15,10 @@ import yaml
 
 from scripts.control_plane import modules
 from scripts.control_plane.processes import control_plane
+from scripts.support import ROOT
 from scripts.workloads.client import ApiError, Client, Object
 from scripts.workloads.projection import Snapshot
 from scripts.workloads.steps import PATIENCE, Failure, Stage, action, touches_cluster
-from tests.support import ROOT
 
 POLL = 0.3  # seconds between snapshots
 HOLD = 1.2  # a state must match for this long

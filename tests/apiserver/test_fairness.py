@@ -8,8 +8,8 @@ import pytest
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.testing.server import Server
+from scripts.support.waiting import TIMEOUT
 from tests.support.apiserver.client import KITES, Client
-from tests.support.waiting import TIMEOUT
 
 
 def test_large_yaml_body_does_not_block_other_clients(http_server: Server, monkeypatch: pytest.MonkeyPatch) -> None:

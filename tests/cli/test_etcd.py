@@ -13,8 +13,9 @@ from click.testing import CliRunner
 
 from crdkit.apiserver.storage.errors import StorageError
 from crdkit.cli.main import main
-from tests.support.etcd import Etcd, needs_etcd
-from tests.support.server_process import ServerProcess, get, server_process
+from scripts.support.etcd import Etcd
+from scripts.support.server_process import ServerProcess, get, server_process
+from tests.support.programs import needs_etcd
 from tests.support.storage.etcd_certificates import write_certificates
 
 

@@ -12,7 +12,7 @@ import psutil
 import pytest
 
 from crdkit.simulation import supervision
-from tests.support.waiting import TIMEOUT, wait_until
+from scripts.support.waiting import TIMEOUT, wait_until
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="simulates other systems on Linux")]
 

@@ -21,7 +21,7 @@ from crdkit.checkers.manifests import files
 from crdkit.checkers.report import formats
 from crdkit.cli.main import main
 from crdkit.system.windows import Windows
-from tests.support.waiting import TIMEOUT, wait_until
+from scripts.support.waiting import TIMEOUT, wait_until
 
 AS_ON_WINDOWS = """
 import fcntl, os, signal, socket, sys

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from crdkit.apiserver.controllers.garbage_collection.collector import REACTION_SECONDS
+from scripts.support.server_process import server_process
 from tests.support.cli.commands import crdkit
 from tests.support.connection import connected
-from tests.support.server_process import server_process
 
 
 @pytest.mark.parametrize(

@@ -11,8 +11,9 @@ from typing import Final
 import pytest
 
 from crdkit.testing import Rejected, Server
-from tests.support import ROOT, examples
-from tests.support.waiting import TIMEOUT
+from scripts.support import ROOT
+from scripts.support.waiting import TIMEOUT
+from tests.support import examples
 
 EXAMPLE: Final = ROOT / "examples/java-operator"
 JVM_FLAGS: Final = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")  # for a quick start-up

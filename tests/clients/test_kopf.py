@@ -12,8 +12,8 @@ from typing import Any, Final
 import pytest
 
 from crdkit.testing import Server
+from scripts.support.waiting import wait_until
 from tests.support.clients.widgets import GROUP, VERSION, widget
-from tests.support.waiting import wait_until
 
 pytest.importorskip("kopf", reason="needs kopf: pip install kopf")
 pytest.importorskip("kubernetes", reason="needs the Python client: pip install kubernetes")

@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import Server
-from tests.support.programs import KUBECTL, needs_kubectl
+from scripts.support.programs import KUBECTL
+from tests.support.programs import needs_kubectl
 from tests.support.pytest_process import run_pytest
 
 for package in ("kopf", "kr8s", "kubernetes"):

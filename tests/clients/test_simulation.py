@@ -7,10 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from scripts.support.programs import KUBECTL
+from scripts.support.server_process import server_process
+from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.clients.helm import Helm
-from tests.support.programs import HELM_3, HELM_4, KUBECTL, needs_kubectl
-from tests.support.server_process import server_process
-from tests.support.waiting import TIMEOUT, wait_until
+from tests.support.programs import HELM_3, HELM_4, needs_kubectl
 
 CHART = str(Path(__file__).with_name("workload_chart"))
 

@@ -14,9 +14,10 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import ExecRequest, Server
-from tests.support.programs import KUBECTL, needs_kubectl
+from scripts.support.programs import KUBECTL
+from scripts.support.waiting import TIMEOUT
+from tests.support.programs import needs_kubectl
 from tests.support.simulation.cluster import annotate, cluster, simulating_server, start
-from tests.support.waiting import TIMEOUT
 
 __all__ = ["cluster", "simulating_server"]
 

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.support import ROOT
+from scripts.support import ROOT
+from scripts.support.waiting import TIMEOUT
 from tests.support.console.ui_process import CHROMIUM, DEMO, UiProcess, ui_process
 from tests.support.requirements import Requirement
-from tests.support.waiting import TIMEOUT
 
 UNUSED_FEATURES = "PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess"
 """With these, Chromium starts extra processes for each new window, which takes a quarter of the tests' CPU time."""

@@ -7,9 +7,9 @@ import pytest
 from playwright.sync_api import expect
 
 from crdkit.apimachinery.gocompat import yaml
+from scripts.support.waiting import wait_until
 from tests.support.console.editors import editor, retype
 from tests.support.console.ui_process import ui_process
-from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 

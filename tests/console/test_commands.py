@@ -11,9 +11,9 @@ import httpx2
 import psutil
 import pytest
 
+from scripts.support.server_process import server_process
+from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.console.ui_process import DEMO, bearer, ui_process
-from tests.support.server_process import server_process
-from tests.support.waiting import TIMEOUT, wait_until
 
 MANIFESTS = """\
 apiVersion: v1

@@ -2,8 +2,8 @@
 
 import pytest
 
+from scripts.support.waiting import wait_until
 from tests.support.console.ui_process import bearer
-from tests.support.waiting import wait_until
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 RBAC = "/apis/rbac.authorization.k8s.io/v1/namespaces/default"

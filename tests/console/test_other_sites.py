@@ -3,8 +3,8 @@
 import httpx2
 import pytest
 
+from scripts.support.server_process import server_process
 from tests.support.console.ui_process import CHROMIUM
-from tests.support.server_process import server_process
 
 pytestmark = pytest.mark.slow
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"

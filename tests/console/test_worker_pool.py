@@ -10,7 +10,7 @@ import pytest
 
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.console import worker_pool
-from tests.support.waiting import TIMEOUT
+from scripts.support.waiting import TIMEOUT
 
 REQUEST = b'{"tool": "analyze",\n"crd": "", "kubeVersion": "1.36"}'
 

@@ -13,8 +13,10 @@ from urllib.parse import urlsplit
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from scripts.compat.client import Client, Response
 from scripts.differential.servers import Server
+from scripts.support.certificate_authority import CertificateAuthority
+from scripts.support.client import Client, Response
+from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support import certificates
 from tests.support.apiserver.extension_server import (
     AGGREGATED,
@@ -30,8 +32,6 @@ from tests.support.apiserver.extension_server import (
     echo_in_upper_case,
     extension_server,
 )
-from tests.support.apiserver.webhook_servers import CertificateAuthority
-from tests.support.waiting import TIMEOUT, wait_until
 from tests.support.websocket import WebSocketClient, token_protocol
 
 JSON = {"Content-Type": "application/json"}

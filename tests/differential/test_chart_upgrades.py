@@ -6,12 +6,13 @@ from itertools import count
 
 import pytest
 
+from scripts.support.programs import version_of
+from scripts.support.waiting import wait_until
 from tests.support.checkers import chart_upgrades
 from tests.support.checkers.chart_upgrades import APPLIED, DELETED, EXISTS, KEPT, NOT_OWNED, SKIPPED, UPGRADES
 from tests.support.checkers.repository import write
 from tests.support.differential import CRDS, Cluster, kubeconfig
-from tests.support.programs import HELM_3, HELM_4, needs_helm, version_of
-from tests.support.waiting import wait_until
+from tests.support.programs import HELM_3, HELM_4, needs_helm
 
 pytestmark = [pytest.mark.slow, needs_helm]
 _NUMBERS = count()

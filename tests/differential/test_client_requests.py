@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from scripts.differential.servers import Server
-from tests.support.waiting import TIMEOUT
+from scripts.support.waiting import TIMEOUT
 from tests.support.websocket import HANDSHAKE, PROTOCOL, WebSocketClient
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from scripts.compat.client import Client
 from scripts.differential.servers import Server
+from scripts.support.client import Client
+from scripts.support.waiting import wait_until
 from tests.support.apiserver.extension_server import SERVICE, ExtensionServer, Handler, extension_server
-from tests.support.waiting import wait_until
 
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 DEFAULT = "/api/v1/namespaces/default"

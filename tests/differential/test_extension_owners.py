@@ -11,15 +11,15 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from crdkit.apimachinery.meta.version import DEFAULT
-from scripts.compat.client import Client
 from scripts.control_plane.processes import ADMIN_TOKEN, control_plane
 from scripts.differential.servers import IS_AVAILABLE, RELEASE, crdkit_server
+from scripts.support.client import Client
+from scripts.support.crds import CRDS, MERGE
+from scripts.support.server_process import server_process
+from scripts.support.waiting import wait_until
 from tests.support import certificates
 from tests.support.apiserver.extension_server import API_SERVICES, SERVICE
-from tests.support.crds import CRDS, MERGE
 from tests.support.requirements import Requirement
-from tests.support.server_process import server_process
-from tests.support.waiting import wait_until
 
 GROUP = "owners.example.com"
 KINDS = {

@@ -10,13 +10,13 @@ import pytest
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.types import ABSENT
 from scripts.differential.servers import IS_AVAILABLE, kube_apiserver
-from tests.support import etcd
+from scripts.support import etcd
+from scripts.support.waiting import wait_until
 from tests.support.checkers.repository import write
 from tests.support.checkers.widgets import array, integer, keyed, struct, v1beta1_manifest, version
 from tests.support.cli.diff import run
 from tests.support.differential import CRDS, Cluster, kubeconfig
 from tests.support.requirements import Requirement
-from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.slow, Requirement.CONTROL_PLANE.skip_unless(IS_AVAILABLE)]
 A = struct({"a": integer()})

@@ -11,8 +11,8 @@ import pytest
 
 import crdkit
 from scripts.differential.servers import Server
+from scripts.support.crds import CRDS, MERGE
 from tests.support.checkers.migration import BOOLEAN, INTEGER, STRING, Apps, installed_apps, keyed, struct
-from tests.support.crds import CRDS, MERGE
 
 Json = Any
 GONE = object()

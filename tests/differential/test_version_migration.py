@@ -21,6 +21,7 @@ from crdkit.checkers.versions.migration.object_fields import list_fields
 from crdkit.checkers.versions.migration.probes import Effects, Prober
 from crdkit.cli.main import main
 from scripts.differential.servers import Server
+from scripts.support.crds import CRDS, MERGE
 from tests.support.checkers.migration import (
     APPLY,
     BOOLEAN,
@@ -32,7 +33,6 @@ from tests.support.checkers.migration import (
     keyed,
     struct,
 )
-from tests.support.crds import CRDS, MERGE
 
 Json = Any
 STRINGS = {"type": "array", "items": STRING}

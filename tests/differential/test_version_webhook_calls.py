@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
-from scripts.compat.client import Client, Response
 from scripts.differential.servers import RELEASE, Server
+from scripts.support.client import Client, Response
+from scripts.support.crds import CRDS, MERGE, build_crd
+from scripts.support.waiting import wait_until
 from tests.support.conversion_webhook import conversion_webhook
-from tests.support.crds import CRDS, MERGE, build_crd
-from tests.support.waiting import wait_until
 
 _numbers = itertools.count()
 

@@ -14,9 +14,9 @@ from typing import Any
 import pytest
 
 from crdkit.apiserver.http.tls import GeneratedCertificate
-from scripts.compat.client import Client
 from scripts.differential.servers import Server
-from tests.support.waiting import wait_until
+from scripts.support.client import Client
+from scripts.support.waiting import wait_until
 from tests.support.websocket import PROTOCOL, Frame, Opcode, WebSocketClient
 
 CRDKIT_OPTIONS = ("--simulate", "--disable-admission-plugins=ServiceAccount")

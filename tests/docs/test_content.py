@@ -8,7 +8,7 @@ import crdkit.testing
 from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.checkers.lint.linter import RULES
 from crdkit.cli.main import COMMANDS, SUBCOMMANDS
-from tests.support import ROOT
+from scripts.support import ROOT
 from tests.support.pages import PAGES, code_blocks
 
 

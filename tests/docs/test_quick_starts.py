@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support import ROOT
+from scripts.support import ROOT
 from tests.support.pages import code_blocks
 from tests.support.reader import QUICK_STARTS, follow_page, needs_bash, reader_terminal
 from tests.support.terminal import Terminal

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support import ROOT
+from scripts.support import ROOT
 from tests.support.pages import PAGES, code_blocks
 from tests.support.requirements import Requirement
 

@@ -7,10 +7,11 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import Server
+from scripts.support.etcd import Etcd
+from scripts.support.programs import KUBECTL_VERSIONS
 from tests.support.e2e.kubectl import Kubectl
 from tests.support.e2e.server_pair import ServerPair, etcd_prefix
-from tests.support.etcd import Etcd
-from tests.support.programs import KUBECTL_VERSIONS, slow_unless_newest
+from tests.support.programs import slow_unless_newest
 from tests.support.requirements import Requirement
 
 _VERSIONS = [pytest.param(each, marks=slow_unless_newest(each, KUBECTL_VERSIONS)) for each in KUBECTL_VERSIONS]

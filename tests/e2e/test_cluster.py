@@ -10,9 +10,9 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from scripts.support.shared_data import SHARED
 from tests.support.e2e.kubectl import NEWEST, Kubectl
 from tests.support.requirements import Requirement
-from tests.support.shared_data import SHARED
 
 INSTALLS = SHARED / "installs"
 NO_INSTALLS = pytest.param(None, marks=pytest.mark.skip(reason=Requirement.SHARED_DATA.reason))

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 import yaml
 
+from scripts.support.shared_data import GATEWAY_API
 from tests.support.e2e.kubectl import NEWEST, Kubectl
 from tests.support.requirements import Requirement
-from tests.support.shared_data import GATEWAY_API
 
 pytestmark = Requirement.MODULE_DATA.skip_unless(GATEWAY_API.is_dir())
 

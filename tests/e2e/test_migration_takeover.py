@@ -18,9 +18,13 @@ import pytest
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.etcd.leader_election import KEY
 from crdkit.apiserver.storage.types import Change
+from scripts.support.crds import MERGE
+from scripts.support.etcd import Etcd
+from scripts.support.server_process import ServerProcess
+from scripts.support.waiting import eventually
 from tests.support import LONG_SOAK
 from tests.support.connection import Connection, connected
-from tests.support.crds import MERGE, create_with_retry
+from tests.support.crds import create_with_retry
 from tests.support.e2e.server_pair import (
     CONNECTION_ERRORS,
     KITE_CRD,
@@ -33,9 +37,7 @@ from tests.support.e2e.server_pair import (
     kites,
     record_changes,
 )
-from tests.support.etcd import Etcd, needs_etcd
-from tests.support.server_process import ServerProcess
-from tests.support.waiting import eventually
+from tests.support.programs import needs_etcd
 
 OBJECTS: Final = 3_000 if LONG_SOAK else 150
 """The number of objects that only the migration writes."""

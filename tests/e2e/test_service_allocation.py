@@ -11,11 +11,12 @@ from typing import Any
 
 import pytest
 
+from scripts.support.etcd import Etcd
+from scripts.support.server_process import ServerProcess, server_process
+from scripts.support.waiting import eventually
 from tests.support.connection import connected
 from tests.support.e2e.server_pair import CONNECTION_ERRORS
-from tests.support.etcd import Etcd, needs_etcd
-from tests.support.server_process import ServerProcess, server_process
-from tests.support.waiting import eventually
+from tests.support.programs import needs_etcd
 
 pytestmark = [pytest.mark.slow, needs_etcd]
 

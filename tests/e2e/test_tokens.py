@@ -10,9 +10,9 @@ from pathlib import Path
 import jwt
 import pytest
 
+from scripts.support.server_process import ServerProcess, server_process
 from tests.support.connection import connected
 from tests.support.e2e.server_pair import ServerPair
-from tests.support.server_process import ServerProcess, server_process
 
 ACCOUNTS = "/api/v1/namespaces/default/serviceaccounts"
 

@@ -14,9 +14,13 @@ import pytest
 
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.types import Change
+from scripts.support.crds import MERGE
+from scripts.support.etcd import Etcd
+from scripts.support.server_process import server_process
+from scripts.support.waiting import eventually
 from tests.support import LONG_SOAK
 from tests.support.connection import Connection, connected
-from tests.support.crds import MERGE, create_with_retry
+from tests.support.crds import create_with_retry
 from tests.support.e2e.server_pair import (
     KITE_CRD,
     REPLICAS,
@@ -28,9 +32,7 @@ from tests.support.e2e.server_pair import (
     kites,
     record_changes,
 )
-from tests.support.etcd import Etcd, needs_etcd
-from tests.support.server_process import server_process
-from tests.support.waiting import eventually
+from tests.support.programs import needs_etcd
 
 pytestmark = [needs_etcd, pytest.mark.timeout(1800 if LONG_SOAK else 600)]
 

@@ -11,10 +11,10 @@ from pathlib import Path
 import psutil
 import pytest
 
+from scripts.support.waiting import wait_until
 from tests.support.cli.commands import crdkit
 from tests.support.explore.kites import CRDKIT, PROGRAM, run_explore, write_files
 from tests.support.programs import require_user_namespaces
-from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), pytest.mark.timeout(600)]
 OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("toy_operator.py")))

@@ -10,8 +10,8 @@ import pytest
 
 from crdkit.testing import Server
 from scripts.node.run import Scenario, difference, load, play
+from scripts.support import ROOT
 from scripts.workloads.client import Client
-from tests.support import ROOT
 from tests.support.programs import require_user_namespaces
 
 SCENARIOS = list(load())

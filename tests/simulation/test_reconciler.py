@@ -8,9 +8,9 @@ import pytest
 
 from crdkit.simulation.reconciler import is_equivalent
 from crdkit.testing import Server
+from scripts.support.waiting import wait_until
 from scripts.workloads.steps import manifest
 from tests.support.simulation.cluster import start
-from tests.support.waiting import wait_until
 
 
 @pytest.mark.parametrize(

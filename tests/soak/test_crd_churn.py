@@ -16,8 +16,8 @@ from crdkit.apiserver.openapi.handler import DocumentSource, EncodedDocument
 from crdkit.apiserver.registry.encoding.serialization import SerializationCache
 from crdkit.apiserver.resources.custom.resource import CustomResource
 from crdkit.testing.server import Server
-from tests.support.crds import CRDS, MERGE
-from tests.support.waiting import wait_until
+from scripts.support.crds import CRDS, MERGE
+from scripts.support.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 

@@ -20,10 +20,10 @@ from pathlib import Path
 import httpx2
 import pytest
 
+from scripts.support.server_process import ServerProcess, server_process
+from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support import LONG_SOAK
 from tests.support.requirements import Requirement
-from tests.support.server_process import ServerProcess, server_process
-from tests.support.waiting import TIMEOUT, wait_until
 
 pytestmark = [
     pytest.mark.slow,

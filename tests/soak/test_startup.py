@@ -9,8 +9,8 @@ import pytest
 
 from crdkit.apiserver.storage.sqlite import SqliteDriver
 from crdkit.apiserver.storage.types import ABSENT
+from scripts.support.server_process import server_process
 from tests.support import LONG_SOAK
-from tests.support.server_process import server_process
 
 pytestmark = pytest.mark.slow
 

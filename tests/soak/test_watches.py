@@ -17,10 +17,11 @@ from typing import Any
 
 import pytest
 
+from scripts.support.crds import MERGE, build_crd
+from scripts.support.server_process import ServerProcess, server_process
 from tests.support import LONG_SOAK
 from tests.support.connection import Connection, connected
-from tests.support.crds import MERGE, build_crd, create_crd
-from tests.support.server_process import ServerProcess, server_process
+from tests.support.crds import create_crd
 
 pytestmark = pytest.mark.slow
 

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
 
-from tests.support.server_process import ServerProcess
+from scripts.support.server_process import ServerProcess
 
 
 class StreamRejected(Exception):

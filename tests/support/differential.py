@@ -6,9 +6,9 @@ import json
 from itertools import count
 
 from crdkit.checkers.diff.release.crds import diff_crds
+from scripts.support.waiting import wait_until
 from tests.support.checkers.crds import load_crd
 from tests.support.checkers.widgets import manifest
-from tests.support.waiting import wait_until
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _NUMBERS = count()

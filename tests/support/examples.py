@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from tests.support import ROOT
+from scripts.support import ROOT
 from tests.support.requirements import Requirement
 
 GENERATED: Final = shutil.ignore_patterns("__pycache__", "target")

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from markdown_it import MarkdownIt
 
-from tests.support import ROOT
+from scripts.support import ROOT
 
 PAGES = sorted(
     path.relative_to(ROOT).as_posix()

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support import ROOT
+from scripts.support import ROOT
 from tests.support.examples import GENERATED
 from tests.support.pages import PAGES, Block, code_blocks
 from tests.support.programs import require_user_namespaces

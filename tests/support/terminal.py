@@ -12,8 +12,8 @@ import subprocess
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from scripts.support.waiting import wait_until
 from tests.support.pages import Block
-from tests.support.waiting import wait_until
 
 
 class Terminal:

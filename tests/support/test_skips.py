@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.programs import version_of
+from scripts.support.programs import version_of
 
 ROOT = Path(__file__).parents[2]
 SUITE = """

@@ -10,7 +10,7 @@ from enum import IntEnum
 from typing import NamedTuple, Self
 from urllib.parse import urlsplit
 
-from tests.support.waiting import TIMEOUT
+from scripts.support.waiting import TIMEOUT
 
 HANDSHAKE = {
     "Host": "x",

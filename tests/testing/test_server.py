@@ -11,8 +11,8 @@ import pytest
 
 from crdkit.apimachinery.scheme.runtime_config import parse_feature_gates
 from crdkit.testing import Rejected, Server
+from scripts.support.waiting import wait_until
 from tests.support.testing.kites import CRD, KITES, kite
-from tests.support.waiting import wait_until
 
 
 def test_kube_version_is_configurable() -> None:

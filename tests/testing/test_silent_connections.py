@@ -15,9 +15,9 @@ import pytest
 
 from crdkit.apiserver.http import protocol
 from crdkit.testing import Server
+from scripts.support.waiting import TIMEOUT
 from tests.support.apiserver.aggregation import register
 from tests.support.apiserver.extension_server import API, extension_server
-from tests.support.waiting import TIMEOUT
 
 SECRETS = "/api/v1/namespaces/default/secrets"
 WEBSOCKET = {

@@ -9,7 +9,7 @@ from typing import Final
 import pytest
 
 from crdkit.testing import Rejected, Server
-from tests.support import ROOT
+from scripts.support import ROOT
 from tests.support.pytest_process import run_pytest
 
 CRD: Final = ROOT / "examples/kopf-operator/domains.yaml"

@@ -11,8 +11,8 @@ from aiohttp import web
 
 from crdkit.apiserver.registry import cache_health
 from crdkit.testing import AdmissionRequest, Denied, Rejected, Server
+from scripts.support.waiting import eventually
 from tests.support.testing.kites import CRD, KITES, kite
-from tests.support.waiting import eventually
 
 
 def test_admission_functions(server: Server, http: httpx2.Client) -> None:

@@ -9,10 +9,10 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
+from scripts.support.shared_data import CEL_CONFORMANCE
 from scripts.vectors import files
 from scripts.vectors.expressions import differences
 from tests.support.requirements import Requirement
-from tests.support.shared_data import CEL_CONFORMANCE
 
 FILES = sorted(files.DATA.glob("*.jsonl"))
 OTHER_VERSIONS = [kube for kube in SUPPORTED if kube != DEFAULT and str(kube) in files.recorded_versions()]

@@ -17,11 +17,11 @@ from crdkit.apiserver.storage.types import Event
 from crdkit.simulation.gaps import COMPLETION
 from crdkit.simulation.objects import POD
 from crdkit.testing import Server
+from scripts.support.waiting import wait_until
 from scripts.workloads.client import ApiError, Client, Object
 from scripts.workloads.projection import Snapshot
 from scripts.workloads.run import Scenario, load
 from scripts.workloads.steps import Stage
-from tests.support.waiting import wait_until
 
 SCENARIOS = list(load(Path(__file__).with_name("scenarios")))
 SETTLING_SECONDS = 2

@@ -8,7 +8,7 @@ from itertools import pairwise
 from crdkit.apimachinery.meta.features import IMPLEMENTED_GATES
 from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
-from tests.support import ROOT
+from scripts.support import ROOT
 
 PAGE = (ROOT / "docs/reference/feature-gates.md").read_text(encoding="utf-8")
 ROWS = re.findall(r"(?m)^\| `(\w+)` \| ([^|]+) \| ([^|]+) \|$", PAGE)

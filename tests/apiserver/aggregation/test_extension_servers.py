@@ -21,7 +21,10 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from crdkit.apiserver.aggregation import client as extension_client
 from crdkit.apiserver.proxy import extensions
 from crdkit.testing import Rejected, Server
-from scripts.compat.client import Client
+from scripts.support.certificate_authority import CertificateAuthority
+from scripts.support.client import Client
+from scripts.support.server_process import server_process
+from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.apiserver.aggregation import NAME, register, send
 from tests.support.apiserver.extension_server import (
     AGGREGATED,
@@ -34,13 +37,10 @@ from tests.support.apiserver.extension_server import (
     Handler,
     extension_server,
 )
-from tests.support.apiserver.webhook_servers import CertificateAuthority
 from tests.support.certificates import key_pem, with_serial_number
 from tests.support.checkers.repository import stream
 from tests.support.cli.commands import crdkit
-from tests.support.server_process import server_process
 from tests.support.simulation.programs import resource, service, workload
-from tests.support.waiting import TIMEOUT, wait_until
 
 AUTHENTICATION = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
 

@@ -7,8 +7,8 @@ from crdkit.apiserver.controllers.manager import ControllerManager, CRDControlle
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
+from scripts.support.waiting import eventually
 from tests.support.apiserver.objects import CLAIM_SPEC, Objects, pod_spec
-from tests.support.waiting import eventually
 
 POD_WITH_CLAIM = pod_spec(nodeName="node", volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "a"}}])
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import crdkit
 from crdkit.testing import AdmissionRequest, Denied, Server
-from tests.support.waiting import wait_until
+from scripts.support.waiting import wait_until
 
 CONTROLLER = "system:serviceaccount:kube-system:"
 TEAM = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team"}}

@@ -6,8 +6,8 @@ import asyncio
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.controllers import crd_finalizer
+from scripts.support.waiting import eventually
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, running
-from tests.support.waiting import eventually
 
 
 async def test_remaining_instances_are_reported_and_awaited(monkeypatch):

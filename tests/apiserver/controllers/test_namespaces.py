@@ -10,8 +10,8 @@ import pytest
 from crdkit.apiextensions.crd.conditions import with_conditions
 from crdkit.apiserver.controllers.namespaces import NamespaceController, RemainingContent, conditions
 from crdkit.apiserver.resources.registry import Registry
+from scripts.support.waiting import eventually
 from tests.support.apiserver.registry import CRDS, Api, kiln, kiln_crd, kube, registry
-from tests.support.waiting import eventually
 
 NAMESPACES = ("", "v1", "namespaces")
 __all__ = ["kube", "registry"]

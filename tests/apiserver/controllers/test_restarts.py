@@ -13,8 +13,8 @@ from crdkit.apiserver.controllers.manager import ControllerManager, CRDControlle
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.sqlite import SqliteDriver
+from scripts.support.waiting import eventually
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln
-from tests.support.waiting import eventually
 
 NAMESPACES = ("", "v1", "namespaces")
 KILNS = "/registry/example.com/kilns/"

@@ -23,9 +23,9 @@ from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
+from scripts.support.waiting import eventually
 from tests.support.apiserver.conversion_doubles import FakeWebhook, conversion
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln
-from tests.support.waiting import eventually
 
 Json = Any
 MIGRATIONS = ("storagemigration.k8s.io", "v1beta1", "storageversionmigrations")

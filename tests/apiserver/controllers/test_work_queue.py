@@ -12,7 +12,7 @@ from crdkit.apiserver.controllers.work_queue import WorkQueue
 from crdkit.apiserver.storage.errors import Unavailable
 from crdkit.apiserver.storage.fencing import fence, fenced
 from crdkit.apiserver.storage.types import ABSENT, Precondition
-from tests.support.waiting import eventually
+from scripts.support.waiting import eventually
 
 
 class Reconciler:

@@ -21,7 +21,7 @@ from crdkit.apiserver.controllers.manager import CRDControllers
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
-from tests.support.waiting import eventually
+from scripts.support.waiting import eventually
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import httpx2
 import pytest
 
-from tests.support.server_process import ServerProcess, server_process
+from scripts.support.server_process import ServerProcess, server_process
 from tests.support.websocket import WebSocketClient
 
 BROWSER = "Mozilla/5.0 (X11; Linux x86_64)"

@@ -12,9 +12,9 @@ import pytest
 
 from crdkit.apiserver.http import listener
 from crdkit.testing import Server
+from scripts.support.server_process import get, server_process
+from scripts.support.waiting import wait_until
 from tests.support.apiserver.client import KITES, Client, kite
-from tests.support.server_process import get, server_process
-from tests.support.waiting import wait_until
 from tests.support.websocket import NORMAL_CLOSURE, PROTOCOL, Frame, Opcode, WebSocketClient, token_protocol
 
 WATCH = "/api/v1/namespaces/default/configmaps?watch=true&labelSelector=watched"

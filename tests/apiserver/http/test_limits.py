@@ -14,8 +14,8 @@ import pytest
 
 from crdkit.apiserver.http import listener, protocol
 from crdkit.testing.server import Server
+from scripts.support.waiting import wait_until
 from tests.support.apiserver.client import Client
-from tests.support.waiting import wait_until
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 Connect = Callable[..., Client]

@@ -8,8 +8,8 @@ import random
 import pytest
 
 from crdkit.testing.server import Server
+from scripts.support.waiting import wait_until
 from tests.support.apiserver.client import KITES, Client, kite
-from tests.support.waiting import wait_until
 
 
 def test_pipelined_reads_are_served_in_order(client: Client) -> None:

@@ -13,8 +13,8 @@ from crdkit.apiserver.observability.audit_log import AuditLog
 from crdkit.apiserver.observability.audit_policy import AuditPolicy
 from crdkit.apiserver.observability.version_usage import read_audit_log, summarize_usage
 from scripts.control_plane.processes import TOKENS
+from scripts.support.server_process import server_process
 from tests.support.apiserver.client import get_request
-from tests.support.server_process import server_process
 
 HERE = Path(__file__).parent
 MAPS = "/api/v1/namespaces/default/configmaps"

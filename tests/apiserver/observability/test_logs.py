@@ -20,8 +20,8 @@ from crdkit.apiserver.observability.version_usage import VersionUsage, read_audi
 from crdkit.apiserver.trace.entries import Effects
 from crdkit.apiserver.trace.trace import Trace
 from crdkit.cli.main import main
+from scripts.support.waiting import wait_until
 from tests.support.apiserver.client import KITES, get_request
-from tests.support.waiting import wait_until
 
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z")
 

@@ -13,6 +13,8 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import Server
+from scripts.support.certificate_authority import CertificateAuthority
+from scripts.support.waiting import TIMEOUT
 from tests.support.apiserver.aggregation import NAME, register, send
 from tests.support.apiserver.extension_server import (
     API,
@@ -20,8 +22,6 @@ from tests.support.apiserver.extension_server import (
     Handler,
     extension_server,
 )
-from tests.support.apiserver.webhook_servers import CertificateAuthority
-from tests.support.waiting import TIMEOUT
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import Server, User
-from scripts.compat.client import Client
+from scripts.support.client import Client
 from tests.support.apiserver.extension_server import (
     SERVICE,
     ExtensionServer,

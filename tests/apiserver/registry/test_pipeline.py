@@ -15,8 +15,8 @@ from crdkit.apiserver.resources.custom.codec import CustomCodec
 from crdkit.apiserver.resources.custom.resource import CustomResource
 from crdkit.apiserver.resources.custom.strategy import CustomStrategy
 from crdkit.apiserver.storage.types import ABSENT, Entry, Event, EventKind
+from scripts.support.waiting import eventually
 from tests.support.apiserver.registry import CRDS, GROUP, MERGE, Api, kiln, kiln_crd
-from tests.support.waiting import eventually
 
 APPLY = "application/apply-patch+yaml"
 CONFIG_MAPS = {"of": ("", "v1", "configmaps"), "namespace": "default"}

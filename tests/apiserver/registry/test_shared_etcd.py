@@ -13,9 +13,10 @@ from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.resources.stored_values import StoredValueDecoder
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
+from scripts.support.etcd import Etcd
+from scripts.support.waiting import eventually
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, kiln_crd
-from tests.support.etcd import Etcd, needs_etcd
-from tests.support.waiting import eventually
+from tests.support.programs import needs_etcd
 
 pytestmark = needs_etcd
 

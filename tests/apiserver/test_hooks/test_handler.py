@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from crdkit.testing import Server
-from tests.support.server_process import server_process
+from scripts.support.server_process import server_process
 
 PODS = "/api/v1/namespaces/default/pods"
 

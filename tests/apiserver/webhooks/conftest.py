@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.apiserver.webhooks.client import HttpCaller
-from tests.support.apiserver.webhook_servers import CertificateAuthority
+from scripts.support.certificate_authority import CertificateAuthority
 
 
 @pytest.fixture(scope="session")

@@ -13,9 +13,10 @@ from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import Deployer, Method, start_cluster
 from crdkit.testing import Server
+from scripts.support.programs import KUBECTL
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
 from tests.support.checkers.repository import config_map, deployment, obj
-from tests.support.programs import KUBECTL, needs_kubectl
+from tests.support.programs import needs_kubectl
 
 OPEN_CRD = make_crd(version(openapi=schema({"type": "object", "x-kubernetes-preserve-unknown-fields": True})))
 EMPTY_DIR, CONFIG_MAP = {"name": "v", "emptyDir": {}}, {"name": "v", "configMap": {"name": "a"}}

@@ -12,10 +12,10 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from crdkit.checkers.remote.client import Client
 from crdkit.checkers.remote.kubeconfig import load_context
+from scripts.support.server_process import server_process
 from tests.support.certificates import issue, name
 from tests.support.checkers.remote import Cluster, Json
 from tests.support.kubeconfigs import write_kubeconfig
-from tests.support.server_process import server_process
 
 
 @pytest.fixture(scope="package")

@@ -7,6 +7,7 @@ import pytest
 from crdkit.apiextensions.schema.formats.strings import FORMATS
 from crdkit.checkers.samples.sampler import SampleError, sample
 from scripts import public_crds
+from scripts.support.shared_data import GATEWAY_API
 from tests.support.checkers.crds import load_crd
 from tests.support.checkers.widgets import (
     INT_OR_STRING,
@@ -23,7 +24,6 @@ from tests.support.checkers.widgets import (
     version,
 )
 from tests.support.requirements import Requirement
-from tests.support.shared_data import GATEWAY_API
 
 AB = {"a": integer(), "b": integer()}
 

@@ -18,10 +18,10 @@ import crdkit
 from crdkit.checkers.sandbox import processes
 from crdkit.checkers.sandbox.executables import Executable
 from crdkit.checkers.sandbox.processes import Command, ProcessError
+from scripts.support.waiting import wait_until
 from tests.support.checkers.charts import chart
 from tests.support.checkers.repository import needs_links, write
 from tests.support.checkers.sandbox import needs_sandbox
-from tests.support.waiting import wait_until
 
 STARTS_PROGRAMS = re.compile(
     r"subprocess|pty|ctypes|_posixsubprocess|_winapi|create_subprocess_\w+|subprocess_\w+|Popen"

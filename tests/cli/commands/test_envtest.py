@@ -13,9 +13,9 @@ from click.testing import CliRunner, Result
 
 from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.cli.main import main
-from tests.support.etcd import free_ports
+from scripts.support.etcd import free_ports
+from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.testing.control_plane import is_listening
-from tests.support.waiting import TIMEOUT, wait_until
 
 ENVTEST = (sys.executable, "-m", "crdkit", "envtest")
 

@@ -12,9 +12,9 @@ from pathlib import Path
 import psutil
 import pytest
 
+from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.programs import require_user_namespaces
 from tests.support.simulation.daemons import DAEMON, daemon_pid
-from tests.support.waiting import TIMEOUT, wait_until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs setsid and adoption of orphans")
 RUN = (sys.executable, "-m", "crdkit", "run")

@@ -10,12 +10,12 @@ from pathlib import Path
 
 import pytest
 
+from scripts.support.waiting import TIMEOUT
 from tests.support.checkers.hooks import ACCOUNT, CART, CONFIG_MAP, CRD, JOB, Manifest, annotated, chart, hook, job, pod
 from tests.support.checkers.repository import obj, write
 from tests.support.programs import needs_helm, needs_kubectl, require_user_namespaces
 from tests.support.simulation.programs import ADMINISTRATOR, CHECKED, FOREVER, WEBHOOK, operator, shell, workload
 from tests.support.testing.crd_creator import MONITOR, SCRIPT, SHOP
-from tests.support.waiting import TIMEOUT
 
 pytestmark = [needs_helm, needs_kubectl]
 PROGRAMS = ("--exec=shell:*=sh -c", f"--exec=webhook:*={WEBHOOK}")

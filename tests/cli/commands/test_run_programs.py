@@ -12,6 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
+from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.programs import needs_kubectl, require_user_namespaces
 from tests.support.requirements import Requirement
 from tests.support.simulation.programs import (
@@ -26,7 +27,6 @@ from tests.support.simulation.programs import (
     pod,
     shell,
 )
-from tests.support.waiting import TIMEOUT, wait_until
 
 pytestmark = [pytest.mark.slow, needs_kubectl]
 CRDKIT = (sys.executable, "-m", "crdkit")

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing.traces import reading
+from scripts.support.waiting import wait_until
 from tests.support.programs import require_user_namespaces
-from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs setsid and adoption of orphans")
 RUN = (sys.executable, "-m", "crdkit", "run")

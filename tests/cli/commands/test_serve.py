@@ -18,9 +18,9 @@ from pathlib import Path
 import pytest
 
 from crdkit.apiserver.http import certificates
+from scripts.support.server_process import get, server_process
+from scripts.support.waiting import TIMEOUT
 from tests.support.cli.commands import crdkit
-from tests.support.server_process import get, server_process
-from tests.support.waiting import TIMEOUT
 
 
 def test_serves_tls_and_shows_a_private_kubeconfig(tmp_path: Path) -> None:

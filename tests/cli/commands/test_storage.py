@@ -9,9 +9,9 @@ import urllib.request
 
 import pytest
 
+from scripts.support.server_process import server_process
+from scripts.support.waiting import TIMEOUT
 from tests.support.apiserver.client import KITES, kite, kite_crd
-from tests.support.server_process import server_process
-from tests.support.waiting import TIMEOUT
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 EVENTS = "/api/v1/namespaces/default/events"

@@ -7,9 +7,9 @@ import psutil
 import pytest
 
 from crdkit.apiserver.observability.trace_format import HEADER
+from scripts.support.waiting import TIMEOUT
 from tests.support.console.traces import END, SECTION, request, write_trace
 from tests.support.console.ui_process import bearer, viewer_process
-from tests.support.waiting import TIMEOUT
 
 PARTS = [f"/console/trace/{part}" for part in ("summary", "timeline", "objects", "object", "changes")]
 

@@ -12,11 +12,11 @@ from pathlib import Path
 from crdkit.apimachinery.gocompat.protobuf_wire import iter_fields
 from crdkit.apiserver.storage.errors import Unavailable
 from crdkit.apiserver.storage.etcd import client as calls
+from scripts.support.etcd import Etcd
+from scripts.support.waiting import eventually
 from tests.support.e2e.history_workload import PATIENCE
 from tests.support.e2e.server_pair import REPLICAS, Servers
-from tests.support.etcd import Etcd
 from tests.support.proxy import Proxy
-from tests.support.waiting import eventually
 
 
 @asynccontextmanager

@@ -16,13 +16,13 @@ from typing import Final
 
 import pytest
 
+from scripts.support.waiting import eventually
 from tests.e2e.history.faults import Cluster, running_cluster, server_killed, server_paused
 from tests.support import LONG_SOAK
 from tests.support.e2e.history_checker import Write, find_violations
 from tests.support.e2e.history_workload import PATIENCE, Workload
 from tests.support.e2e.server_pair import REPLICAS, Servers
-from tests.support.etcd import needs_etcd
-from tests.support.waiting import eventually
+from tests.support.programs import needs_etcd
 
 ROUNDS: Final = 8 if LONG_SOAK else 1
 WRITES: Final = 100 if LONG_SOAK else 6

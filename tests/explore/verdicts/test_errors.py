@@ -24,7 +24,7 @@ from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import Failure, Line, Phase
 from crdkit.explore.verdicts.differences import Error
-from tests.support import ROOT
+from scripts.support import ROOT
 from tests.support.explore.builders import (
     RETRYING,
     Objects,

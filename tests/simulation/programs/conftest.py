@@ -8,11 +8,11 @@ from collections.abc import Iterator
 import pytest
 
 from crdkit.testing import Server
+from scripts.support.waiting import TIMEOUT
 from tests.support.programs import require_user_namespaces
 from tests.support.simulation.programs import (
     PROGRAMS,
 )
-from tests.support.waiting import TIMEOUT
 
 
 @pytest.fixture(scope="package")

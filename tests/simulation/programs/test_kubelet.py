@@ -9,6 +9,7 @@ import psutil
 import pytest
 
 from crdkit.testing import Server
+from scripts.support.waiting import wait_until
 from tests.support.simulation.programs import (
     FOREVER,
     SCRATCH,
@@ -20,7 +21,6 @@ from tests.support.simulation.programs import (
     shell,
     wait_for_log,
 )
-from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 SERVE = """

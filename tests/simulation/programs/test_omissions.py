@@ -8,8 +8,8 @@ from crdkit.simulation import gaps
 from crdkit.simulation.programs.omissions import gaps_of
 from crdkit.simulation.programs.options import Isolation
 from crdkit.testing import Server
+from scripts.support.waiting import wait_until
 from tests.support.simulation.programs import FOREVER, Object, pod, resource, shell
-from tests.support.waiting import wait_until
 
 MOUNT = {"volumeMounts": [{"name": "a", "mountPath": "/a"}]}
 

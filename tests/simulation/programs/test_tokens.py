@@ -8,8 +8,8 @@ import httpx2
 import pytest
 
 from crdkit.testing import Server
+from scripts.support.waiting import wait_until
 from tests.support.simulation.programs import log, pod, python
-from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 PRINT_TOKENS = """

@@ -15,8 +15,9 @@ from urllib.parse import urlsplit
 import pytest
 
 from crdkit.testing import Server
+from scripts.support.certificate_authority import CertificateAuthority
 from tests.support.apiserver.extension_server import echo_in_upper_case, extension_server
-from tests.support.apiserver.webhook_servers import CertificateAuthority, http_response
+from tests.support.apiserver.webhook_servers import http_response
 from tests.support.simulation.programs import pod, service, workload
 from tests.support.websocket import WebSocketClient
 

@@ -9,12 +9,12 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from crdkit.testing import Server
+from scripts.support.waiting import TIMEOUT
 from tests.support.apiserver.extension_server import (
     GROUP,
     SERVICE,
     ExtensionServer,
 )
-from tests.support.waiting import TIMEOUT
 
 NAME = f"v1.{GROUP}"
 

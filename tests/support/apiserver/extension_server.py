@@ -13,7 +13,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from tests.support.apiserver.webhook_servers import CertificateAuthority
+from scripts.support.certificate_authority import CertificateAuthority
 
 GROUP = "extension.example.com"
 API = f"/apis/{GROUP}/v1"

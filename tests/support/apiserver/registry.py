@@ -19,7 +19,7 @@ from crdkit.apiserver.registry.request import Query, Request, Response, Response
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
-from tests.support.waiting import TIMEOUT, eventually
+from scripts.support.waiting import TIMEOUT, eventually
 
 Json = Any
 GROUP = "example.com"

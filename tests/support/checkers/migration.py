@@ -13,10 +13,10 @@ from click.testing import CliRunner, Result
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.remote.kubeconfig import load_context
 from crdkit.cli.main import main
+from scripts.support.crds import CRDS, MERGE, build_crd
+from scripts.support.waiting import wait_until
 from tests.support.conversion_webhook import Function, conversion_webhook
-from tests.support.crds import CRDS, MERGE, build_crd
 from tests.support.kubeconfigs import write_kubeconfig
-from tests.support.waiting import wait_until
 
 Json = Any
 APPLY = "application/apply-patch+yaml"

@@ -17,8 +17,8 @@ from pathlib import Path
 
 import httpx2
 
-from tests.support import ROOT
-from tests.support.waiting import TIMEOUT, wait_until
+from scripts.support import ROOT
+from scripts.support.waiting import TIMEOUT, wait_until
 
 DEMO = ROOT / "examples/console"
 CHROMIUM = next(filter(None, map(shutil.which, ("google-chrome", "chromium", "chromium-browser"))), None)

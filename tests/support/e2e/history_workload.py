@@ -11,11 +11,11 @@ from collections.abc import Callable, Iterable
 from contextlib import aclosing, suppress
 from typing import Any, Final
 
+from scripts.support.crds import CRDS
+from scripts.support.waiting import eventually
 from tests.support.connection import StreamRejected, connected
-from tests.support.crds import CRDS
 from tests.support.e2e.history_checker import Event, Operation, State, Write
 from tests.support.e2e.server_pair import CONNECTION_ERRORS, Servers, kite, kite_crd, kites
-from tests.support.waiting import eventually
 
 PATIENCE: Final = 180.0
 """Seconds to wait for progress. Only a server that is stuck should take this long."""

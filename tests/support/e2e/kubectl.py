@@ -9,7 +9,7 @@ from typing import Any, Final
 
 import yaml
 
-from tests.support.programs import KUBECTL_VERSIONS
+from scripts.support.programs import KUBECTL_VERSIONS
 
 NEWEST: Final[tuple[str | None, ...]] = tuple(KUBECTL_VERSIONS)[-1:] or (None,)
 """Parameters of the `kubectl` fixture for tests that need only one version."""

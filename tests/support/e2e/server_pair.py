@@ -13,9 +13,10 @@ import pytest
 
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.types import Change
+from scripts.support.crds import CRDS, build_crd
+from scripts.support.server_process import ServerProcess, server_process
 from tests.support.connection import Connection
-from tests.support.crds import CRDS, build_crd, create_crd
-from tests.support.server_process import ServerProcess, server_process
+from tests.support.crds import create_crd
 
 REPLICAS: Final = ("first", "second")
 KITE_CRD: Final = f"{CRDS}/kites.example.com"

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.support import ROOT
+from scripts.support import ROOT
 
 HURRIED = """
 from crdkit.cli.main import main

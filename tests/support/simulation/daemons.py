@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.support.waiting import wait_until
+from scripts.support.waiting import wait_until
 
 DAEMON = "(setsid sh -c 'echo $$ > pid.new; mv pid.new pid; exec sleep 600' &); until [ -e pid ]; do sleep 0.01; done"
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from crdkit.testing import Server
-from tests.support.waiting import wait_until
+from scripts.support.waiting import wait_until
 
 Object = dict[str, Any]
 WEBHOOK = shlex.join([sys.executable, str(Path(__file__).with_name("webhook.py"))])

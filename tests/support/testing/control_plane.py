@@ -17,8 +17,8 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from crdkit.testing.envtest.assets import Assets
-from tests.support.etcd import free_ports
-from tests.support.waiting import TIMEOUT, wait_until
+from scripts.support.etcd import free_ports
+from scripts.support.waiting import TIMEOUT, wait_until
 
 
 def is_listening(port: int) -> bool:

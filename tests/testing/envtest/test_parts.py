@@ -17,7 +17,7 @@ from crdkit.apiserver.trace.entries import Category, Note
 from crdkit.apiserver.trace.trace import Trace
 from crdkit.testing.envtest import parts
 from crdkit.testing.traces import reading
-from tests.support import ROOT
+from scripts.support import ROOT
 
 SUITE: Final = """
 import os, pathlib, sys, time

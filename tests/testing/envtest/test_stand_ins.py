@@ -15,9 +15,10 @@ import pytest
 
 from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.testing.envtest.assets import Assets
-from tests.support.etcd import Etcd, needs_etcd
+from scripts.support.etcd import Etcd
+from scripts.support.waiting import TIMEOUT, wait_until
+from tests.support.programs import needs_etcd
 from tests.support.testing.control_plane import ControlPlane, is_listening
-from tests.support.waiting import TIMEOUT, wait_until
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 ENVTEST_STOP_TIMEOUT = 20

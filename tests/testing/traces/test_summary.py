@@ -13,8 +13,8 @@ import pytest
 from crdkit.apiserver.trace import retention
 from crdkit.testing import Rejected, Server, WaitTimeout
 from crdkit.testing.traces import stuck, summary
+from scripts.support.waiting import wait_until
 from tests.support.testing.kites import CRD, KITE, KITES, kite
-from tests.support.waiting import wait_until
 
 NOTHING: Final = "The server saw no lasting rejection, dropped field, stuck object or endless writes."
 CONFIG_MAPS: Final = "/api/v1/namespaces/default/configmaps"

@@ -13,8 +13,8 @@ from crdkit.apimachinery.meta.status import bad_request
 from crdkit.apiserver.controllers import work_queue
 from crdkit.apiserver.controllers.garbage_collection.collector import USER, GarbageCollector
 from crdkit.apiserver.resources.registry import Registry
+from scripts.support.waiting import eventually
 from tests.support.apiserver.registry import CRDS, GROUP, JSON_PATCH, MERGE, Api, kiln, kiln_crd, kube, registry
-from tests.support.waiting import eventually
 
 __all__ = ["kube", "registry"]
 

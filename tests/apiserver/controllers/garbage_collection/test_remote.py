@@ -13,9 +13,9 @@ import pytest
 
 from crdkit.apiserver.controllers.garbage_collection import collector, remote
 from crdkit.testing import Server
+from scripts.support.waiting import wait_until
 from tests.support.apiserver.aggregation import register
 from tests.support.apiserver.extension_server import API, GROUP, ExtensionServer, Handler, extension_server
-from tests.support.waiting import wait_until
 
 OWNER = {"apiVersion": f"{GROUP}/v1", "kind": "Kite", "name": "red", "uid": "1"}
 KITE = {"metadata": {"namespace": "default", "name": "red", "uid": "1"}}

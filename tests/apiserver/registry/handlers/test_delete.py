@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
+from scripts.support.waiting import eventually
 from tests.support.apiserver.objects import Objects, pod_spec
 from tests.support.apiserver.registry import CRDS, GROUP, MERGE, Api, kiln, kiln_crd
-from tests.support.waiting import eventually
 
 NAME = f"kilns.{GROUP}"
 HOLD = {"finalizers": ["example.com/hold"]}

@@ -8,8 +8,8 @@ import pytest
 
 from crdkit.apiserver.registry.handlers import watch as watching
 from crdkit.apiserver.resources.registry import Registry
+from scripts.support.waiting import eventually
 from tests.support.apiserver.registry import CRDS, GROUP, MERGE, Api, Json, kiln
-from tests.support.waiting import eventually
 
 
 def summarize(events: list[dict[str, object]]) -> list[tuple[object, object]]:

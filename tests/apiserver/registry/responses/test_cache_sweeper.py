@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.registry.responses import cache_sweeper
+from scripts.support.waiting import eventually
 from tests.support.apiserver.registry import Api, kiln, running
-from tests.support.waiting import eventually
 
 
 async def test_objects_encoded_after_their_deletion_are_evicted(monkeypatch):

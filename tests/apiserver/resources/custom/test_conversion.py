@@ -18,16 +18,11 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.webhooks import transport
 from crdkit.apiserver.webhooks.client import HttpCaller
+from scripts.support.certificate_authority import CertificateAuthority
+from scripts.support.waiting import TIMEOUT, eventually
 from tests.support.apiserver.conversion_doubles import FakeWebhook, conversion, review_response
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, kiln_crd
-from tests.support.apiserver.webhook_servers import (
-    CertificateAuthority,
-    ReceivedRequest,
-    WebhookServer,
-    http_response,
-    webhook_server,
-)
-from tests.support.waiting import TIMEOUT, eventually
+from tests.support.apiserver.webhook_servers import ReceivedRequest, WebhookServer, http_response, webhook_server
 
 Json = Any
 APPLY = "application/apply-patch+yaml"

@@ -10,8 +10,8 @@ import pytest
 
 from crdkit.apiextensions.schema.rules.rule_set import SchemaRules
 from crdkit.apiserver.registry import context
+from scripts.support.waiting import TIMEOUT, eventually
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln, kiln_crd
-from tests.support.waiting import TIMEOUT, eventually
 
 Json = Any
 PAIRS = "self.all(a, self.all(b, a + b >= 0))"

@@ -19,9 +19,9 @@ from crdkit.apiserver.registry.handlers import resource_version, watch
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
+from scripts.support.waiting import eventually
 from tests.support.apiserver.conversion_doubles import FakeWebhook, conversion, good
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln
-from tests.support.waiting import eventually
 
 CACHED = "resourceVersion=0"
 UNSAFE = {IGNORE_READ_ERRORS: True}

@@ -19,7 +19,8 @@ from crdkit.apiserver.storage.types import (
     Precondition,
     Revision,
 )
-from tests.support.etcd import Etcd, needs_etcd, running
+from scripts.support.etcd import Etcd, running
+from tests.support.programs import needs_etcd
 from tests.support.storage.contract import *  # noqa: F403 (the tests themselves)
 from tests.support.storage.contract import changes_of, fill, take
 

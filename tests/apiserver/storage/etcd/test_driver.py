@@ -20,7 +20,8 @@ from crdkit.apiserver.storage.etcd.settings import BadEndpoint, Endpoint, EtcdSe
 from crdkit.apiserver.storage.expiry import TimeToLive
 from crdkit.apiserver.storage.fencing import FenceLost, fence
 from crdkit.apiserver.storage.types import ABSENT, Compacted, Conflict, Event, EventKind, Precondition, Revision
-from tests.support.etcd import Etcd, needs_etcd, running
+from scripts.support.etcd import Etcd, running
+from tests.support.programs import needs_etcd
 from tests.support.storage.contract import changes_of, take
 
 pytestmark = needs_etcd

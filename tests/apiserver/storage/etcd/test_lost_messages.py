@@ -15,9 +15,10 @@ from crdkit.apiserver.storage.etcd import client
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.etcd.settings import Endpoint
 from crdkit.apiserver.storage.types import ABSENT, Conflict, Precondition, Revision
-from tests.support.etcd import Etcd, needs_etcd
+from scripts.support.etcd import Etcd
+from scripts.support.waiting import TIMEOUT, eventually
+from tests.support.programs import needs_etcd
 from tests.support.proxy import Proxy
-from tests.support.waiting import TIMEOUT, eventually
 
 pytestmark = needs_etcd
 

@@ -7,7 +7,8 @@ from hypothesis import HealthCheck, settings
 
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.types import Driver
-from tests.support.etcd import Etcd, needs_etcd
+from scripts.support.etcd import Etcd
+from tests.support.programs import needs_etcd
 from tests.support.storage.model import StoreMachine
 
 pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(600)]

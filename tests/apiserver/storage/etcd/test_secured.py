@@ -12,9 +12,10 @@ from crdkit.apiserver.storage.etcd import driver as driver_module
 from crdkit.apiserver.storage.etcd import handshake
 from crdkit.apiserver.storage.etcd.driver import EtcdDriver
 from crdkit.apiserver.storage.types import ABSENT
-from tests.support.etcd import Etcd, needs_etcd
+from scripts.support.etcd import Etcd
+from scripts.support.waiting import TIMEOUT
+from tests.support.programs import needs_etcd
 from tests.support.storage.etcd_certificates import write_certificates
-from tests.support.waiting import TIMEOUT
 
 pytestmark = needs_etcd
 

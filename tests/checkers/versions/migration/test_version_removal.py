@@ -18,8 +18,8 @@ from crdkit.checkers.remote.kubeconfig import load_context
 from crdkit.checkers.versions.migration.managed_fields import present_fields
 from crdkit.cli.main import main
 from crdkit.testing.server import Server
+from scripts.support.waiting import wait_until
 from tests.support.requirements import Requirement
-from tests.support.waiting import wait_until
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 NAME = "ovens.removal.example.com"

@@ -10,8 +10,8 @@ from kubernetes import client, config
 from kubernetes.stream import stream
 
 from crdkit.testing import Server
+from scripts.support.waiting import TIMEOUT
 from tests.support.simulation.programs import FOREVER, SCRATCH, pod, shell
-from tests.support.waiting import TIMEOUT
 
 pytestmark = pytest.mark.slow
 

@@ -9,6 +9,7 @@ import pytest
 
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
 from crdkit.testing import Rejected, Server
+from scripts.support.waiting import wait_until
 from tests.support.simulation.programs import (
     CHECKED,
     LISTENS,
@@ -25,7 +26,6 @@ from tests.support.simulation.programs import (
     wait_for_log,
     workload,
 )
-from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 WHO_AM_I = """

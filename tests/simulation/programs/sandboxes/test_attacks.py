@@ -22,11 +22,11 @@ from kubernetes.stream import stream
 from crdkit.simulation.supervision import runtime
 from crdkit.simulation.supervision.isolation import helper_command
 from crdkit.testing import Server
+from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.requirements import Requirement
 from tests.support.simulation import private_machine
 from tests.support.simulation.private_machine import FILES, ORDINARY_USER
 from tests.support.simulation.programs import SCRATCH, Object, log, pod
-from tests.support.waiting import TIMEOUT, wait_until
 
 fcntl = pytest.importorskip("fcntl")
 termios = pytest.importorskip("termios")

@@ -10,9 +10,9 @@ import pytest
 from crdkit.simulation.programs.sandboxes import volumes
 from crdkit.simulation.programs.sandboxes.mounts import mounts_of
 from crdkit.testing import Server
+from scripts.support.waiting import wait_until
 from tests.support.simulation.cluster import messages
 from tests.support.simulation.programs import SCRATCH, container_status, output, pod, resource, shell, wait_for_log
-from tests.support.waiting import wait_until
 
 
 @pytest.mark.parametrize("name", ["../escaped", "a/../../../escaped", "{tmp}/escaped"])

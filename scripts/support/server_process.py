@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 
 import psutil
 
-from tests.support.waiting import TIMEOUT, wait_until
+from scripts.support.waiting import TIMEOUT, wait_until
 
 
 @dataclass(frozen=True)

@@ -1,4 +1,4 @@
-"""Regenerate docs/images/console-*.png and trace.png from the demo: ``python -m scripts.console_screenshots``."""
+"""Regenerate docs/images/console-*.png and trace.png from the demo: ``python -m tests.console.screenshots``."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 from playwright.sync_api import Browser, Page, sync_playwright
 
-from tests.support import ROOT
+from scripts.support import ROOT
 from tests.support.console.editors import retype
 from tests.support.console.traces import failed_trace
 from tests.support.console.ui_process import CHROMIUM, DEMO, UiProcess, ui_process, viewer_process

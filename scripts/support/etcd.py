@@ -14,15 +14,12 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apiserver.storage.etcd.settings import Endpoint, EtcdSettings
-from tests.support.programs import version_of
-from tests.support.requirements import Requirement
-from tests.support.waiting import wait_until
+from scripts.support.programs import version_of
+from scripts.support.waiting import wait_until
 
 PROGRAM: Final = shutil.which("etcd") if version_of("etcd", "--version") >= (3, 4) else None
 RAM_DISK: Final = Path("/dev/shm") if os.access("/dev/shm", os.W_OK) else None
 """Where the data is kept by default, since no test depends on etcd's disk."""
-
-needs_etcd = Requirement.ETCD.skip_unless(PROGRAM)
 
 
 def free_ports(count: int) -> list[int]:
@@ -67,7 +64,7 @@ class Etcd:
 
     def start(self) -> None:
         if self._program is None:
-            Requirement.ETCD.skip()
+            raise FileNotFoundError("etcd 3.4 or newer is not on the PATH; make tools installs it")
         log = (self.directory / "log").open("ab")
         self._process = subprocess.Popen(
             [

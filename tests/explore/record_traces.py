@@ -1,4 +1,4 @@
-"""Records the traces that the tests of verdicts evaluate: ``python -m scripts.record_traces [CASE...]``."""
+"""Records the traces that the tests of verdicts evaluate: ``python -m tests.explore.record_traces [CASE...]``."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from crdkit.explore.traces import archive
-from tests.support import ROOT
+from scripts.support import ROOT
 from tests.support.explore.kites import CASES, RECORDINGS, record
 
 

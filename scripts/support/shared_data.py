@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 from typing import Final
 
-from tests.support import ROOT
+from scripts.support import ROOT
 
 _MODULES: Final = Path(os.environ.get("TOOLS", ROOT / ".tools")) / "data"
 """The Go modules that ``make tools`` downloads for their data."""
