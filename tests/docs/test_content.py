@@ -65,6 +65,14 @@ def test_security_policy_names_only_tests_that_exist() -> None:
     assert named - set(re.findall(r"def (test_\w+)", sources)) == set()
 
 
+def test_the_pages_for_developers_name_only_modules_that_exist() -> None:
+    pages = [ROOT / "CONTRIBUTING.md", ROOT / "docs/architecture.md", *ROOT.glob("docs/de*/*.md")]
+    named = {name for page in pages for name in re.findall(r"`([a-z_/]+\.py)`", page.read_text(encoding="utf-8"))}
+    files = [path.as_posix() for tree in ("src", "scripts", "tests") for path in ROOT.glob(f"{tree}/**/*.py")]
+    assert named
+    assert [name for name in named if not any(file.endswith(f"/{name}") for file in files)] == []
+
+
 def test_the_map_of_upstream_code_has_each_package_of_the_server() -> None:
     source = ROOT / "src/crdkit"
     page = (ROOT / "docs/development/releases.md").read_text()
