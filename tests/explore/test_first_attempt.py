@@ -19,6 +19,12 @@ pytestmark = [
     pytest.mark.slow,
 ]
 OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("small_operator.py")))
+STOPPED_AT_SECOND_ALTERNATIVE = """
+from unittest.mock import DEFAULT, Mock
+from crdkit.cli import exploration, main
+exploration._run = Mock(wraps=exploration._run, side_effect=[DEFAULT, KeyboardInterrupt])
+main.main()
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -92,6 +98,16 @@ def test_samples_with_the_same_name_are_explored_apart() -> None:
     run_explore("--load=traces", "--write-baseline=accepted.json")
     guarded = run_explore("--load=traces", "--baseline=accepted.json")
     assert re.findall(r"(\d) differences? accepted, 0 no longer found", guarded.stderr) == ["1", "0", "1"]
+
+
+def test_alternatives_that_never_ran_do_not_pass_when_the_traces_are_loaded() -> None:
+    Path("kite.yaml").write_text(kite() + kite(lines=2) + kite(lines=3))
+    arguments = ["explore", "crd.yaml", "kite.yaml", "--only=reference", "--save=traces", "--", *OPERATOR, "status"]
+    assert subprocess.call([sys.executable, "-c", STOPPED_AT_SECOND_ALTERNATIVE, *arguments]) == 130
+    result = run_explore("--load=traces")
+    assert result.returncode == 2
+    assert "not checked: Alternative 2 of 3" in result.stderr
+    assert "Alternative 3 of 3 (kite.yaml:6), since the runs were stopped" in result.stdout + result.stderr
 
 
 def test_the_first_message_names_everything_that_is_missing() -> None:

@@ -27,7 +27,11 @@ from crdkit.explore.traces.histories import CHECKS, normalized_id
 from crdkit.explore.traces.trace import Exploration, StepOutline
 from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.verdict import encoded_scalars
-from crdkit.simulation.programs.options import parse_commands, resolve_commands
+from crdkit.options.syntax import (
+    parse_commands,
+    parse_routes,
+)
+from crdkit.simulation.programs.options import resolve_commands, resolve_routes
 from crdkit.simulation.supervision.command import forwarded_signals
 from crdkit.simulation.supervision.runtime import isolation_error
 from crdkit.system import SYSTEM
@@ -92,7 +96,9 @@ def explore_alternatives(
         except KeyboardInterrupt:
             if not evaluators:
                 raise
+            pending.insert(0, setup.scenario)
             is_interrupted = True
+    omissions += [f"{scenario.heading}, since the runs were stopped" for scenario in pending]
     evaluators[-1].exploration.omitted_alternatives = omissions
     return evaluators, is_interrupted
 
@@ -127,7 +133,9 @@ def _check_usage(given: RunOptions) -> None:
     _check_selection(given.only, given)
     if given.command and len(given.upgrade_from_program) > 1:
         raise click.UsageError("without --exec, --upgrade-from-program can be given only once")
-    options.parse_programs(given.commands, given.routes)  # Each cluster parses these again.
+    # Each cluster parses these again.
+    options.parsed("--exec", lambda values: resolve_commands(parse_commands(values)), given.commands)
+    options.parsed("--exec-allow", lambda values: resolve_routes(parse_routes(values)), given.routes)
     if given.commands:
         options.parsed(
             "--upgrade-from-program",
