@@ -81,6 +81,8 @@ def write(lamp, resource, name, content):
     is_foreign = current and OWNER not in current["metadata"].get("labels", {})
     if is_foreign and "takeover" not in BUGS:
         return f"{name} exists and belongs to someone else"
+    if current and namespace and not current["metadata"].get("ownerReferences") and is_deleted(lamp):
+        return None  # The garbage collector has orphaned the object since the Lamp was read.
     api_version, kind = KINDS[resource]
     obj = {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, "labels": {OWNER: "lamp"}}, **content}
     if namespace:
@@ -96,9 +98,27 @@ def write(lamp, resource, name, content):
             obj["metadata"]["annotations"] = {"repaired": current["metadata"]["resourceVersion"]}
         if "wipes" in BUGS and "added-by-user" in json.dumps(template):
             send("PUT", resource, namespace, f"/{name}", obj)
-    send("PATCH", resource, namespace, f"/{name}?fieldManager=lamps&force=true", obj, "apply-patch+yaml")
-    WRITTEN[resource, namespace, name] = obj
+    apply(resource, namespace, obj, current)
     return None
+
+
+def is_deleted(lamp):
+    latest = get("lamps", lamp["metadata"]["namespace"], lamp["metadata"]["name"])
+    return latest is None or "deletionTimestamp" in latest["metadata"]
+
+
+def apply(resource, namespace, obj, current):
+    """Apply an object, unless it has changed since ``current`` was read. That change causes another reconciliation."""
+    metadata = dict(obj["metadata"])
+    if current and namespace:
+        metadata["resourceVersion"] = current["metadata"]["resourceVersion"]
+    suffix = f"/{metadata['name']}?fieldManager=lamps&force=true"
+    try:
+        send("PATCH", resource, namespace, suffix, obj | {"metadata": metadata}, "apply-patch+yaml")
+        WRITTEN[resource, namespace, metadata["name"]] = obj
+    except urllib.error.HTTPError as error:
+        if error.code != 409:
+            raise
 
 
 def finalize(lamp):
