@@ -13,7 +13,8 @@ from hypothesis import HealthCheck, settings
 
 pytest.register_assert_rewrite("tests.support", "scripts")
 
-from scripts.support.etcd import Etcd, running  # noqa: E402 (its assertions must be rewritten too)
+from scripts.support.etcd import PROGRAM, Etcd, running  # noqa: E402 (its assertions must be rewritten too)
+from tests.support.requirements import Requirement  # noqa: E402
 
 pytest_plugins = ["tests.support.longest_first", "tests.support.skips"]
 
@@ -68,6 +69,8 @@ def _unmeasured_subprocesses() -> Iterator[None]:
 
 @pytest.fixture(scope="module")
 def etcd() -> Iterator[Etcd]:
-    """Start one etcd per test module. Mark tests that use it with ``needs_etcd``."""
+    """Start one etcd per test module, or skip the test if this machine has none."""
+    if not PROGRAM:
+        Requirement.ETCD.skip()
     with running() as etcd:
         yield etcd

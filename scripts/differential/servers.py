@@ -4,7 +4,7 @@ import json
 import os
 import shutil
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import NamedTuple
@@ -14,7 +14,7 @@ from crdkit.apimachinery.scheme.protobuf import envelope
 from scripts.control_plane import modules
 from scripts.control_plane.processes import ADMIN_TOKEN, TOKENS, control_plane
 from scripts.support import etcd
-from scripts.support.client import Client, Response
+from scripts.support.client import Client
 from scripts.support.server_process import server_process
 
 RELEASE = modules.resolve(os.environ["KUBE_RELEASE"]) if os.environ.get("KUBE_RELEASE") else None
@@ -25,12 +25,10 @@ IS_AVAILABLE = bool(RELEASE or (shutil.which("kube-apiserver") and etcd.PROGRAM)
 class ProtobufClient(Client):
     """A client that returns the body of a protobuf response as an `envelope.Envelope`."""
 
-    def _send(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> Response:
-        self._connection.request(method, path, body, {**self._headers, **headers})
-        response = self._connection.getresponse()
-        data = response.read()
-        decode = envelope.unwrap if data.startswith(envelope.MAGIC) else json.loads if data[:1] == b"{" else repr
-        return Response(response.status, response.headers, decode(data))
+    def decode(self, body: bytes) -> object:
+        if body.startswith(envelope.MAGIC):
+            return envelope.unwrap(body)
+        return json.loads(body) if body.startswith(b"{") else repr(body)
 
 
 class Server(NamedTuple):

@@ -15,6 +15,7 @@ import psutil
 
 from scripts.fuzz.mutations import Request
 from scripts.support import ROOT
+from scripts.support.client import Client
 from scripts.support.server_process import server_process
 
 TOKENS = ROOT / "tests/compat/tokens.csv"
@@ -25,11 +26,13 @@ TIMEOUT_SECONDS = 70
 class Target:
     """Sends requests to a server and records a failure for each traceback, stall or missing response."""
 
-    def __init__(self, address: str, pid: int, log: Path, max_stall: float) -> None:
+    def __init__(self, url: str, pid: int, log: Path, max_stall: float) -> None:
         self.failures: list[str] = []
         self.longest_stall = 0.0
-        self.connection = http.client.HTTPConnection(address, timeout=TIMEOUT_SECONDS)
-        self._address, self._log, self._max_stall = address, log, max_stall
+        self.client = Client(url, headers=ADMIN, timeout=TIMEOUT_SECONDS)
+        self._url = url
+        self._log = log
+        self._max_stall = max_stall
         self._process = psutil.Process(pid)
         self._log_offset = 0
         self._request = Request("GET", "/", {})
@@ -39,16 +42,15 @@ class Target:
         self._request = request
         target = quote(request.target, safe=string.punctuation, errors="replace")
         try:
-            self.connection.request(request.method, target, request.content(), ADMIN | request.headers)
-            response = self.connection.getresponse()
-            return response.status, response.read()
+            response = self.client.send(request.method, target, request.content(), request.headers)
         except (OSError, http.client.BadStatusLine, http.client.IncompleteRead) as error:
             self._fail(f"no response: {error!r}", request)
         except http.client.HTTPException:
             pass  # A valid response can carry more or longer Warning headers than http.client reads.
+        else:
+            return response.status, response.body
         finally:
             self._check_log(request)
-        self.connection.close()
         return 0, b""
 
     def memory(self) -> float:
@@ -57,12 +59,11 @@ class Target:
 
     def probe(self, stop: threading.Event) -> None:
         """Measure, as a second client, how much CPU time the server spends before it responds."""
-        with closing(http.client.HTTPConnection(self._address, timeout=TIMEOUT_SECONDS)) as connection:
+        with closing(Client(self._url, headers=ADMIN, timeout=TIMEOUT_SECONDS)) as client:
             while not stop.wait(0.02):
                 request, before = self._request, self._cpu_seconds()
                 try:
-                    connection.request("GET", "/version", headers=ADMIN)
-                    connection.getresponse().read()
+                    client.send("GET", "/version")
                 except OSError as error:
                     self._fail(f"another client got no response: {error!r}", request)
                     return
@@ -96,7 +97,7 @@ def running_target(max_stall: float) -> Iterator[Target]:
         tempfile.TemporaryDirectory() as directory,
         server_process(Path(directory), *options, check_log=False) as server,
     ):
-        target, stop = Target(f"{server.host}:{server.port}", server.pid, server.log, max_stall), threading.Event()
+        target, stop = Target(server.url, server.pid, server.log, max_stall), threading.Event()
         prober = threading.Thread(target=target.probe, args=(stop,))
         prober.start()
         try:
@@ -104,5 +105,5 @@ def running_target(max_stall: float) -> Iterator[Target]:
         finally:
             stop.set()
             prober.join()
-            target.connection.close()
+            target.client.close()
             server.process.kill()

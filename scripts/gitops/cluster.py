@@ -5,7 +5,6 @@ import json
 import os
 import subprocess
 import time
-import urllib.request
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
@@ -15,6 +14,7 @@ from scripts.differential.servers import Server, kube_apiserver
 from scripts.gitops.repositories import to_yaml
 from scripts.gitops.results import Rejected
 from scripts.support import etcd
+from scripts.support.client import Client
 
 NAMESPACES = ("shop", "blog")
 """The namespaces that exist before a case is deployed."""
@@ -95,8 +95,10 @@ class Cluster:
         return {item["key"] for item in response["kvs"]}
 
     def _call_etcd(self, method: str, **body: object) -> Any:
-        with urllib.request.urlopen(f"{self._store.endpoint}/v3/kv/{method}", json.dumps(body).encode()) as response:
-            return json.load(response)
+        with closing(Client(self._store.endpoint)) as client:
+            response = client.request("POST", f"/v3/kv/{method}", json.dumps(body).encode())
+        assert response.status == 200, response.body
+        return response.body
 
 
 @contextmanager

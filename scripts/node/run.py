@@ -16,7 +16,7 @@ import yaml
 
 from scripts.node.projection import masked, project_events, project_status
 from scripts.support import ROOT
-from scripts.workloads.client import API_VERSIONS, ApiError, Client, Object, dig, url
+from scripts.workloads.client import API_VERSIONS, ApiError, Object, ObjectClient, dig, url
 
 DIRECTORY = ROOT / "tests/node/scenarios"
 SLACK_SECONDS = 20
@@ -76,7 +76,7 @@ def _container(name: str, given: Object) -> Object:
 class Stage:
     """The namespace in which one scenario runs. Its subject is the pod ``p``, or the workload ``w`` with its pods."""
 
-    def __init__(self, client: Client, document: Object) -> None:
+    def __init__(self, client: ObjectClient, document: Object) -> None:
         self._client = client
         self._document = document
         self._kind = document.get("workload", {}).get("kind", "Pod")
@@ -159,13 +159,11 @@ class Stage:
         ]
 
     def _get(self, path: str, accept: str) -> tuple[int, str]:
-        with closing(self._client.connect()) as connection:
-            connection.request("GET", path, headers=self._client.headers | {"Accept": accept})
-            response = connection.getresponse()
+        with self._client.http.stream(path, {"Accept": accept}) as response:
             return response.status, response.read().decode()
 
 
-def play(client: Client, scenario: Scenario, *, record: bool = False) -> list[Object]:
+def play(client: ObjectClient, scenario: Scenario, *, record: bool = False) -> list[Object]:
     """Run a scenario, and return what each of its checks has seen.
 
     A check comes no earlier than on the real node, so that it cannot match a state that does not last.
@@ -205,7 +203,7 @@ def main() -> int:
     chosen = [scenario for scenario in load() if scenario.name.startswith(tuple(arguments.only.split(",")))]
     if not chosen:
         parser.error("no scenario matches")
-    client = Client(arguments.kubeconfig)
+    client = ObjectClient(arguments.kubeconfig)
     passed = 0
     with ThreadPoolExecutor(arguments.jobs) as pool:
         runs = [pool.submit(play, client, scenario, record=arguments.record) for scenario in chosen]

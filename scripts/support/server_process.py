@@ -9,16 +9,15 @@ import ssl
 import subprocess
 import sys
 import tempfile
-import urllib.error
-import urllib.request
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import urlsplit
 
 import psutil
 
+from scripts.support.client import Client
 from scripts.support.waiting import TIMEOUT, wait_until
 
 
@@ -95,13 +94,7 @@ def server_process(
 def get(
     server: ServerProcess, path: str, *, ca_file: Path | None = None, token: str | None = None
 ) -> tuple[int, bytes]:
-    context = ssl.create_default_context(cafile=ca_file) if ca_file else None
-    headers = {"Authorization": f"Bearer {token or server.token}"}
-    try:
-        with urllib.request.urlopen(
-            urllib.request.Request(server.url + path, headers=headers), context=context
-        ) as response:
-            return response.status, response.read()
-    except urllib.error.HTTPError as error:
-        with error:
-            return error.code, error.read()
+    tls = ssl.create_default_context(cafile=ca_file)
+    with closing(Client(server.url, token or server.token, headers={}, tls=tls)) as client:
+        response = client.send("GET", path)
+    return response.status, response.body

@@ -1,7 +1,6 @@
 """A kubelet and a volume provisioner that run nothing and only report status. See docs/development/recording.md."""
 
 import argparse
-import http.client
 import ipaddress
 import queue
 import sys
@@ -11,7 +10,8 @@ from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 
-from scripts.workloads.client import API_VERSIONS, ApiError, Client, Object, dig, url
+from scripts.support.client import CONNECTION_ERRORS
+from scripts.workloads.client import API_VERSIONS, ApiError, Object, ObjectClient, dig, url
 
 NODE = "crdkit"
 HOST_IP = "10.1.0.1"
@@ -99,7 +99,7 @@ def pod_conditions(pod: Object, phase: str, running: bool, has_sandbox: bool) ->
 class Kubelet:
     """Handles one object at a time, whenever it changes or its timer expires."""
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: ObjectClient) -> None:
         self.client = client
         self.handlers: dict[str, Callable[[Object], None]] = {
             "Node": self.sync_node,
@@ -145,7 +145,7 @@ class Kubelet:
                     else:
                         known[uid] = item
                         self.work.put((kind, uid))
-            except (ApiError, OSError, http.client.HTTPException):
+            except (ApiError, *CONNECTION_ERRORS):
                 time.sleep(RETRY_SECONDS)
 
     def later(self, kind: str, item: Object, seconds: float) -> None:
@@ -165,7 +165,7 @@ class Kubelet:
             if item := self.objects[kind].get(uid):
                 try:
                     self.handlers[kind](item)
-                except (ApiError, OSError, http.client.HTTPException) as error:
+                except (ApiError, *CONNECTION_ERRORS) as error:
                     if getattr(error, "code", None) not in {404, 409}:
                         print(f"{kind} {item['metadata']['name']}: {error}", file=sys.stderr)
                     self.later(kind, item, RETRY_SECONDS)
@@ -290,7 +290,7 @@ def main() -> None:
     """Run until ended. Prints one line once the controller manager has opened the Node to pods."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--kubeconfig", type=Path, required=True)
-    client = Client(parser.parse_args().kubeconfig)
+    client = ObjectClient(parser.parse_args().kubeconfig)
     Kubelet(client).start()
     while dig(client.find(url("Node", "", NODE)), "spec.taints"):
         time.sleep(RETRY_SECONDS)

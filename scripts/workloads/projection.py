@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from scripts.workloads.client import Client, Object, dig, url
+from scripts.workloads.client import Object, ObjectClient, dig, url
 
 UID = r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 TIME = r"\d{4}-\d\d-\d\dT[\d:.]+Z"
@@ -91,7 +91,7 @@ def transitions(change: str, pod: Object) -> Iterator[str]:
 class Snapshot:
     """The objects of one namespace at one moment. Each kind is read when it is first needed."""
 
-    def __init__(self, client: Client, namespace: str, created: set[tuple[str, str]], before: set[str]) -> None:
+    def __init__(self, client: ObjectClient, namespace: str, created: set[tuple[str, str]], before: set[str]) -> None:
         self.client = client
         self.namespace = namespace
         self.created = created  # the kind and name of every object that the scenario created

@@ -2,7 +2,6 @@
 
 import argparse
 import contextlib
-import http.client
 import subprocess
 import sys
 import time
@@ -16,7 +15,8 @@ import yaml
 from scripts.control_plane import modules
 from scripts.control_plane.processes import control_plane
 from scripts.support import ROOT
-from scripts.workloads.client import ApiError, Client, Object
+from scripts.support.client import CONNECTION_ERRORS
+from scripts.workloads.client import ApiError, Object, ObjectClient
 from scripts.workloads.projection import Snapshot
 from scripts.workloads.steps import PATIENCE, Failure, Stage, action, touches_cluster
 
@@ -26,7 +26,7 @@ QUIET = 3  # a state is recorded once it has not changed for this long
 LIMIT = 20  # a state that keeps changing is given up after this long
 DIFF_LINES = 12
 MALFORMED = (AttributeError, LookupError, TypeError, ValueError)  # raised by a response of the wrong shape
-PROBLEMS = (Failure, ApiError, OSError, http.client.HTTPException, *MALFORMED)
+PROBLEMS = (Failure, ApiError, *CONNECTION_ERRORS, *MALFORMED)
 
 Recording = dict[str, list[str]]  # the lines of each checkpoint
 
@@ -124,7 +124,7 @@ def play(stage: Stage, scenario: Scenario, record: bool) -> Recording:
     return states
 
 
-def run(client: Client, scenario: Scenario, record: bool) -> bool:
+def run(client: ObjectClient, scenario: Scenario, record: bool) -> bool:
     """Run a scenario, clean up after it and print the outcome."""
     stage, started, problems = Stage(client), time.monotonic(), []
     try:
@@ -181,7 +181,7 @@ def main() -> int:
         parser.error("no scenario matches")
     cluster = real_cluster(arguments.release) if arguments.release else contextlib.nullcontext(arguments.kubeconfig)
     with cluster as kubeconfig, ThreadPoolExecutor(arguments.jobs) as pool:
-        client = Client(kubeconfig)
+        client = ObjectClient(kubeconfig)
         results = [run(client, scenario, arguments.record) for scenario in chosen if scenario.exclusive]
         results += pool.map(lambda s: run(client, s, arguments.record), [s for s in chosen if not s.exclusive])
     if arguments.record:

@@ -6,7 +6,7 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from scripts.workloads.client import API_VERSIONS, CLUSTER_SCOPED, ApiError, Client, Object, dig, url
+from scripts.workloads.client import API_VERSIONS, CLUSTER_SCOPED, ApiError, Object, ObjectClient, dig, url
 from scripts.workloads.projection import REVISION, owners, pod_fields, words
 
 FATE = "crdkit/simulate"
@@ -87,7 +87,7 @@ def until(probe: Callable[[], Any], problem: str) -> Any:
 class Stage:
     """The namespace of one scenario, and the objects that the scenario has created."""
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: ObjectClient) -> None:
         self.client = client
         self.namespace = f"scenario-{uuid.uuid4().hex[:10]}"
         self.created: set[tuple[str, str]] = set()

@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-import http.client
 import itertools
 import json
-import ssl
 from collections.abc import Mapping
 from contextlib import closing
 from typing import Any
-from urllib.parse import urlsplit
 
 import pytest
 
 from scripts.differential.servers import Server
-from scripts.support.waiting import TIMEOUT
+from scripts.support.client import connect
 from tests.support.websocket import HANDSHAKE, PROTOCOL, WebSocketClient
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
@@ -31,8 +28,7 @@ _numbers = itertools.count()
 
 def send(server: Server, method: str, path: str, headers: Mapping[str, str] = {}, body: Any = None) -> tuple[int, Any]:
     """Send a request without default headers, and return the status code and the first line of JSON, if any."""
-    context = ssl._create_unverified_context()
-    connection = http.client.HTTPSConnection(urlsplit(server.url).netloc, timeout=TIMEOUT, context=context)
+    connection = connect(server.url)
     data = None if body is None else json.dumps(body).encode()
     headers = {"Authorization": "Bearer admintoken", **headers}
     with closing(connection):

@@ -11,7 +11,7 @@ import pytest
 from crdkit.testing import Server
 from scripts.node.run import Scenario, difference, load, play
 from scripts.support import ROOT
-from scripts.workloads.client import Client
+from scripts.workloads.client import ObjectClient
 from tests.support.programs import require_user_namespaces
 
 SCENARIOS = list(load())
@@ -27,7 +27,7 @@ DIFFERENCES = {
 pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("node"), pytest.mark.timeout(600)]
 
 
-def replay(client: Client, scenario: Scenario) -> str:
+def replay(client: ObjectClient, scenario: Scenario) -> str:
     """Run a scenario, and return how it differs from its recording."""
     for _ in range(1 if scenario.name in DIFFERENCES else ATTEMPTS):
         lines = difference(scenario.recording, play(client, scenario))
@@ -44,7 +44,7 @@ def runs(request: pytest.FixtureRequest) -> Iterator[dict[str, Future[str]]]:
     entrypoint = [str(ROOT / "scripts/node/entrypoint.sh")]
     programs = {"busybox:*": entrypoint, "app:*": entrypoint}
     with Server(kube_version="1.34.3", exec=programs) as server, ThreadPoolExecutor(JOBS) as pool:
-        client = Client(Path(server.kubeconfig))
+        client = ObjectClient(Path(server.kubeconfig))
         yield {scenario.name: pool.submit(replay, client, scenario) for scenario in selected}
         pool.shutdown(cancel_futures=True)
 

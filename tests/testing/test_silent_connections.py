@@ -9,12 +9,12 @@ import socket
 import sys
 from collections.abc import Iterator
 from contextlib import closing
-from urllib.parse import urlsplit
 
 import pytest
 
 from crdkit.apiserver.http import protocol
 from crdkit.testing import Server
+from scripts.support.client import connect
 from scripts.support.waiting import TIMEOUT
 from tests.support.apiserver.aggregation import register
 from tests.support.apiserver.extension_server import API, extension_server
@@ -37,7 +37,7 @@ def server(caplog: pytest.LogCaptureFixture) -> Iterator[Server]:
 
 
 def send(server: Server, path: str, **headers: str) -> closing[http.client.HTTPConnection]:
-    connection = http.client.HTTPConnection(urlsplit(server.url).netloc, timeout=TIMEOUT)
+    connection = connect(server.url)
     connection.request("GET", path, headers={"Authorization": f"Bearer {server.token}", **headers})
     return closing(connection)
 

@@ -18,7 +18,7 @@ from crdkit.simulation.gaps import COMPLETION
 from crdkit.simulation.objects import POD
 from crdkit.testing import Server
 from scripts.support.waiting import wait_until
-from scripts.workloads.client import ApiError, Client, Object
+from scripts.workloads.client import ApiError, Object, ObjectClient
 from scripts.workloads.projection import Snapshot
 from scripts.workloads.run import Scenario, load
 from scripts.workloads.steps import Stage
@@ -27,7 +27,7 @@ SCENARIOS = list(load(Path(__file__).with_name("scenarios")))
 SETTLING_SECONDS = 2
 
 
-class InProcessClient(Client):
+class InProcessClient(ObjectClient):
     """Sends a scenario's requests to a test server without the network, and keeps the history of its pods."""
 
     def __init__(self, server: Server) -> None:

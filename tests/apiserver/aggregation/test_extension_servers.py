@@ -13,7 +13,6 @@ from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlsplit
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -22,7 +21,7 @@ from crdkit.apiserver.aggregation import client as extension_client
 from crdkit.apiserver.proxy import extensions
 from crdkit.testing import Rejected, Server
 from scripts.support.certificate_authority import CertificateAuthority
-from scripts.support.client import Client
+from scripts.support.client import Client, connect
 from scripts.support.server_process import server_process
 from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.apiserver.aggregation import NAME, register, send
@@ -111,7 +110,7 @@ def test_identity_headers_count_for_nothing_by_default(server: Server) -> None:
 
     def list_secrets() -> str:
         headers = {"X-Remote-User": "a", "X-Remote-Group": "system:masters"}
-        with closing(http.client.HTTPSConnection(urlsplit(server.url).netloc, context=context)) as connection:
+        with closing(connect(server.url, context)) as connection:
             connection.request("GET", "/api/v1/secrets", headers=headers)
             return connection.getresponse().read().decode()
 

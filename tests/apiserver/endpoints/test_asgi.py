@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 import json
 import socket
-import urllib.error
-import urllib.request
 from collections.abc import AsyncIterator
 
 import pytest
@@ -21,6 +19,7 @@ from crdkit.apiserver.controllers.manager import CRDControllers
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
+from scripts.support.client import Client
 from scripts.support.waiting import eventually
 
 
@@ -42,26 +41,22 @@ async def url() -> AsyncIterator[str]:
     await cache.close()
 
 
-def get(url: str) -> tuple[int, bytes]:
-    try:
-        with urllib.request.urlopen(urllib.request.Request(url, headers={"Authorization": "Bearer t"})) as response:
-            return response.status, response.read()
-    except urllib.error.HTTPError as error:
-        with error:
-            return error.code, error.read()
+def get(url: str, path: str) -> tuple[int, bytes]:
+    with Client(url, "t", headers={}).stream(path) as response:
+        return response.status, response.read()
 
 
 async def test_stock_uvicorn_serves_objects_and_errors(url: str) -> None:
-    assert await asyncio.to_thread(get, f"{url}/healthz") == (200, b"ok")
-    code, body = await asyncio.to_thread(get, f"{url}/api/v1/namespaces/default")
+    assert await asyncio.to_thread(get, url, "/healthz") == (200, b"ok")
+    code, body = await asyncio.to_thread(get, url, "/api/v1/namespaces/default")
     assert (code, json.loads(body)["metadata"]["name"]) == (200, "default")
-    assert (await asyncio.to_thread(get, f"{url}/api/v1/namespaces/%20"))[0] == 404
-    assert await asyncio.to_thread(get, f"{url}/nope") == (404, b"404 page not found\n")
+    assert (await asyncio.to_thread(get, url, "/api/v1/namespaces/%20"))[0] == 404
+    assert await asyncio.to_thread(get, url, "/nope") == (404, b"404 page not found\n")
 
 
 async def test_stock_uvicorn_streams_a_watch(url: str) -> None:
     code, body = await asyncio.to_thread(
-        get, f"{url}/api/v1/namespaces?watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Ddefault"
+        get, url, "/api/v1/namespaces?watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Ddefault"
     )
     assert code == 200
     assert [json.loads(line)["type"] for line in body.splitlines()] == ["ADDED"]

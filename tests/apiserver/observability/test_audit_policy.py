@@ -1,9 +1,7 @@
 """Audit policies. ``audit_events.jsonl`` holds what kube-apiserver 1.34 logged for `REQUESTS` under ``audit_policy.yaml``."""
 
 import json
-import ssl
-import urllib.error
-import urllib.request
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -13,6 +11,7 @@ from crdkit.apiserver.observability.audit_log import AuditLog
 from crdkit.apiserver.observability.audit_policy import AuditPolicy
 from crdkit.apiserver.observability.version_usage import read_audit_log, summarize_usage
 from scripts.control_plane.processes import TOKENS
+from scripts.support.client import Client
 from scripts.support.server_process import server_process
 from tests.support.apiserver.client import get_request
 
@@ -52,18 +51,11 @@ HEADER = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy"}
 
 
 def send_requests(url: str) -> None:
-    context = ssl.create_default_context()
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     for user, method, path, body in REQUESTS:
         content_type = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": f"Bearer {user}token", "User-Agent": "probe", "Content-Type": content_type}
-        request = urllib.request.Request(url + path, body and json.dumps(body).encode(), headers, method=method)
-        try:
-            response = urllib.request.urlopen(request, context=context)
-        except urllib.error.HTTPError as error:
-            response = error
-        with response:
-            response.read()
+        with closing(Client(url, headers=headers)) as client:
+            client.send(method, path, body and json.dumps(body).encode())
 
 
 def read_events(log: Path) -> list[dict]:

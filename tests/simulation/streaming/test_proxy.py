@@ -7,15 +7,15 @@ import ssl
 import threading
 from collections.abc import Iterator
 from contextlib import closing
-from http.client import HTTPResponse, HTTPSConnection, IncompleteRead
+from http.client import HTTPResponse, IncompleteRead
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
-from urllib.parse import urlsplit
 
 import pytest
 
 from crdkit.testing import Server
 from scripts.support.certificate_authority import CertificateAuthority
+from scripts.support.client import connect
 from tests.support.apiserver.extension_server import echo_in_upper_case, extension_server
 from tests.support.apiserver.webhook_servers import http_response
 from tests.support.simulation.programs import pod, service, workload
@@ -57,7 +57,7 @@ def server() -> Iterator[Server]:
 
 def send(server: Server, method: str, path: str, body: str | None = None, **headers: str) -> tuple[HTTPResponse, bytes]:
     context = ssl.create_default_context(cafile=server.certificate_authority)
-    with closing(HTTPSConnection(urlsplit(server.url).netloc, context=context)) as connection:
+    with closing(connect(server.url, context)) as connection:
         connection.request(method, f"{PREFIX}/{path}", body, {"Authorization": f"Bearer {server.token}"} | headers)
         response = connection.getresponse()
         return response, response.read()

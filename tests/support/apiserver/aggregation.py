@@ -6,10 +6,9 @@ import http.client
 import ssl
 from contextlib import closing
 from typing import Any
-from urllib.parse import urlsplit
 
 from crdkit.testing import Server
-from scripts.support.waiting import TIMEOUT
+from scripts.support.client import connect
 from tests.support.apiserver.extension_server import (
     GROUP,
     SERVICE,
@@ -28,6 +27,6 @@ def register(server: Server, extension: ExtensionServer, **spec: Any) -> None:
 def send(server: Server, path: str, body: bytes | None = None, **headers: str) -> closing[http.client.HTTPSConnection]:
     """Send a GET request, and return its connection without reading the response."""
     context = ssl.create_default_context(cafile=server.certificate_authority)
-    connection = http.client.HTTPSConnection(urlsplit(server.url).netloc, context=context, timeout=TIMEOUT)
+    connection = connect(server.url, context)
     connection.request("GET", path, body, {"Authorization": f"Bearer {server.token}", **headers})
     return closing(connection)
