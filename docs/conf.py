@@ -5,6 +5,8 @@ from importlib import metadata
 
 from sphinx.application import Sphinx
 
+from crdkit.options.declarations import OPTIONS, EntryPoint, Option, ServerOptions
+
 project = "crdkit"
 release = metadata.version("crdkit")
 
@@ -75,6 +77,33 @@ def _hide_readme(_app: Sphinx, name: str, source: list[str]) -> None:
         source[0] = f"---\norphan: true\nnosearch: true\n---\n{source[0]}"
 
 
+def _list_server_options(_app: Sphinx, name: str, source: list[str]) -> None:
+    """Add the declared options of a server to their page."""
+    if name != "docs/reference/server-options":
+        return
+    for heading in dict.fromkeys(option.heading for option in OPTIONS.values()):
+        entries = [_describe_option(option) for option in OPTIONS.values() if option.heading == heading]
+        source[0] += f"\n## {heading}\n\n" + "\n".join(entries)
+
+
+def _describe_option(option: Option) -> str:
+    """Return the Markdown for a server option: its meaning, its default, and its name at each entry point."""
+    commands = (EntryPoint.SERVE, EntryPoint.RUN, EntryPoint.UI, EntryPoint.ENVTEST)
+    facts = {"Commands": ", ".join(f"`{command.name}`".lower() for command in commands if command in option.where)}
+    if option.name in ServerOptions.__annotations__:
+        facts["`Server`"] = f"`{option.name}`"
+    if EntryPoint.PYTEST in option.where:
+        facts["pytest"] = f"`{option.setting}`"
+    if EntryPoint.KUBE_APISERVER in option.where:
+        facts["kube-apiserver"] = f"`--{option.upstream_name}`" if option.upstream_name else f"`{option.flag}`"
+    if option.syntax.placeholder:
+        facts["Value"] = f"`{'|'.join(option.syntax.choices) or option.syntax.placeholder}`"
+    if option.default or option.described_default:
+        facts["Default"] = option.described_default or f"`{option.default}`"
+    items = "".join(f"- {label}: {text}\n" for label, text in facts.items())
+    return f"### `{option.flag}`\n\n{option.help}\n\n{items}"
+
+
 def setup(app: Sphinx) -> None:
     """Register the hooks of this file."""
     app.connect("sphinx-click-process-epilog", _format_examples)
@@ -84,3 +113,4 @@ def setup(app: Sphinx) -> None:
     app.connect("autodoc-process-docstring", _drop_tuple_placeholder)
     app.connect("autodoc-process-signature", _hide_constructors)
     app.connect("source-read", _hide_readme)
+    app.connect("source-read", _list_server_options)

@@ -80,6 +80,7 @@ subtrees:
       - file: docs/reference/commands/storage-backup
       - file: docs/reference/commands/storage-restore
       - file: docs/reference/commands/storage-repair
+  - file: docs/reference/server-options
   - file: docs/reference/configuration
   - file: docs/reference/field-paths
   - file: docs/reference/python

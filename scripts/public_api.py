@@ -139,7 +139,14 @@ def _declarations(definition: Any) -> Iterator[str]:
                     yield _signature(member)
                 yield from sorted(_attributes(member))
             elif isinstance(member, ast.AnnAssign | ast.Assign) and not ast.unparse(member).startswith("_"):
-                yield ast.unparse(member)
+                yield _without_metadata(member)
+
+
+def _without_metadata(member: ast.AnnAssign | ast.Assign) -> str:
+    """Return the declaration of an attribute. Of an ``Annotated`` type, as an option has, only the type stays."""
+    if isinstance(member, ast.AnnAssign) and ast.unparse(member.annotation).startswith("Annotated["):
+        member.annotation = member.annotation.slice.elts[0]
+    return ast.unparse(member)
 
 
 def _signature(function: ast.FunctionDef | ast.AsyncFunctionDef) -> str:

@@ -69,12 +69,12 @@ def test_conflicting_options() -> None:
     etcd_flags = ("--etcd-endpoints", "http://127.0.0.1:1")
     for arguments, message in (
         (("--simulate", "--etcd-shared", *etcd_flags), "--simulate cannot be used with --etcd-shared"),
-        (("--memory", *etcd_flags), "--memory and --etcd-endpoints are mutually exclusive"),
+        (("--memory", *etcd_flags), "--memory cannot be used with --etcd-endpoints"),
         (("--etcd-shared",), "--etcd-shared needs --etcd-endpoints"),
         (("--etcd-endpoints", "ftp://x"), "'ftp://x' is not a valid etcd endpoint: expected https://host:2379"),
-        (("--etcd-certfile", __file__, "--etcd-endpoints", "x"), "and --etcd-keyfile must be used together"),
+        (("--etcd-certfile", __file__, "--etcd-endpoints", "x"), "--etcd-certfile needs --etcd-keyfile"),
         (("--etcd-cafile", __file__, *etcd_flags), "'http://127.0.0.1:1' would ignore the TLS options"),
-        (("--etcd-cafile", __file__), "the TLS options for etcd require --etcd-endpoints"),
+        (("--etcd-cafile", __file__), "--etcd-cafile needs --etcd-endpoints"),
     ):
         result = CliRunner().invoke(main, ["serve", *arguments])
         assert result.exit_code == 2

@@ -55,19 +55,17 @@ def options_of(name: str) -> set[str]:
 
 def test_the_commands_that_start_a_server_share_their_options() -> None:
     shared = {"--feature-gates", "--simulate", "--enable-admission-plugins", "--token-file", "--access-log"}
-    only_for_serve = {"--host", "--http", "--memory", "--etcd-endpoints", "--requestheader-allowed-names"}
+    only_for_serve = {"--host", "--http", "--memory", "--etcd-endpoints", "--tls-cert-file"}
     assert options_of("serve") >= shared | only_for_serve
     for name in ("run", "envtest"):
         assert options_of(name) & (shared | only_for_serve) == shared
-    assert options_of("ui") & (shared | only_for_serve) == {"--feature-gates", "--simulate"}
+    assert options_of("ui") & (shared | only_for_serve) == shared - {"--token-file"}
 
 
 @pytest.mark.parametrize("name", LEAVES)
-def test_help_names_every_option_and_refers_only_to_commands_that_describe_it(name: str) -> None:
+def test_help_describes_every_option(name: str) -> None:
     output = CliRunner().invoke(main, [*name.split(), "--help"]).output
-    assert set(re.findall(r"--[a-z0-9-]+", output)) >= options_of(name)
-    for other, names in re.findall(r"`crdkit (\w+) --help` describes:\n(.*?)\n\n", output, re.DOTALL):
-        assert {name.partition("/")[0] for name in names.replace(",", " ").split()} <= options_of(other)
+    assert set(re.findall(r"(?m)^  (?:-\w, )?(--[a-z0-9-]+)", output)) >= options_of(name)
 
 
 @pytest.mark.parametrize("name", LEAVES)

@@ -31,8 +31,10 @@ crdkit.lode("crd.yaml")
 crdkit.testing.Sever()
 crdkit.load("crd.yaml").stored
 crdkit.testing.Server().monitor()
+crdkit.testing.Server(simulated=True)
+crdkit.testing.Server(event_ttl="1h")
 """
-"""Each line but the first has a name that is misspelled or internal."""
+"""Each line but the first has a name that is misspelled or internal, or a value of the wrong type."""
 
 
 def examples_of(page: str) -> list[str]:
@@ -71,7 +73,7 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def check_only_the_mistakes_are_reported(errors: list[tuple[str, int, str]]) -> None:
     assert [error for error in errors if error[0] != "mistakes.py"] == []
-    assert {line for _, line, _ in errors} == {2, 3, 4, 5}
+    assert {line for _, line, _ in errors} == {2, 3, 4, 5, 6, 7}
 
 
 def test_mypy(project: Path) -> None:

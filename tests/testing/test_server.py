@@ -9,7 +9,9 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from crdkit.apimachinery.scheme.runtime_config import parse_feature_gates
+from crdkit.options.syntax import (
+    parse_switches,
+)
 from crdkit.testing import Rejected, Server
 from scripts.support.waiting import wait_until
 from tests.support.testing.kites import CRD, KITES, kite
@@ -35,7 +37,7 @@ def test_controllers_work_with_the_beta_apis(version: str, gates: str) -> None:
         "spec": {"devices": {"requests": [{"name": "a", "deviceClassName": "gpu"}]}},
     }
     with Server(
-        tls=False, kube_version=version, feature_gates=parse_feature_gates([gates]), runtime_config={"api/beta": True}
+        tls=False, kube_version=version, feature_gates=parse_switches([gates]), runtime_config={"api/beta": True}
     ) as server:
         server.apply([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}}, claim])
         path = "/apis/resource.k8s.io/v1beta2/resourceclaims"

@@ -15,8 +15,12 @@ from crdkit.apiserver.directories import (
     FRONT_PROXY_CERTIFICATE_FILE,
     FRONT_PROXY_NAME,
 )
-from crdkit.apiserver.http.tls import GeneratedCertificate
+from crdkit.apiserver.http.tls import GeneratedCertificate, ProvidedCertificate
 from crdkit.apiserver.settings import LOOPBACK, Settings
+from crdkit.options.declarations import Options
+from crdkit.options.syntax import (
+    optional_path,
+)
 
 
 class FrontProxy:
@@ -32,7 +36,8 @@ class FrontProxy:
         self._settings = settings
         self._publish = publish
         self._directory = settings.directory / CERTIFICATES
-        is_configured = bool(settings.proxy_client_certificate or settings.request_header.client_ca_file)
+        self._provided = _provided_certificate(settings.options)
+        is_configured = bool(self._provided or settings.request_header.client_ca_file)
         # The extension API servers of a real cluster must not begin to trust a certificate of ours.
         self._is_generated = not is_configured and not settings.shares_real_cluster
         self._exists = False
@@ -54,10 +59,20 @@ class FrontProxy:
     async def certificate(self) -> ClientCertificate | None:
         """Return the client certificate, after generating and publishing it if start-up has had no time for that."""
         if not self._is_generated:
-            return self._settings.proxy_client_certificate
+            return self._provided
         if not self._exists:
             await asyncio.to_thread(GeneratedCertificate(self._directory, LOOPBACK).load)
             self._exists = True
             await self.publish()
         path = self._directory / FRONT_PROXY_CERTIFICATE_FILE
         return ClientCertificate(path, path)
+
+
+def _provided_certificate(options: Options) -> ClientCertificate | None:
+    """Return the files of ``--proxy-client-cert-file`` and its key. Raises `OSError` if they are invalid."""
+    certificate = optional_path(options["proxy_client_cert_file"])
+    key = optional_path(options["proxy_client_key_file"])
+    if not (certificate and key):
+        return None
+    ProvidedCertificate(certificate, key).load()
+    return ClientCertificate(certificate, key)

@@ -20,7 +20,7 @@ from crdkit.apiserver import kubeconfig
 from crdkit.apiserver.aggregation.client import ExtensionClient
 from crdkit.apiserver.app import Application
 from crdkit.apiserver.auth.access_control import AccessControl
-from crdkit.apiserver.auth.authentication import Authenticator
+from crdkit.apiserver.auth.authentication import Authenticator, read_token_file
 from crdkit.apiserver.auth.authorization import AlwaysAllow, Authorizer
 from crdkit.apiserver.auth.escalation import EscalationChecker
 from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
@@ -52,6 +52,11 @@ from crdkit.apiserver.trace.trace import Trace
 from crdkit.apiserver.webhooks.caller import Caller
 from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.client_config import Service
+from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.options.declarations import Options
+from crdkit.options.syntax import (
+    optional_path,
+)
 
 if TYPE_CHECKING:
     from crdkit.apiserver.cluster_components import Routes
@@ -83,7 +88,8 @@ class Server:
     """An API server on the running event loop. ``registry`` and ``application`` are available after `start`.
 
     ``filters`` are extra HTTP middleware that runs after authorization. ``wrap_caller`` receives the client that
-    calls webhooks and returns the one to use instead, which lets tests intercept those calls.
+    calls webhooks and returns the one to use instead, which lets tests intercept those calls. Raises `TokenFileError`
+    or `OSError` if a file of credentials is invalid.
     """
 
     registry: Registry
@@ -97,8 +103,12 @@ class Server:
         wrap_caller: Callable[[Caller], Caller] = lambda caller: caller,
     ) -> None:
         self._settings, self._filters, self._wrap_caller = settings, filters, wrap_caller
-        self.trace = settings.trace or _needed_trace(settings)
-        self.hooks = _create_hooks(self.trace) if self.trace and settings.fault_injection else None
+        options = settings.options
+        self._tokens = read_token_file(Path(options["token_file"])) if options["token_file"] else {}
+        self._tokens.update(settings.tokens)
+        self._services = ServiceResolver(options["service_resolver"], options["skip_unresolved_webhooks"])
+        self.trace = settings.trace or _needed_trace(options)
+        self.hooks = _create_hooks(self.trace) if self.trace and options["fault_injection"] else None
         self._logs: dict[str, AccessLog | AuditLog] = {}
         self._observers: list[Observer] = []
         self._components = settings.components
@@ -113,19 +123,22 @@ class Server:
     async def start(self) -> Address:
         """Open storage, write the kubeconfig and listen. On `OSError` or `StorageError`, nothing is left open."""
         settings = self._settings
+        options = settings.options
         async with AsyncExitStack() as cleanup:
-            sock = cleanup.enter_context(sockets.bind(settings.host, settings.port))
+            sock = cleanup.enter_context(sockets.bind(options["host"], options["port"] or 0))
             address = self._address = _address(settings, port=sock.getsockname()[1])
             cleanup.push_async_callback(self._close)
-            if settings.access_log and self.trace:
+            if options["access_log"] and self.trace:
                 from crdkit.apiserver.observability.access_log import AccessLog
 
                 access_log = self._logs["access"] = AccessLog()
                 self.trace.listeners.append(access_log.add)
-            if settings.audit_log is not None:
+            if options["audit_log_path"]:
                 from crdkit.apiserver.observability.audit_log import AuditLog
+                from crdkit.apiserver.observability.audit_policy import AuditPolicy
 
-                audit_log = self._logs["audit"] = AuditLog(settings.audit_log, settings.audit_policy)
+                policy = AuditPolicy.load(Path(options["audit_policy_file"])) if options["audit_policy_file"] else None
+                audit_log = self._logs["audit"] = AuditLog(Path(options["audit_log_path"]), policy)
                 self._observers.append(audit_log)
                 self._filters = (audit_log.collect_bodies, *self._filters)
             with self._components.use_clock() if self._components else nullcontext():
@@ -192,10 +205,10 @@ class Server:
         authenticator = self._create_authenticator()
         rules = RuleResolver(self._cache)
         authorizer: Authorizer = RbacAuthorizer(rules, settings.kube) if settings.rbac else AlwaysAllow()
-        caller: Caller = (http_caller := HttpCaller(settings.services, self._has_service, self._resolve))
+        caller: Caller = (http_caller := HttpCaller(self._services, self._has_service, self._resolve))
         on_close(http_caller.close)
         if self._components:
-            caller = self._components.wrap_caller(caller, settings.services)
+            caller = self._components.wrap_caller(caller, self._services)
         self.registry = Registry(
             self._cache,
             settings.kube,
@@ -203,7 +216,7 @@ class Server:
             access_control=AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer)),
             conversion=ConverterFactory(self._wrap_caller(caller)),
             extensions=self._extension_client(),
-            options=settings.cluster,
+            options=settings.options,
             trace=self.trace,
         )
         self._crd_controllers = CRDControllers(self.registry)
@@ -226,20 +239,20 @@ class Server:
         from crdkit.apiserver.observability.request_tracer import RequestTracer
 
         settings = self._settings
-        trace.follow(self._cache, [self._address.token, *settings.tokens])
+        trace.follow(self._cache, [self._address.token, *self._tokens])
         self._observers.append(RequestTracer(trace))
-        if settings.trace_file is not None:
+        if path := settings.options["trace_file"]:
             from crdkit.apiserver.observability.trace_file import TraceFile
 
             description = settings.describe_section(str(Path.cwd()))
-            file = TraceFile(trace, settings.trace_file, description, is_draft=settings.trace_is_draft)
+            file = TraceFile(trace, Path(path), description, is_draft=settings.trace_is_draft)
             self._backend.push_async_callback(file.close)
 
     def _extension_client(self) -> ExtensionClient | None:
         # A failed call of ours would make an APIService unavailable for the whole of a real cluster.
         if self._settings.shares_real_cluster:
             return None
-        client = ExtensionClient(self._settings.services, self._resolve, self._front_proxy.certificate)
+        client = ExtensionClient(self._services, self._resolve, self._front_proxy.certificate)
         self._backend.push_async_callback(client.close)
         return client
 
@@ -309,14 +322,15 @@ class Server:
 
         The server's CA is generated if it does not exist yet. A server without TLS returns "".
         """
-        if not self._settings.publish_root_ca:
+        if not self._settings.options["publish_root_ca"]:
             return None
         certificate = self._settings.certificate
         return certificate.ca_bundle().decode(errors="replace") if self._tls and certificate else ""
 
     def _create_authenticator(self) -> Authenticator:
-        options = self._settings.cluster
-        keys = KeySource(self._cache, options.service_account_signing_key_file, options.service_account_key_file)
+        options = self._settings.options
+        key_files = [Path(file) for file in options["service_account_key_file"]]
+        keys = KeySource(self._cache, optional_path(options["service_account_signing_key_file"]), key_files)
         front_proxy = None
         if self._settings.request_header.client_ca_file is not None:
             from crdkit.apiserver.auth.request_header import RequestHeaderAuthenticator
@@ -324,9 +338,9 @@ class Server:
             front_proxy = RequestHeaderAuthenticator(self._settings.request_header, self._settings.client_ca_file)
         key_pair = self._admin_key_pair
         return Authenticator(
-            {self._address.token: ADMIN, **self._settings.tokens},
-            ServiceAccountTokens(self._cache, keys, options.service_account_issuer, OFFSET.get().now),
-            options.api_audiences or options.service_account_issuer,
+            {self._address.token: ADMIN, **self._tokens},
+            ServiceAccountTokens(self._cache, keys, options["service_account_issuer"], OFFSET.get().now),
+            tuple(options["api_audiences"] or options["service_account_issuer"]),
             front_proxy,
             ssl.PEM_cert_to_DER_cert(key_pair.certificate.decode()) if key_pair else None,
         )
@@ -388,10 +402,10 @@ class _LazyHandler:
         return await self._handler().handle(request) if request.path.startswith(self._prefix) else None
 
 
-def _needed_trace(settings: Settings) -> Trace | None:
-    if settings.fault_injection or settings.trace_file:
+def _needed_trace(options: Options) -> Trace | None:
+    if options["fault_injection"] or options["trace_file"]:
         return Trace()
-    return Trace(keeps_entries=False) if settings.access_log else None
+    return Trace(keeps_entries=False) if options["access_log"] else None
 
 
 def _create_hooks(trace: Trace) -> HooksHandler:
@@ -402,7 +416,7 @@ def _create_hooks(trace: Trace) -> HooksHandler:
 
 def _address(settings: Settings, port: int) -> Address:
     scheme = "https" if settings.certificate else "http"
-    host = tls.WILDCARD_HOSTS.get(settings.host, settings.host)
+    host = tls.WILDCARD_HOSTS.get(settings.options["host"], settings.options["host"])
     return Address(
         url=f"{scheme}://[{host}]:{port}" if ":" in host else f"{scheme}://{host}:{port}",
         token=kubeconfig.load_or_create_token(settings.directory / ADMIN_TOKEN),

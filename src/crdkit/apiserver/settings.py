@@ -11,75 +11,50 @@ from typing import TYPE_CHECKING, Final
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.apiserver.aggregation.client import ClientCertificate
 from crdkit.apiserver.auth.front_proxy import RequestHeaderConfig
 from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.controllers.namespaces import DELETION_GRACE_SECONDS
 from crdkit.apiserver.http.tls import ServingCertificate
-from crdkit.apiserver.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
-from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.trace.trace import Trace
-from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.options.declarations import Options
+from crdkit.options.syntax import (
+    optional_path,
+)
 
 if TYPE_CHECKING:
     from crdkit.apiserver.cluster_components import ClusterComponents
-    from crdkit.apiserver.observability.audit_policy import AuditPolicy
 
 LOOPBACK: Final = "127.0.0.1"
 SHUTDOWN_GRACE_SECONDS: Final = 30.0
-DEFAULT_EVENT_TTL: Final = 3600.0
 
 
 @record(kw_only=True)
 class Settings:
-    """Everything a server is started with. Most fields correspond to an option of ``crdkit serve``."""
+    """Everything a server is started with: its ``options``, and what its entry point has prepared or chosen."""
 
+    options: Options
     directory: Path
-    """Holds the admin token and the kubeconfig, and the database unless ``in_memory`` or ``etcd`` is set."""
+    """Holds the admin token and the kubeconfig, and the database unless the objects are in memory or in etcd."""
     shared_directory: bool = False
     """Whether another server uses the directory. If so, the port is added to the name of the kubeconfig."""
-    host: str = LOOPBACK
-    port: int = 6443
     certificate: ServingCertificate | None
     """The TLS serving certificate, or None to serve plain HTTP."""
-    client_ca_file: Path | None = None
-    proxy_client_certificate: ClientCertificate | None = None
-    """The certificate for extension API servers. One is generated unless this or ``request_header`` is given."""
-    request_header: RequestHeaderConfig = field(default_factory=RequestHeaderConfig)
     tokens: Mapping[str, User] = field(default_factory=dict)
-    rbac: bool = True
-    """Whether requests are authorized with RBAC. If False, every request is allowed."""
-    in_memory: bool = False
-    fsync: bool = True
-    """Whether SQLite flushes each write to disk."""
-    etcd: EtcdSettings | None = None
-    event_ttl: float = DEFAULT_EVENT_TTL
-    """Seconds after its last write at which an Event is deleted; 0 keeps Events forever."""
+    """The users of bearer tokens, in addition to those in the token file."""
     kube: KubeVersion = DEFAULT
-    """Enables or disables optional built-in APIs."""
-    cluster: ClusterOptions = DEFAULT_OPTIONS
-    controllers: bool = True
+    """The release to emulate, with its feature gates and optional built-in APIs."""
     components: ClusterComponents | None = None
     """The kubelet, the scheduler and the workload controllers, if the server has any."""
-    publish_root_ca: bool = True
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""
     collection_delay: float = 0
     """Seconds before the garbage collector deletes the dependents of a deleted owner."""
-    services: ServiceResolver = field(default_factory=ServiceResolver)
-    """Maps the Services that webhooks and APIServices refer to onto addresses."""
     shutdown_timeout: float = SHUTDOWN_GRACE_SECONDS
     """Seconds that requests may take to finish after a signal."""
-    fault_injection: bool = False
-    """Whether to let administrators inject faults, and read the requests in the trace."""
     trace: Trace | None = None
-    """The trace to record in. If this is None, the server creates one only if another setting needs it."""
-    trace_file: Path | None = None
+    """The trace to record in. If this is None, the server creates one only if an option needs it."""
     trace_is_draft: bool = False
-    """Whether another process reads ``trace_file``, and hides the secrets in it, as ``crdkit envtest`` does."""
-    access_log: bool = False
-    audit_log: Path | None = None
-    audit_policy: AuditPolicy | None = None
+    """Whether another process reads the trace file, and hides the secrets in it, as ``crdkit envtest`` does."""
 
     def describe_section(self, title: str) -> JsonObject:
         """Return the fields of a section of a trace file that begins now."""
@@ -94,4 +69,32 @@ class Settings:
     @property
     def shares_real_cluster(self) -> bool:
         """Whether the server stores its objects in the etcd of a real cluster, as with ``--etcd-shared``."""
-        return self.etcd is not None and not self.etcd.compacts
+        return self.options["etcd_shared"]
+
+    @property
+    def controllers(self) -> bool:
+        """Whether the built-in controllers run. By default, that is left to a real cluster if there is one."""
+        chosen = self.options["controllers"]
+        return not self.shares_real_cluster if chosen is None else chosen
+
+    @property
+    def rbac(self) -> bool:
+        """Whether requests are authorized with RBAC. If False, every request is allowed."""
+        return self.options["authorization_mode"] == "RBAC"
+
+    @property
+    def client_ca_file(self) -> Path | None:
+        """The CA bundle that verifies client certificates."""
+        return optional_path(self.options["client_ca_file"])
+
+    @property
+    def request_header(self) -> RequestHeaderConfig:
+        """How to recognize the user of a front proxy."""
+        return RequestHeaderConfig(
+            client_ca_file=optional_path(self.options["requestheader_client_ca_file"]),
+            allowed_names=tuple(self.options["requestheader_allowed_names"]),
+            username_headers=tuple(self.options["requestheader_username_headers"]),
+            uid_headers=tuple(self.options["requestheader_uid_headers"]),
+            group_headers=tuple(self.options["requestheader_group_headers"]),
+            extra_headers_prefix=tuple(self.options["requestheader_extra_headers_prefix"]),
+        )

@@ -15,11 +15,12 @@ from crdkit.apimachinery.scheme.kinds import EVENT
 from crdkit.apiserver.controllers.manager import ControllerSet
 from crdkit.apiserver.directories import REVISIONS, STORE
 from crdkit.apiserver.resources.registry import Registry
-from crdkit.apiserver.settings import DEFAULT_EVENT_TTL, Settings
+from crdkit.apiserver.settings import Settings
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.storage.expiry import TimeToLive
 from crdkit.apiserver.storage.fencing import fence
 from crdkit.apiserver.storage.types import Driver, LocalDriver, Precondition, SharedDriver
+from crdkit.options.values import DEFAULT_OPTIONS
 
 if TYPE_CHECKING:
     from crdkit.apiserver.storage.etcd.driver import EtcdDriver
@@ -27,23 +28,24 @@ if TYPE_CHECKING:
 
 async def open_store(settings: Settings) -> LocalDriver | SharedDriver:
     """Open the storage driver that the settings select: etcd, memory or SQLite. Raises `StorageError` or `OSError`."""
-    ttl = TimeToLive(EVENT.prefix, settings.event_ttl) if settings.event_ttl else None
-    if settings.etcd is not None:
-        return await _connect(settings.etcd, settings.kube, ttl)
-    if settings.in_memory:
+    options = settings.options
+    ttl = TimeToLive(EVENT.prefix, options["event_ttl"]) if options["event_ttl"] else None
+    if etcd := EtcdSettings.from_options(options):
+        return await _connect(etcd, settings.kube, ttl)
+    if options["memory"]:
         from crdkit.apiserver.storage.memory import MemoryDriver
         from crdkit.apiserver.storage.reservation import RevisionReservation
 
         return MemoryDriver(ttl=ttl, reservation=RevisionReservation(settings.directory / REVISIONS))
     from crdkit.apiserver.storage.sqlite import SqliteDriver
 
-    return await SqliteDriver.open(settings.directory / STORE, ttl=ttl, fsync=settings.fsync)
+    return await SqliteDriver.open(settings.directory / STORE, ttl=ttl, fsync=not options["unsafe_no_fsync"])
 
 
 @asynccontextmanager
 async def open_etcd(etcd: EtcdSettings, kube: KubeVersion) -> AsyncIterator[Driver]:
     """Connect to etcd for a backup or restore, without compacting it. Raises `StorageError`."""
-    driver = await _connect(replace(etcd, compacts=False), kube, TimeToLive(EVENT.prefix, DEFAULT_EVENT_TTL))
+    driver = await _connect(replace(etcd, compacts=False), kube, TimeToLive(EVENT.prefix, DEFAULT_OPTIONS["event_ttl"]))
     try:
         yield driver
     finally:

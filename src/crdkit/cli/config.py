@@ -37,10 +37,10 @@ def option(command: _Command) -> _Command:
 
     The keys are long option names. A command's section, such as ``lint: {fail-on: error}``, overrides the top level.
     """
-    command = click.option(
+    command = options.manifest_option(
         "--no-config", is_flag=True, is_eager=True, expose_value=False, callback=_disable, help=f"Ignore {CONFIG_FILE}."
     )(command)
-    return click.option(
+    return options.manifest_option(
         "--config",
         type=options.INPUT_FILE,
         is_eager=True,

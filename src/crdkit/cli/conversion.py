@@ -5,7 +5,6 @@ from __future__ import annotations
 import importlib
 import sys
 from collections.abc import Callable
-from dataclasses import replace
 from functools import wraps
 from typing import Any
 
@@ -24,12 +23,11 @@ def converter_options(command: Callable[..., Any]) -> Callable[..., Any]:
         metavar="MODULE:FUNCTION",
         help="Python function to call instead of the webhook, with the object and the target apiVersion.",
     )
-    @options.services
+    @options.declared("service_resolver")
     @wraps(command)
-    def wrapper(*, using: str | None, services: tuple[str, ...], **values: Any) -> Any:
-        resolver = options.parsed("--service-resolver", ServiceResolver.parse, services)
+    def wrapper(*, using: str | None, service_resolver: dict[str, str], **values: Any) -> Any:
         function = _import_function(using) if using else None
-        return command(function=function, services=replace(resolver, trust_loopback=True), **values)
+        return command(function=function, services=ServiceResolver(service_resolver, trust_loopback=True), **values)
 
     return wrapper
 

@@ -29,19 +29,21 @@ def _check_variables(_ctx: click.Context, _param: click.Parameter, settings: tup
 
 
 def _repeatable(name: str, metavar: str, description: str, **attributes: Any) -> Callable[..., Any]:
-    return click.option(name, multiple=True, metavar=metavar, help=f"{description} Repeatable.", **attributes)
+    return options.manifest_option(
+        name, multiple=True, metavar=metavar, help=f"{description} Repeatable.", **attributes
+    )
 
 
 _OPTIONS: Final = (
     _repeatable("--exclude", "PATTERN", "Skip the files and directories that match PATTERN, written as in .gitignore."),
-    click.option(
+    options.manifest_option(
         "--render/--no-render", default=True, show_default=True, help="Render kustomizations and Helm charts."
     ),
-    click.option(
+    options.manifest_option(
         "--allow-remote/--no-allow-remote",
         help="Use the Helm charts, kustomize bases, test inputs and conversion webhooks that files refer to by URL.",
     ),
-    click.option(
+    options.manifest_option(
         "--sandbox",
         type=click.Choice([mode.value for mode in Sandbox]),
         default=Sandbox.AUTO.value,
@@ -65,7 +67,7 @@ _OPTIONS: Final = (
     ),
     config.option,
 )
-_JOBS: Final = click.option(
+_JOBS: Final = options.manifest_option(
     "-j", "--jobs", type=options.COUNT, metavar="N", help="Number of processes to use.  [default: one per CPU]"
 )
 
@@ -75,7 +77,7 @@ def read_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
     The command must also have ``--kube-version``, or the server options.
     """
-    return options.section(options.READING, _JOBS)(read_options_without_jobs(command))
+    return _JOBS(read_options_without_jobs(command))
 
 
 def read_options_without_jobs(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -89,8 +91,7 @@ def read_options_without_jobs(command: Callable[..., Any]) -> Callable[..., Any]
         given["trusts_helm_values"] = source_of("helm_values") is ParameterSource.COMMANDLINE
         if "jobs" in given and given["jobs"] is None:
             given["jobs"] = SYSTEM.available_cores()
-        kube = getattr(values.get("flags"), "kube_version", None) or values.get("kube_version")
-        kube = kube or min(values["kube_versions"])
+        kube = values.get("kube_version") or min(values["kube_versions"])
         given["sandbox"] = Sandbox(given["sandbox"])
         reading = ReadOptions(kube=kube, **given)
         if reading.sandbox is Sandbox.REQUIRED and reading.render and (reason := access.why_not_enforced()):
@@ -104,7 +105,7 @@ def read_options_without_jobs(command: Callable[..., Any]) -> Callable[..., Any]
             for notice in sorted(reading.notices):
                 reporting.warn(notice)
 
-    return options.section(options.READING, *_OPTIONS)(wrapper)
+    return options.combine(*_OPTIONS)(wrapper)
 
 
 def load(paths: Sequence[str], reading: ReadOptions, progress: Progress) -> loading.Manifests:

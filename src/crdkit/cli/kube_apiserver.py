@@ -11,6 +11,9 @@ import click
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cli.commands.serve import serve
+from crdkit.options.syntax import (
+    split_lists,
+)
 from crdkit.testing.envtest import apiserver_flags, etcd, go_flags
 from crdkit.testing.envtest.stand_in import StandIn
 
@@ -41,7 +44,7 @@ def _serve(kube: KubeVersion, user_options: Sequence[str], suite_arguments: Sequ
 
     with ExitStack() as cleanup:
         options = [
-            *_storage_options(go_flags.split_lists(flags.pop("etcd-servers", [])), cleanup),
+            *_storage_options(split_lists(flags.pop("etcd-servers", [])), cleanup),
             *apiserver_flags.translate(flags, ignore),
             *user_options,
         ]

@@ -15,43 +15,104 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
-from crdkit.apiserver.directories import ADMIN_TOKEN, default_data_directory
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.directories import ADMIN_TOKEN, CERTIFICATES, default_data_directory
+from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.trace.entries import AnyEntry, Category, Note
 from crdkit.checkers.report import escaping
-from crdkit.cli import options, server_options
+from crdkit.options.declarations import Options
+from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
+    from crdkit.apiserver.http.tls import ServingCertificate
     from crdkit.apiserver.run import Address
     from crdkit.apiserver.settings import Settings
     from crdkit.apiserver.trace.trace import Trace
     from crdkit.console.run import Console
     from crdkit.console.watched_files import WatchedFiles
-    from crdkit.simulation.programs.options import Programs
+    from crdkit.simulation.components import SimulatedComponents
 
 DEFAULT_PORT: Final = 6443
 _MAX_REPORTED: Final = 10
-ui_port: Final = click.option("--ui-port", type=options.PORT, help="Port of the web console.  [default: a free one]")
 
 
 @contextlib.contextmanager
-def configured(
-    flags: server_options.ServerFlags, *, temporary: bool = False, programs: Programs | None = None
-) -> Iterator[Settings]:
+def configured(flags: Options, kube: KubeVersion, *, temporary: bool = False) -> Iterator[Settings]:
     """Provide the settings for the server that a ``with`` block runs, and report its errors in one line.
 
     Unless the options say otherwise, a ``temporary`` server takes a free port and leaves no objects or files behind.
     """
     gc.disable()  # Imports create no garbage, and the server enables collection again.
-    if flags.port is None:
-        flags.port = 0 if temporary else DEFAULT_PORT
-    with _reporting_errors(f"{flags.host}:{flags.port}"):
-        if temporary and not flags.data_dir:
-            flags.memory = True
+    if flags["port"] is None:
+        flags["port"] = 0 if temporary else DEFAULT_PORT
+    with _reporting_errors(f"{flags['host']}:{flags['port']}"):
+        if temporary and not flags["data_dir"]:
+            flags["memory"] = True
             # The context releases the directory's lock first. Windows cannot delete a file that is open.
             directory = Path(click.get_current_context().with_resource(tempfile.TemporaryDirectory(prefix="crdkit-")))
         else:  # --memory has its own default, so that it does not overwrite the kubeconfig of a persistent server.
-            directory = flags.data_dir or default_data_directory() / ("memory" if flags.memory else "")
-        yield server_options.settings(flags, directory.absolute(), programs)
+            directory = flags["data_dir"] or default_data_directory() / ("memory" if flags["memory"] else "")
+        with _settings(flags, kube, directory.absolute()) as settings:
+            yield settings
+
+
+@contextlib.contextmanager
+def _settings(flags: Options, kube: KubeVersion, directory: Path) -> Iterator[Settings]:
+    """Provide the settings for a server that keeps its files in ``directory``, and report invalid names and tokens."""
+    shared_directory = bool(flags["memory"] or flags["etcd_endpoints"]) and not _try_lock(directory)
+    certificate = _certificate(flags, directory)  # first, so that it is generated during the imports below
+    from crdkit.apiserver.auth.authentication import TokenFileError
+    from crdkit.apiserver.controllers.garbage_collection.collector import REACTION_SECONDS
+    from crdkit.apiserver.resources.admission_plugins.plugins import PluginNameError, check_plugin_names
+    from crdkit.apiserver.settings import Settings
+
+    try:
+        check_plugin_names(flags)
+        yield Settings(
+            options=flags,
+            directory=directory,
+            shared_directory=shared_directory,
+            certificate=certificate,
+            kube=kube,
+            components=_simulated_components(flags) if flags["simulate"] else None,
+            collection_delay=REACTION_SECONDS,
+        )
+    except (TokenFileError, PluginNameError) as error:
+        raise click.ClickException(str(error)) from error
+
+
+def _simulated_components(flags: Options) -> SimulatedComponents:
+    from crdkit.simulation.components import SimulatedComponents
+
+    return SimulatedComponents(flags)
+
+
+def _try_lock(directory: Path) -> bool:
+    """Lock the data directory until the command ends. Return False if another server holds the lock."""
+    from crdkit.apiserver.storage.errors import DirectoryInUse
+    from crdkit.apiserver.storage.lock import DirectoryLock
+
+    directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+    try:
+        click.get_current_context().call_on_close(DirectoryLock(directory).release)
+    except DirectoryInUse:
+        return False
+    except OSError as error:
+        raise OSError(error.errno, error.strerror, error.filename or str(directory)) from error
+    return True
+
+
+def _certificate(flags: Options, directory: Path) -> ServingCertificate | None:
+    from crdkit.apiserver.http.tls import GeneratedCertificate, ProvidedCertificate
+
+    if flags["http"]:
+        return None
+    if flags["tls_cert_file"] and flags["tls_private_key_file"]:
+        return ProvidedCertificate(Path(flags["tls_cert_file"]), Path(flags["tls_private_key_file"]))
+    certificate = GeneratedCertificate(directory / CERTIFICATES, flags["host"])
+    SYSTEM.tune_malloc()  # before the next line starts a thread
+    certificate.prepare()
+    return certificate
 
 
 @contextlib.contextmanager
@@ -108,7 +169,9 @@ def create_console(port: int | None, files: WatchedFiles | None = None) -> Conso
 
 def introduction(address: Address, settings: Settings, console: Console | None) -> str:
     """Return the start-up message that says where the server listens, and how to sign in to its console."""
-    storage = "memory" if settings.in_memory else settings.etcd or settings.directory
+    storage = (
+        "memory" if settings.options["memory"] else EtcdSettings.from_options(settings.options) or settings.directory
+    )
     text = f"Serving Kubernetes {settings.kube} on {address.url}, storing objects in {storage}.\n"
     if console is None:
         return text

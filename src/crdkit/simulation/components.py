@@ -18,10 +18,11 @@ from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.webhooks.caller import Caller
 from crdkit.apiserver.webhooks.client_config import Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.options.declarations import Options
 from crdkit.simulation.cert_manager.controllers import AdmittingCaller
 from crdkit.simulation.cert_manager.middleware import replace_simulated_crds
 from crdkit.simulation.control_api import SimulationHandler, load_rules
-from crdkit.simulation.programs.options import Programs
+from crdkit.simulation.programs.options import resolve_programs
 from crdkit.simulation.simulation import SimulatedCluster, Simulation
 from crdkit.simulation.streaming.pods import PodStreams
 
@@ -29,15 +30,14 @@ from crdkit.simulation.streaming.pods import PodStreams
 class SimulatedComponents(ClusterComponents):
     """A new ``simulation``, in the form that the settings of one server take.
 
-    ``rules`` is a YAML file with rules for pods, and ``programs`` run in place of containers. Other pods take
-    ``startup_seconds`` to start. The constructor raises `OSError` or `ValueError` if the file cannot be read or is
-    invalid.
+    The constructor raises `OSError` or `ValueError` if the ``options`` name a file of rules or a program that cannot be
+    read or is invalid.
     """
 
-    def __init__(self, rules: Path | None = None, programs: Programs | None = None, startup_seconds: float = 0) -> None:
-        self.simulation = Simulation(programs, startup_seconds)
-        if rules:
-            load_rules(self.simulation, rules)
+    def __init__(self, options: Options) -> None:
+        self.simulation = Simulation(resolve_programs(options), options["pod_startup_time"])
+        if options["simulation_rules"]:
+            load_rules(self.simulation, Path(options["simulation_rules"]))
 
     @override
     def use_clock(self) -> AbstractContextManager[object]:

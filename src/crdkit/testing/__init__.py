@@ -9,6 +9,7 @@ from __future__ import annotations
 import importlib
 from typing import TYPE_CHECKING, Any, Final
 
+from crdkit.options.declarations import ServerOptions
 from crdkit.testing.errors import (
     Cause,
     Denied,
@@ -46,6 +47,7 @@ __all__ = [
     "Rejected",
     "Response",
     "Server",
+    "ServerOptions",
     "Simulation",
     "SimulationWarning",
     "UnusedFaultWarning",

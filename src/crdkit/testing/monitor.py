@@ -48,7 +48,7 @@ class MonitoredServer(Server):
 
     def __init__(self, kube: KubeVersion, **options: Any) -> None:
         super().__init__(simulate=True, **options)
-        self._create_settings.keywords["kube"] = kube
+        self._kube = kube
 
     def monitor(self) -> Monitor:
         """Start following the objects and requests of the server, which must be running."""

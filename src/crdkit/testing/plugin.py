@@ -7,13 +7,13 @@ import os
 import time
 import warnings
 from collections.abc import Generator
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 import pytest
 
-from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.options.declarations import OPTIONS, EntryPoint, Option, ServerOptions, options_of
 from crdkit.testing.errors import NotReady, Rejected, SimulationWarning, UnusedFaultWarning
 
 if TYPE_CHECKING:
@@ -44,18 +44,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("crdkit_autostart", early, type="bool")
     trace_file = "where to write the trace of the API server, also for the tests that pass"
     parser.getgroup("crdkit").addoption("--crdkit-trace-file", metavar="PATH", help=trace_file)
-    parser.addini("crdkit_trace_file", trace_file)
     parser.addini("crdkit_crds", "manifest files or directories that every `apiserver` test starts with", type="paths")
-    parser.addini("crdkit_kube_version", "Kubernetes version that `apiserver` emulates")
-    parser.addini("crdkit_feature_gates", "feature gates of `apiserver`, as NAME=BOOL,...")
-    parser.addini("crdkit_runtime_config", "optional APIs of `apiserver`, as GROUP/VERSION=BOOL,...")
-    parser.addini("crdkit_simulate", "whether workloads in `apiserver` get pods and become ready", type="bool")
-    parser.addini("crdkit_simulation_rules", "YAML file with rules for the pods in `apiserver`")
-    parser.addini("crdkit_exec", "programs that run in place of containers, as IMAGE=COMMAND", type="linelist")
-    parser.addini("crdkit_exec_allow", "outside addresses that programs may reach, as HOST:PORT", type="linelist")
-    parser.addini("crdkit_skip_unresolved_webhooks", "whether to skip webhooks that have no server", type="bool")
-    parser.addini("crdkit_enable_admission_plugins", "admission plugins to add to the defaults", type="args")
     parser.addini("crdkit_timeout", "seconds that the wait methods of `apiserver` wait by default")
+    for option in options_of(EntryPoint.PYTEST):
+        description = f"{option.syntax.placeholder}: {option.help}".removeprefix(": ")
+        parser.addini(option.setting, description, type=option.syntax.ini_type, default=None)
 
 
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
@@ -80,10 +73,8 @@ def pytest_configure(config: pytest.Config) -> None:
     if not worker_input and (path := _chosen_trace_file(config)):
         from crdkit.testing.traces import files
 
-        try:
+        with _reading("crdkit_trace_file"):
             files.clear(path)
-        except ValueError as error:
-            raise pytest.UsageError(f"crdkit_trace_file: {error}") from error
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -93,33 +84,63 @@ def pytest_configure_node(node: Any) -> None:
 
 
 def _read_options(config: pytest.Config) -> None:
-    options: dict[str, Any] = {}
+    """Keep the arguments for `Server` that the configuration has. Raises `pytest.UsageError`."""
+    values = {option.name: _read_setting(config, option) for option in options_of(EntryPoint.PYTEST)}
+    options = {name: values[name] for name in ServerOptions.__annotations__ if values.get(name) is not None}
     version_warnings = config.stash[_VERSION_WARNINGS] = []
-    for name, parse in (
-        ("kube_version", partial(KubeVersion.parse, warn=version_warnings.append)),
-        ("feature_gates", _parse_feature_gates),
-        ("runtime_config", _parse_runtime_config),
-        ("simulate", bool),
-        ("simulation_rules", (config.inipath.parent if config.inipath else config.rootpath).joinpath),
-        ("exec", _parse_commands),
-        ("exec_allow", _parse_routes),
-        ("skip_unresolved_webhooks", bool),
-        ("enable_admission_plugins", tuple),
-        ("timeout", float),
-    ):
-        try:
-            if value := config.getini(f"crdkit_{name}"):
-                options[name] = parse(value)
-        except ValueError as error:
-            raise pytest.UsageError(f"crdkit_{name}: {error}") from error
-    if "exec_allow" in options and "exec" not in options:
-        raise pytest.UsageError("crdkit_exec_allow needs crdkit_exec")
-    if "feature_gates" in options or "runtime_config" in options:
-        _check_gates(options)
+    if "kube_version" in options:
+        from crdkit.apimachinery.meta.version import KubeVersion
+
+        with _reading("crdkit_kube_version"):
+            options["kube_version"] = KubeVersion.parse(options["kube_version"], version_warnings.append)
+    if options:
+        _check_options(options)
+    if timeout := config.getini("crdkit_timeout"):
+        with _reading("crdkit_timeout"):
+            options["timeout"] = float(timeout)
     config.stash[_OPTIONS] = options
     for path in config.getini("crdkit_crds"):
         if not path.exists():
             raise pytest.UsageError(f"crdkit_crds: {path} does not exist")
+
+
+@contextmanager
+def _reading(setting: str) -> Generator[None]:
+    """Report a `ValueError` in a ``with`` block as a mistake in a setting."""
+    try:
+        yield
+    except ValueError as error:
+        raise pytest.UsageError(f"{setting}: {error}") from error
+
+
+def _read_setting(config: pytest.Config, option: Option) -> Any:
+    """Return the value of a server option, or None if it is not set. Paths are relative to the configuration file."""
+    syntax = option.syntax
+    with _reading(option.setting):
+        text = config.getini(option.setting)
+        if text in (None, "", []):
+            return None
+        value = syntax.read(text.split() if syntax.collection and isinstance(text, str) else text)
+    if not syntax.path:
+        return value
+    directory = config.inipath.parent if config.inipath else config.rootpath
+    return [directory / path for path in value] if syntax.collection else directory / value
+
+
+def _check_options(given: dict[str, Any]) -> None:
+    """Report options that do not fit together, unknown gates and missing programs before any test starts."""
+    from crdkit.options.values import InvalidOption, complete, emulated_release
+    from crdkit.simulation.programs.options import resolve_programs
+
+    try:
+        options = complete(given, lambda option: option.setting)
+        resolve_programs(options)
+    except InvalidOption as error:
+        raise pytest.UsageError(f"{error.option.setting}: {error.reason}") from error
+    except ValueError as error:
+        raise pytest.UsageError(str(error)) from error
+    with _reading("crdkit_feature_gates or crdkit_runtime_config"):
+        emulated_release(options, lambda _: None)  # The server issues the warnings when it starts.
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
@@ -138,45 +159,6 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
         lines.append(f"crdkit: {errors[0]}")
     for line in lines:
         terminalreporter.write_line(line, yellow=True)
-
-
-def _parse_feature_gates(value: str) -> dict[str, bool]:
-    from crdkit.apimachinery.scheme.runtime_config import parse_feature_gates
-
-    return parse_feature_gates(value.split())
-
-
-def _parse_runtime_config(value: str) -> dict[str, bool]:
-    from crdkit.apimachinery.scheme.runtime_config import parse_runtime_config
-
-    return parse_runtime_config(value.split())
-
-
-def _parse_commands(lines: list[str]) -> dict[str, str]:
-    from crdkit.simulation.programs.options import parse_commands, resolve_commands
-
-    commands = parse_commands(lines)
-    resolve_commands(commands)  # reports a missing program before any test starts
-    return commands
-
-
-def _parse_routes(lines: list[str]) -> dict[str, str]:
-    from crdkit.simulation.programs.options import parse_routes, resolve_routes
-
-    routes = parse_routes(lines)
-    resolve_routes(routes)  # reports a malformed address before any test starts
-    return routes
-
-
-def _check_gates(options: dict[str, Any]) -> None:
-    from crdkit.apimachinery.scheme.runtime_config import configure
-
-    gates = options.get("feature_gates", {})
-    apis = options.get("runtime_config", {})
-    try:  # The server issues the warnings when it starts.
-        configure(options.get("kube_version", DEFAULT), gates, apis, lambda _: None)
-    except ValueError as error:
-        raise pytest.UsageError(f"crdkit_feature_gates or crdkit_runtime_config: {error}") from error
 
 
 @pytest.fixture(scope="session")
@@ -323,8 +305,8 @@ def _begin_trace(item: pytest.Item, server: Server) -> None:
 def _chosen_trace_file(config: pytest.Config) -> Path | None:
     if path := config.getoption("crdkit_trace_file"):
         return config.invocation_params.dir / str(path)
-    path = config.getini("crdkit_trace_file")
-    return (config.inipath.parent if config.inipath else config.rootpath) / str(path) if path else None
+    configured: Path | None = _read_setting(config, OPTIONS["trace_file"])
+    return configured
 
 
 def _has_autostart(config: pytest.Config) -> bool:

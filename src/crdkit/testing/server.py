@@ -6,29 +6,33 @@ import asyncio
 import shutil
 import tempfile
 import warnings
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Mapping
 from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
-from functools import partial, wraps
-from os import PathLike
+from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, ParamSpec, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Final, ParamSpec, Self, TypeVar, Unpack
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.records import record
-from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.apimachinery.scheme.runtime_config import configure
 from crdkit.apiserver import kubeconfig
 from crdkit.apiserver.auth import user
 from crdkit.apiserver.directories import CERTIFICATES
 from crdkit.apiserver.http import certificates
 from crdkit.apiserver.http.tls import SERVICE_ADDRESS, GeneratedCertificate
-from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_names
 from crdkit.apiserver.run import Address
 from crdkit.apiserver.settings import LOOPBACK, Settings
-from crdkit.apiserver.webhooks.services import ServiceResolver
-from crdkit.simulation.programs.options import CommandLine, Programs, resolve_commands, resolve_routes
+from crdkit.options.declarations import OPTIONS, Options, ServerOptions
+from crdkit.options.syntax import (
+    Syntax,
+)
+from crdkit.options.values import (
+    check_keywords,
+    complete,
+    emulated_release,
+)
+from crdkit.simulation.programs.options import resolve_programs
 from crdkit.testing.backend import Backend
 from crdkit.testing.client import DEFAULT_TIMEOUT
 from crdkit.testing.errors import Rejected
@@ -56,6 +60,10 @@ class User:
     """The UID that admission webhooks and audit events see."""
 
 
+_TOKENS: Final = Syntax("", (User,), collection=Mapping)
+_PRESET: Final[Options] = {"memory": True, "fault_injection": True, "pod_startup_time": 0}
+
+
 class Server(RecordingClient):
     """An in-memory API server for tests, in a background thread.
 
@@ -65,14 +73,13 @@ class Server(RecordingClient):
             server.apply("crds/")
             ...  # connect with server.kubeconfig, or with server.url and server.token
 
-    ``tls=False`` serves plain HTTP, over which kubectl and client-go send no token. ``kube_version`` is the Kubernetes
-    version to emulate, such as "1.34"; the default is that of ``crdkit serve``. ``controllers`` enables controllers
-    such as the garbage collector. With ``simulate``, workloads get pods, which `simulation` controls. ``tokens`` maps
-    additional bearer tokens to users. ``port`` is the loopback port to listen on, and 0 selects a free one.
-    ``timeout`` is the default for waits, in seconds. ``skip_unresolved_webhooks`` skips, with a warning, the admission
-    webhooks whose Service has no address, and ``enable_admission_plugins`` adds plugins to the defaults. Raises
-    `ValueError` for an unsupported plugin. In place of a release that crdkit does not know, it emulates the nearest
-    known one, with a warning.
+    ``tls=False`` serves plain HTTP, over which kubectl and client-go send no token. ``tokens`` maps additional bearer
+    tokens to users. ``timeout`` is the default for waits, in seconds.
+
+    The other keywords are the :doc:`server options </docs/reference/server-options>`, with underscores for hyphens.
+    Durations are in seconds, and simulated pods start at once unless you set ``pod_startup_time``. With ``simulate``,
+    workloads get pods, which `simulation` controls. In place of a ``kube_version`` that crdkit does not know, it
+    emulates the nearest known one, with a warning.
 
     ``simulation_rules`` is the path of a YAML file with rules for simulated pods. ``exec`` maps image patterns to the
     programs that run in place of those containers, each a command line, a path or a list of words, as in
@@ -107,54 +114,29 @@ class Server(RecordingClient):
     aio: AsyncMethods
     """Awaitable versions of the blocking methods, for ``async`` tests."""
 
-    def __init__(  # noqa: PLR0913 (independent options)
+    def __init__(
         self,
         *,
         tls: bool = True,
-        kube_version: str | None = None,
-        feature_gates: Mapping[str, bool] | None = None,
-        runtime_config: Mapping[str, bool] | None = None,
-        controllers: bool = True,
-        simulate: bool = False,
-        simulation_rules: Path | str | None = None,
-        exec: Mapping[str, CommandLine] | None = None,  # noqa: A002 (the name of the option)
-        exec_allow: Mapping[str, str] | None = None,
-        skip_unresolved_webhooks: bool = False,
-        enable_admission_plugins: Sequence[str] = (),
         tokens: Mapping[str, User] | None = None,
-        port: int = 0,
         timeout: float = DEFAULT_TIMEOUT,
+        **options: Unpack[ServerOptions],
     ) -> None:
-        kube = KubeVersion.parse(kube_version or DEFAULT)
-        cluster = ClusterOptions(enable_admission_plugins=tuple(enable_admission_plugins))
-        check_plugin_names(cluster)
-        gates = _checked_mapping("feature_gates", feature_gates, bool)
-        apis = _checked_mapping("runtime_config", runtime_config, bool)
-        commands = _checked_mapping("exec", exec, str, PathLike, Sequence)
-        routes = _checked_mapping("exec_allow", exec_allow, str)
-        users = _checked_mapping("tokens", tokens, User)
-        if routes and not commands:
-            raise ValueError("exec_allow needs exec")
-        if exec and not tls:
-            raise ValueError("exec needs TLS")
-        self.timeout, self.simulates = timeout, simulate or bool(simulation_rules or exec)
-        self.aio = AsyncMethods(self)
-        self._tls = tls
-        self._rules = Path(simulation_rules) if simulation_rules else None
-        self._programs = Programs(resolve_commands(commands), resolve_routes(routes)) if commands else None
+        check_keywords(options)
+        users = {} if tokens is None else tokens
+        _TOKENS.check_type("tokens", users)
+        for name in OPTIONS["http"].excludes:
+            if options.get(name) and not tls:
+                raise ValueError(f"{name} needs TLS")
+        self._options = complete({**_PRESET, **options, "http": not tls}, lambda option: option.name)
+        check_plugin_names(self._options)
+        resolve_programs(self._options)  # reports a missing program before the server starts
+        self._kube = emulated_release(self._options, warnings.warn)
+        self._tokens = {token: user.User(owner.name, tuple(owner.groups), owner.uid) for token, owner in users.items()}
         self._cleanup = ExitStack()
-        self._create_settings = partial(
-            Settings,
-            port=port,
-            in_memory=True,
-            tokens={token: user.User(owner.name, tuple(owner.groups), owner.uid) for token, owner in users.items()},
-            kube=configure(kube, gates, apis, warnings.warn),
-            controllers=controllers,
-            services=ServiceResolver(skip_unresolved=skip_unresolved_webhooks),
-            cluster=cluster,
-            namespace_grace=0,
-            fault_injection=True,
-        )
+        self.timeout = timeout
+        self.simulates = self._options["simulate"]
+        self.aio = AsyncMethods(self)
 
     def start(self) -> Self:
         """Start the server and return it once it accepts requests. Raises `OSError` if the port is in use.
@@ -181,12 +163,19 @@ class Server(RecordingClient):
         return self
 
     def _start_backend(self, directory: Path, certificate: GeneratedCertificate) -> Backend:
-        settings = self._create_settings(directory=directory, certificate=certificate if self._tls else None)
+        settings = Settings(
+            options=self._options,
+            directory=directory,
+            certificate=None if self._options["http"] else certificate,
+            tokens=self._tokens,
+            kube=self._kube,
+            namespace_grace=0,
+        )
         if not self.simulates:
             return Backend(settings, None)
         from crdkit.simulation.components import SimulatedComponents  # noqa: PLC0415 (off by default)
 
-        components = SimulatedComponents(self._rules, self._programs)
+        components = SimulatedComponents(self._options)
         return Backend(replace(settings, components=components), components.simulation)
 
     @property
@@ -236,7 +225,7 @@ class Server(RecordingClient):
         if response.code != 201:
             raise Rejected(response.body)
         path = self._backend.settings.directory / f"kubeconfig.{namespace}.{service_account}"
-        ca_bundle = self.certificate_authority.read_bytes() if self._tls else None
+        ca_bundle = None if self._options["http"] else self.certificate_authority.read_bytes()
         kubeconfig.write(
             path,
             url=self.url,
@@ -261,18 +250,6 @@ class Server(RecordingClient):
 def backend_of(server: Server) -> Backend:
     """Return the internal side of a server that has been started, for the pytest plugin."""
     return server._backend  # noqa: SLF001 (not a public attribute)
-
-
-def _checked_mapping(name: str, mapping: Mapping[str, T] | None, *value_types: type) -> Mapping[str, T]:
-    """Return the argument ``name``, or an empty mapping for None. Raises `TypeError` if it has the wrong type."""
-    if mapping is None:
-        return {}
-    if isinstance(mapping, Mapping) and all(
-        isinstance(key, str) and isinstance(value, value_types) for key, value in mapping.items()
-    ):
-        return mapping
-    expected = " or ".join(value_type.__name__ for value_type in value_types)
-    raise TypeError(f"{name} must be a mapping from str to {expected}, not {mapping!r}")
 
 
 def _awaitable(method: Callable[P, T]) -> Callable[P, Coroutine[Any, Any, T]]:

@@ -8,12 +8,16 @@ from crdkit.apimachinery.meta.features import GATES, IMPLEMENTED_GATES, Feature
 from crdkit.apimachinery.meta.version import SUPPORTED, V1_33, V1_34, V1_35, V1_36, KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
 from crdkit.apimachinery.scheme.kinds import all_kinds
-from crdkit.apimachinery.scheme.runtime_config import configure, parse_feature_gates, parse_runtime_config
+from crdkit.apimachinery.scheme.runtime_config import configure
+from crdkit.options.syntax import (
+    parse_runtime_config,
+    parse_switches,
+)
 
 
 def configured(kube, gates="", apis=""):
     warnings = []
-    return configure(kube, parse_feature_gates([gates]), parse_runtime_config([apis]), warnings.append), warnings
+    return configure(kube, parse_switches([gates]), parse_runtime_config([apis]), warnings.append), warnings
 
 
 def added(kube, gates="", apis=""):

@@ -8,8 +8,8 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.auth.attributes import RequestAttributes
 from crdkit.apiserver.auth.rules import PolicyRule, allows
-from crdkit.apiserver.registry.cluster_options import DEFAULT_OPTIONS
 from crdkit.apiserver.resources.bootstrap.objects import bootstrap_objects
+from crdkit.options.values import DEFAULT_OPTIONS
 
 
 def defaults(kind: str) -> list[JsonObject]:

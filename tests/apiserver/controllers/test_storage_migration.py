@@ -11,7 +11,7 @@ import pytest
 
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.version import DEFAULT, V1_35, V1_36, V1_37, KubeVersion
-from crdkit.apimachinery.scheme.runtime_config import configure, parse_runtime_config
+from crdkit.apimachinery.scheme.runtime_config import configure
 from crdkit.apiserver.controllers.manager import CRDControllers
 from crdkit.apiserver.controllers.storage_migration import (
     StorageMigrationController,
@@ -23,6 +23,9 @@ from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
+from crdkit.options.syntax import (
+    parse_runtime_config,
+)
 from scripts.support.waiting import eventually
 from tests.support.apiserver.conversion_doubles import FakeWebhook, conversion
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln

@@ -18,6 +18,7 @@ from crdkit.apiserver.http.certificates import generate
 from crdkit.apiserver.http.tls import GeneratedCertificate
 from crdkit.apiserver.run import Server
 from crdkit.apiserver.settings import Settings
+from crdkit.options.values import DEFAULT_OPTIONS
 from tests.support.certificates import REVIEWS, issue, name
 from tests.support.websocket import token_protocol
 
@@ -59,10 +60,8 @@ async def server_with_client_ca(tmp_path: Path) -> AsyncIterator[tuple[str, Path
     server = Server(
         Settings(
             directory=tmp_path / "server",
-            port=0,
             certificate=GeneratedCertificate(tmp_path / "tls", "localhost"),
-            in_memory=True,
-            client_ca_file=ca,
+            options=DEFAULT_OPTIONS | {"memory": True, "client_ca_file": ca},
             tokens={"dave-token": User("dave", (), "dave")},
         )
     )
@@ -170,10 +169,8 @@ async def test_anonymous_can_write_without_rbac(tmp_path: Path) -> None:
     server = Server(
         Settings(
             directory=tmp_path,
-            port=0,
             certificate=GeneratedCertificate(tmp_path / "tls", "localhost"),
-            in_memory=True,
-            rbac=False,
+            options=DEFAULT_OPTIONS | {"memory": True, "authorization_mode": "AlwaysAllow"},
         )
     )
     address = await server.start()

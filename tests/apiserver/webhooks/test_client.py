@@ -16,6 +16,9 @@ from crdkit.apiserver.webhooks.caller import CallFailed, WebhookResponse
 from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.options.syntax import (
+    parse_services,
+)
 from scripts.support.certificate_authority import CertificateAuthority
 from scripts.support.waiting import eventually
 from tests.support.apiserver.webhook_servers import ReceivedRequest, WebhookServer, http_response, webhook_server
@@ -105,7 +108,7 @@ async def test_request_is_not_repeated_after_a_disconnect(caller, authority, con
 async def test_service_is_resolved(authority, tmp_path):
     context = authority.issue(tmp_path, names=("hooks.prod.svc",))
     async with webhook_server(OK, context) as server:
-        caller = HttpCaller(ServiceResolver.parse([f"hooks.prod={server.host}"]))
+        caller = HttpCaller(ServiceResolver(parse_services([f"hooks.prod={server.host}"])))
         service = ClientConfig("hooks.prod.svc:8443", "/c", Service("prod", "hooks", 8443), authority.bundle)
         response = await caller.post(service, b"{}", timeout_seconds=30)
         unknown = replace(service, service=Service("prod", "other"))

@@ -8,6 +8,9 @@ import pytest
 
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.options.syntax import (
+    parse_services,
+)
 
 
 @pytest.mark.parametrize(
@@ -33,7 +36,7 @@ def test_blank_ca_bundle_is_empty():
 
 
 def test_services_are_found_by_name_and_namespace():
-    services = ServiceResolver.parse(["hooks.prod=127.0.0.1:9443", "hooks.test=[::1]:9444"])
+    services = ServiceResolver(parse_services(["hooks.prod=127.0.0.1:9443", "hooks.test=[::1]:9444"]))
     assert services.find(Service("prod", "hooks")) == "127.0.0.1:9443"
     assert services.find(Service("test", "hooks", 8443)) == "[::1]:9444"
     assert services.find(Service("default", "hooks")) is None
@@ -45,4 +48,4 @@ def test_services_are_found_by_name_and_namespace():
 )
 def test_malformed_service_mapping(mapping):
     with pytest.raises(ValueError, match=r"is not of the form name\.namespace=host:port"):
-        ServiceResolver.parse([mapping])
+        ServiceResolver(parse_services([mapping]))

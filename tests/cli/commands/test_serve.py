@@ -142,7 +142,7 @@ def test_locked_data_directory_is_reported(tmp_path: Path) -> None:
             ["--service-resolver", "x"],
             "Invalid value for --service-resolver: 'x' is not of the form name.namespace=host:port",
         ),
-        (["--tls-cert-file", "{tmp}/broken.csv"], "--tls-cert-file and --tls-private-key-file must be used together"),
+        (["--tls-cert-file", "{tmp}/broken.csv"], "--tls-cert-file needs --tls-private-key-file"),
         (["--http", "--client-ca-file", "{tmp}/broken.csv"], "--http cannot be used with"),
         (["--runtime-config", "x"], "group version x has not been registered"),
         (["--feature-gates", "X=true"], "unrecognized feature gate: X"),

@@ -7,14 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.simulation.programs.options import (
-    Route,
+from crdkit.options.syntax import (
     parse_commands,
     parse_routes,
-    resolve_commands,
-    resolve_routes,
-    split_pattern,
 )
+from crdkit.simulation.programs.options import Route, resolve_commands, resolve_routes, split_pattern
 
 
 def test_valid_values() -> None:

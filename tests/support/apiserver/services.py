@@ -7,10 +7,10 @@ from contextlib import asynccontextmanager
 
 from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apiserver.controllers.manager import CRDControllers
-from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import LocalDriver, SharedDriver
+from crdkit.options.values import DEFAULT_OPTIONS
 from tests.support.apiserver.registry import MERGE, Api, ApiResponse, Json
 
 SERVICES = {"of": ("", "v1", "services"), "namespace": "default"}
@@ -29,7 +29,7 @@ async def patch(api: Api, name: str, **spec: Json) -> ApiResponse:
 async def serving(driver: LocalDriver | SharedDriver, **options: Json) -> AsyncIterator[Api]:
     cache = Cache(driver)
     await cache.start()
-    registry = Registry(cache, V1_36, controllers=False, options=ClusterOptions(**options))
+    registry = Registry(cache, V1_36, controllers=False, options=DEFAULT_OPTIONS | options)
     await registry.start(CRDControllers(registry))
     try:
         yield Api(registry)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from typing import Final
 
 from crdkit.apimachinery.meta.features import IMPLEMENTED_GATES
@@ -11,10 +11,6 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.feature_gates import known_gates
 from crdkit.apimachinery.scheme.kinds import MIGRATION, BuiltinKind, known_kinds, registered_api_versions
 
-_BOOLEANS: Final = {
-    **dict.fromkeys(("1", "t", "T", "true", "True", "TRUE"), True),
-    **dict.fromkeys(("0", "f", "F", "false", "False", "FALSE"), False),
-}
 _STAGES: Final = {"AllAlpha": "Alpha", "AllBeta": "Beta"}
 _WILDCARDS: Final = ("api/ga", "api/beta", "api/alpha", "api/all")
 """The versions that each wildcard selects. A later one overrides an earlier one."""
@@ -48,27 +44,6 @@ def configure(
         if names := ", ".join(sorted(kube.flipped_gates - IMPLEMENTED_GATES)):
             warn(f"crdkit does not implement these feature gates, and does not validate their fields: {names}")
     return kube._replace(apis=_apis(apis, kube, warn, reject)) if apis else kube
-
-
-def parse_feature_gates(values: Iterable[str]) -> dict[str, bool]:
-    """Parse the values of ``--feature-gates``, such as ``A=true,B=false``. Raises `ValueError`."""
-    return _parse(values, implied="")
-
-
-def parse_runtime_config(values: Iterable[str]) -> dict[str, bool]:
-    """Parse the values of ``--runtime-config``, such as ``api/beta=true`` or ``api/beta``. Raises `ValueError`."""
-    return _parse(values, implied="true")
-
-
-def _parse(values: Iterable[str], *, implied: str) -> dict[str, bool]:
-    """Parse comma-separated lists of ``name=bool``. ``implied`` is the value of a name that has none."""
-    settings = {}
-    for setting in filter(None, (item.strip() for value in values for item in value.split(","))):
-        name, _, value = map(str.strip, setting.partition("="))
-        if (value or implied) not in _BOOLEANS:
-            raise ValueError(f"expected {name}=true or {name}=false, got {setting!r}")
-        settings[name] = _BOOLEANS[value or implied]
-    return settings
 
 
 def _flipped_gates(settings: dict[str, bool], kube: KubeVersion, reject: Callable[[str], None]) -> frozenset[str]:

@@ -10,13 +10,13 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.offload import BudgetExceeded, run_by_size, run_coroutine_in_thread
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.auth.access_control import AccessControl
-from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.registry.encoding.applied_values import AppliedValues
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.options import WriteOptions
 from crdkit.apiserver.registry.request import Request, Response, WatchResponse
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Precondition
+from crdkit.options.declarations import Options
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -34,7 +34,7 @@ class Cluster(Protocol):
 
     cache: Cache
     access_control: AccessControl
-    options: ClusterOptions
+    options: Options
     controllers: bool
     """Whether the built-in controllers run."""
 

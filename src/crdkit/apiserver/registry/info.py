@@ -8,7 +8,8 @@ from typing import Final
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.status import GroupResource
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apiserver.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
+from crdkit.options.declarations import Options
+from crdkit.options.values import DEFAULT_OPTIONS
 
 ALL_VERBS: Final = ("delete", "deletecollection", "get", "list", "patch", "create", "update", "watch")
 
@@ -30,7 +31,7 @@ class ResourceInfo:
     verbs: tuple[str, ...] = ALL_VERBS
     go_package: str = ""
     """The package of kube-apiserver's internal type, which some errors name. Empty for custom resources."""
-    cluster_options: ClusterOptions = DEFAULT_OPTIONS
+    cluster_options: Options = field(default_factory=lambda: DEFAULT_OPTIONS, hash=False, repr=False)
 
     api_version: str = field(init=False)
     """The apiVersion of the served objects."""

@@ -17,7 +17,6 @@ from crdkit.apiserver.auth.access_control import AccessControl
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.registry import tracing
 from crdkit.apiserver.registry.admission import AdmissionChain
-from crdkit.apiserver.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 from crdkit.apiserver.registry.handlers import create, delete, get, listing, patch, update, watch
 from crdkit.apiserver.registry.handlers.action import ActionEndpoint, perform_action
 from crdkit.apiserver.registry.handlers.list_options import list_options
@@ -37,6 +36,8 @@ from crdkit.apiserver.resources.builtin.resource import BuiltinResource
 from crdkit.apiserver.resources.policy_params import Params
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.trace.trace import Trace
+from crdkit.options.declarations import Options
+from crdkit.options.values import DEFAULT_OPTIONS
 
 _MAX_ATTEMPTS: Final = 20
 """The maximum number of attempts for a request whose CRD or namespace changes while it is in progress."""
@@ -88,7 +89,7 @@ class Registry:
         access_control: AccessControl | None = None,
         conversion: ConverterFactory | None = None,
         extensions: ExtensionClient | None = None,
-        options: ClusterOptions = DEFAULT_OPTIONS,
+        options: Options = DEFAULT_OPTIONS,
         trace: Trace | None = None,
     ) -> None:
         self.cache = cache

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import field
 from ipaddress import ip_address
 from urllib.parse import urlsplit
@@ -21,11 +21,6 @@ class ServiceResolver:
     trust_loopback: bool = False
     """Whether to accept any certificate from a webhook on a loopback address if it has no caBundle."""
 
-    @classmethod
-    def parse(cls, mappings: Iterable[str]) -> ServiceResolver:
-        """Parse mappings such as ``hooks.default=127.0.0.1:9443``. Raises `ValueError`."""
-        return cls(dict(_parse_mapping(mapping) for mapping in mappings))
-
     def is_trusted(self, config: ClientConfig) -> bool:
         """Return whether ``trust_loopback`` applies to a webhook."""
         address = self.find(config.service) if config.service else config.host
@@ -43,12 +38,3 @@ def _is_loopback(address: str) -> bool:
         return host == "localhost" or ip_address(host).is_loopback
     except ValueError:
         return False
-
-
-def _parse_mapping(mapping: str) -> tuple[str, str]:
-    service, _, address = mapping.partition("=")
-    name, _, namespace = service.partition(".")
-    host, _, port = address.rpartition(":")
-    if not (name and namespace and host and port.isdecimal() and 0 < int(port) <= 65535):
-        raise ValueError(f"{mapping!r} is not of the form name.namespace=host:port")
-    return service, address

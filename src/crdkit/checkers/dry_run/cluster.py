@@ -6,7 +6,6 @@ import asyncio
 import enum
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
-from ipaddress import ip_network
 from typing import Final
 
 from typing_extensions import override
@@ -27,7 +26,6 @@ from crdkit.apiserver.conversion.converter import Converter, NoneConverter
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.managedfields import last_applied
 from crdkit.apiserver.registry import metadata
-from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
 from crdkit.apiserver.registry.request import Query, Request, Response
@@ -49,9 +47,11 @@ from crdkit.checkers.dry_run.result import (
     unknown_field_paths,
 )
 from crdkit.checkers.manifests.identity import object_key
+from crdkit.options.declarations import Options
+from crdkit.options.values import DEFAULT_OPTIONS
 
 _ADMIN: Final = User("admin", (MASTERS, AUTHENTICATED))
-_OPTIONS: Final = ClusterOptions(service_cluster_ip_range=(ip_network("0.0.0.0/0"), ip_network("::/0")))
+_OPTIONS: Final[Options] = DEFAULT_OPTIONS | {"service_cluster_ip_range": "0.0.0.0/0,::/0"}
 """Service networks differ between clusters, so every address of both families is allowed."""
 _WITHOUT_RULES: Final = ("ServiceAccount",)
 """The kinds of which Kubernetes itself validates only the types and metadata."""

@@ -12,18 +12,14 @@ import click
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.directories import default_cache_directory
 from crdkit.cli import options, reporting, server_options
-from crdkit.cli.commands.serve import serve
+from crdkit.options.declarations import OPTIONS, EntryPoint
 from crdkit.testing.envtest import project_version
 
 _OWN_FLAGS: Final = ("--path", "--allow-unused")
-_SHARED_NAMES: Final = {*server_options.TEST_OPTIONS, "--ui", "--ui-port"} - {"--kube-version", "--controllers"}
-_SERVER_OPTIONS: Final = [option for option in serve.params if option.opts[0] in _SHARED_NAMES]
-"""The options that are passed on to each server. A suite sets the others itself, as flags of kube-apiserver."""
 
 
 @click.command(
     cls=options.WrapperCommand,
-    described={*options.COMMON, "--controllers", "--trace-file"},
     epilog=options.examples(
         "envtest -- go test ./...",
         "envtest --kube-version 1.34 --controllers -- make test",
@@ -39,19 +35,16 @@ _SERVER_OPTIONS: Final = [option for option in serve.params if option.opts[0] in
     help="Print a directory for KUBEBUILDER_ASSETS or KUBE_API_TEST_DIR, and exit.",
 )
 @click.option("--allow-unused", is_flag=True, help="Do not fail if COMMAND never starts an API server.")
-@options.section(
-    options.CLUSTER,
-    click.option(
-        "--kube-version",
-        metavar="VERSION",
-        help="Kubernetes version to emulate, such as 1.34 or 1.34.1, in any form that setup-envtest accepts.  "
+@server_options.separate_options(
+    EntryPoint.ENVTEST,
+    kube_version={
+        "type": str,
+        "metavar": "VERSION",
+        "default": None,
+        "help": "Kubernetes version to emulate, such as 1.34 or 1.34.1, in any form that setup-envtest accepts.  "
         f"[default: ENVTEST_K8S_VERSION in the environment or the Makefile, k8s.io/api in go.mod, or {DEFAULT}]",
-    ),
-    click.option(
-        "--controllers/--no-controllers",
-        default=None,
-        help="Run controllers such as the garbage collector.  [default: off as in envtest, except with --simulate]",
-    ),
+    },
+    controllers={"help": f"{OPTIONS['controllers'].help}  [default: off as in envtest, except with --simulate]"},
 )
 def envtest(
     *,
@@ -85,13 +78,11 @@ def envtest(
             click.echo(stand_ins.install(default_cache_directory() / "envtest"))
         else:
             report = functools.partial(reporting.write, err=True)
-            status = runner.run(command, stand_ins, report, allow_unused=allow_unused, trace_file=values["trace_file"])
+            trace_file = values["trace_file"] and values["trace_file"].absolute()
+            status = runner.run(command, stand_ins, report, allow_unused=allow_unused, trace_file=trace_file)
             reporting.exit_with(status)
     except OSError as error:
         raise click.ClickException(f"{error.filename}: {error.strerror}" if error.filename else str(error)) from error
-
-
-envtest.params += _SERVER_OPTIONS
 
 
 def _choose_version(option: str | None, command: Sequence[str]) -> str:
@@ -110,7 +101,7 @@ def _server_arguments(arguments: Sequence[str]) -> Iterator[str]:
 
     File names are made absolute, since Go runs each package's tests in its own directory.
     """
-    names = {name for option in _SERVER_OPTIONS if isinstance(option.type, click.Path) for name in option.opts}
+    names = {option.flag for option in OPTIONS.values() if option.syntax.path}
     remaining = iter(arguments)
     for argument in remaining:
         name, equals, value = argument.partition("=")

@@ -32,7 +32,6 @@ _INTERRUPTED: Final = 128 + signal.SIGINT
 
 @click.command(
     cls=options.WrapperCommand,
-    described={*options.COMMON, "--simulation-rules"},
     epilog=options.examples(
         "explore --exec 'controller:*=bin/manager' config/default config/samples",
         "explore scenario.yaml --only edits --save traces.gz -- kopf run -A operator.py",
@@ -67,7 +66,8 @@ _INTERRUPTED: Final = 128 + signal.SIGINT
     help="Turn off an exemption, which is a built-in rule that treats some differences as noise. Reports name the "
     "exemptions that were used. Repeatable.",
 )
-@options.programs
+@options.declared("exec", "commands", callback=None)  # Each cluster parses these values.
+@options.declared("exec_allow", "routes", callback=None)
 @click.option(
     "--upgrade-from",
     multiple=True,
@@ -83,14 +83,14 @@ _INTERRUPTED: Final = 128 + signal.SIGINT
 )
 @click.option(
     "--time-limit",
-    type=options.Duration(),
+    type=options.DURATION,
     default="10m",
     show_default=True,
     help="Start no new history after this time, and exit within 30 seconds.",
 )
 @click.option(
     "--recovery-timeout",
-    type=options.Duration(),
+    type=options.DURATION,
     default="75s",  # kopf waits 60 seconds after an error.
     show_default=True,
     help="How long the operator may take to recover. This must exceed its back-off.",
@@ -112,7 +112,9 @@ _INTERRUPTED: Final = 128 + signal.SIGINT
 @click.option("--save", type=options.FILE, help="Also write the traces of all runs to this file.")
 @click.option("--load", type=options.FILE, help="Evaluate the traces in a file from --save, and run nothing.")
 @reporting.report_options(fail_on=Severity.ERROR)
-@options.section(options.CLUSTER, options.kube_version, options.gates, options.simulation_rules)
+@options.kube_version
+@options.gates
+@options.declared("simulation_rules")
 @inputs.read_options_without_jobs
 def explore(  # noqa: PLR0913 (one parameter per option)
     *,

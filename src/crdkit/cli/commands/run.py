@@ -5,12 +5,14 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Sequence
+from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, cast
 
 import click
 
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver import process
 from crdkit.apiserver.run import Address, Server
 from crdkit.checkers.manifests.documents import Input
@@ -19,7 +21,9 @@ from crdkit.checkers.report import formats
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.cli import inputs, options, reporting, serving
-from crdkit.cli.server_options import TEST_OPTIONS, ServerFlags, temporary_server_options
+from crdkit.cli.server_options import TEMPORARY_DATA_DIR, server_options, usage_errors
+from crdkit.options.declarations import EntryPoint, Options
+from crdkit.simulation.programs.options import resolve_programs
 from crdkit.simulation.supervision.command import run_in_foreground
 from crdkit.simulation.supervision.environment import client_environment
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
@@ -41,7 +45,6 @@ _NOT_STARTED: Final = (126, 127)
 
 @click.command(
     cls=options.WrapperCommand,
-    described={*options.COMMON, "--data-dir", "--trace-file"},
     epilog=options.examples(
         "run config/crd -- pytest",
         "run --simulate -- helm install web ./chart --wait",
@@ -50,7 +53,6 @@ _NOT_STARTED: Final = (126, 127)
     ),
 )
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
-@options.programs
 @click.option(
     "--in-cluster/--no-in-cluster",
     default=None,
@@ -62,18 +64,17 @@ _NOT_STARTED: Final = (126, 127)
     is_flag=True,
     help="Give COMMAND a replacement for the kind program, which uses a simulated cluster on this server.",
 )
-@temporary_server_options(TEST_OPTIONS)
+@server_options(EntryPoint.RUN, data_dir=TEMPORARY_DATA_DIR)
 @inputs.read_options
 @reporting.input_errors()
-def run(  # noqa: PLR0913 (one parameter per option)
+def run(
     *,
     paths: tuple[str, ...],
     reading: ReadOptions,
-    commands: tuple[str, ...],
-    routes: tuple[str, ...],
     in_cluster: bool | None,
     fake_kind: bool,
-    flags: ServerFlags,
+    flags: Options,
+    kube_version: KubeVersion,
     command: Sequence[str],
 ) -> None:
     """Start a temporary API server, apply the manifests in each PATH, and run COMMAND with KUBECONFIG set.
@@ -84,19 +85,20 @@ def run(  # noqa: PLR0913 (one parameter per option)
     The exit status is that of COMMAND. It is 2 if a manifest cannot be applied, a hook fails or a program cannot
     become ready, and 1 if COMMAND succeeds although no container has matched any --exec.
     """
-    if commands:
+    if flags["exec"]:
         reporting.require_unix("--exec")
+        with usage_errors():
+            resolve_programs(flags)  # reports a missing program before any chart is rendered
     if fake_kind:
         reporting.require_unix("--fake-kind")
     if in_cluster and not SYSTEM.has_namespaces:
         reporting.fail("--in-cluster needs Linux or WSL")
     if not command:
         raise click.UsageError("expected a command after --, as in: crdkit run config/crd -- pytest")
-    if routes and not commands:
-        raise click.UsageError("--exec-allow needs --exec")
-    programs = options.parse_programs(commands, routes) if commands else None
-    flags.simulate |= fake_kind or bool(programs)
+    flags["simulate"] |= fake_kind
+    trace_file = Path(flags["trace_file"]).absolute() if flags["trace_file"] else None
     manifests = _read(paths, reading) if paths else ()
+    console = serving.create_console(flags["ui_port"]) if flags["ui"] else None
 
     async def job(simulation: Simulation | None, kind: StandIn | None, server: Server, address: Address) -> int:
         assert server.trace is not None
@@ -105,12 +107,15 @@ def run(  # noqa: PLR0913 (one parameter per option)
             await kind.install(address.kubeconfig)
         if not await _prepare(server, simulation, manifests):
             if simulation and simulation.programs:  # Without programs, the findings above say it all.
-                _explain(await section.capture(), flags.trace_file)
+                _explain(await section.capture(), trace_file)
             return reporting.EXIT_CANNOT_RUN
-        status = await _run_command(command, address.kubeconfig, in_cluster, is_temporary=not flags.data_dir)
-        return await _conclude(section, simulation, flags.trace_file, status)
+        async with console.serve(server, address) if console else nullcontext():
+            if console:
+                _report(serving.introduction(address, settings, console))
+            status = await _run_command(command, address.kubeconfig, in_cluster, is_temporary=not flags["data_dir"])
+        return await _conclude(section, simulation, trace_file, status)
 
-    with serving.configured(flags, temporary=True, programs=programs) as settings:
+    with serving.configured(flags, kube_version, temporary=True) as settings:
         components = cast("SimulatedComponents | None", settings.components)
         simulation = components.simulation if components else None
         kind = _kind_stand_in(settings) if fake_kind else None

@@ -6,14 +6,17 @@ import contextlib
 import json
 import shlex
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 import click
 
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.directories import ADMIN_TOKEN, write_private
 from crdkit.cli import options, serving
-from crdkit.cli.server_options import ServerFlags, server_options
+from crdkit.cli.server_options import server_options
+from crdkit.options.declarations import EntryPoint, Options
 from crdkit.system import SYSTEM
 
 if TYPE_CHECKING:
@@ -31,30 +34,26 @@ _EXAMPLES: Final = options.examples(
 
 
 @click.command(cls=options.Command, epilog=_EXAMPLES)
-@click.option("--ui", is_flag=True, help="Also serve the web console. It always listens on loopback only.")
-@serving.ui_port
 @options.output("json")
 @click.option("--ready-file", type=options.FILE, help="Write the JSON output to this file when the server is ready.")
-@server_options
-def serve(*, flags: ServerFlags, ui: bool, ui_port: int | None, output: str, ready_file: Path | None) -> None:
+@server_options(EntryPoint.SERVE)
+def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file: Path | None) -> None:
     """Run a Kubernetes API server for kubectl and operators, with CRDs and the built-in kinds.
 
     With -o json, it prints its URL, token and kubeconfig path as one line when it is ready.
     """
-    if ui_port is not None and not ui:
-        raise click.UsageError("--ui-port needs --ui")
     report = click.get_current_context().obj  # Only the stand-in for kube-apiserver sets that.
     is_envtest = bool(report)
-    if is_envtest:
-        flags.shutdown_timeout = _ENVTEST_SHUTDOWN_SECONDS
-        flags.trace_is_draft = True
-    with _removing(ready_file), serving.configured(flags) as settings:
+    with _removing(ready_file), serving.configured(flags, kube_version) as configured:
         from crdkit.apiserver.process import run  # noqa: PLC0415 (the certificate is generated meanwhile)
 
-        console = serving.create_console(ui_port) if ui else None
+        settings = configured
+        if is_envtest:
+            settings = replace(settings, shutdown_timeout=_ENVTEST_SHUTDOWN_SECONDS, trace_is_draft=True)
+        console = serving.create_console(flags["ui_port"]) if flags["ui"] else None
         describe = serving.introduction if is_envtest else _banner  # Under envtest, this goes to a test's log.
         run(
-            serving.with_trace(settings, report) if ui or (is_envtest and flags.trace_file) else settings,
+            serving.with_trace(settings, report) if console or (is_envtest and flags["trace_file"]) else settings,
             lambda address: _announce(
                 address, console, ready_file, None if output == "json" else describe(address, settings, console)
             ),

@@ -11,17 +11,19 @@ from typing import Final
 import click
 from click.core import ParameterSource
 
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver import process
 from crdkit.apiserver.run import Address
 from crdkit.apiserver.settings import Settings
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
 from crdkit.cli import inputs, options, reporting, serving
-from crdkit.cli.server_options import CONSOLE_OPTIONS, ServerFlags, temporary_server_options
+from crdkit.cli.server_options import TEMPORARY_DATA_DIR, server_options
 from crdkit.console.run import Console
 from crdkit.console.sessions import CODE_LIFETIME_SECONDS
 from crdkit.console.viewer.viewer import Viewer
 from crdkit.console.watched_files import WatchedFiles
+from crdkit.options.declarations import EntryPoint, Options
 from crdkit.system import SYSTEM
 from crdkit.testing.traces import reading as traces
 
@@ -30,19 +32,24 @@ _TRACE_PARAMETERS: Final = ("paths", "ui_port", "no_browser")
 
 @click.command(
     cls=options.Command,
-    described={*options.COMMON, "--data-dir"},
     epilog=options.examples(
         "ui config/crd config/samples", "ui cluster:", "ui trace.jsonl", "ui --no-browser --ui-port 8080"
     ),
 )
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
-@serving.ui_port
+@options.declared("ui_port")
 @click.option("--no-browser", is_flag=True, help="Print the console's link without opening it.")
-@temporary_server_options(CONSOLE_OPTIONS)
+@server_options(EntryPoint.UI, data_dir=TEMPORARY_DATA_DIR)
 @inputs.read_options
 @reporting.input_errors()
 def ui(
-    *, paths: tuple[str, ...], reading: ReadOptions, ui_port: int | None, no_browser: bool, flags: ServerFlags
+    *,
+    paths: tuple[str, ...],
+    reading: ReadOptions,
+    ui_port: int | None,
+    no_browser: bool,
+    flags: Options,
+    kube_version: KubeVersion,
 ) -> None:
     """Start a temporary API server with the given manifests, and open its web console.
 
@@ -66,7 +73,7 @@ def ui(
         if not no_browser:
             _open_browser(console)
 
-    with serving.configured(flags, temporary=True) as settings:
+    with serving.configured(flags, kube_version, temporary=True) as settings:
         process.run(serving.with_trace(settings), on_ready, console.serve)
 
 

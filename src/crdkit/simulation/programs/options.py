@@ -1,4 +1,4 @@
-"""Parses the values of ``--exec`` and ``--exec-allow``."""
+"""Looks up the programs and the addresses in the values of ``--exec`` and ``--exec-allow``."""
 
 from __future__ import annotations
 
@@ -7,16 +7,18 @@ import re
 import shlex
 import shutil
 import socket
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping
 from ipaddress import IPv4Address
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.records import record
+from crdkit.options.declarations import Options
+from crdkit.options.syntax import (
+    CommandLine,
+)
+from crdkit.options.values import reading_option
 from crdkit.system import SYSTEM
-
-CommandLine: TypeAlias = str | os.PathLike[str] | Sequence[str | os.PathLike[str]]
-"""A string that is split as a shell would, the path of a program, or a list of words."""
 
 _LIMITATION: Final = (
     "pods get no network and mounts of their own, because user namespaces are unavailable. Each workload runs one "
@@ -71,6 +73,15 @@ class Programs:
         return ""
 
 
+def resolve_programs(options: Options) -> Programs | None:
+    """Return the programs that the options of a server name, or None if they name none. Raises `InvalidOption`."""
+    with reading_option("exec"):
+        commands = resolve_commands(options["exec"] or {})
+    with reading_option("exec_allow"):
+        routes = resolve_routes(options["exec_allow"] or {})
+    return Programs(commands, routes) if commands else None
+
+
 def resolve_commands(commands: Mapping[str, CommandLine]) -> list[tuple[str, list[str]]]:
     """Return each image pattern with the words of its command, whose program is looked up. Raises `ValueError`."""
     if commands and not SYSTEM.is_unix:
@@ -90,28 +101,6 @@ def split_pattern(pattern: str) -> tuple[str, str | None]:
     """Return the image pattern in ``IMAGE`` or ``IMAGE#CONTAINER``, and the name of the container if it has one."""
     image, separator, container = pattern.partition("#")
     return image, container if separator else None
-
-
-def parse_commands(values: Iterable[str]) -> dict[str, str]:
-    """Return the commands in values of the form ``IMAGE=COMMAND``, by image pattern. Raises `ValueError`."""
-    commands: dict[str, str] = {}
-    for value in values:
-        image, _, command = value.partition("=")
-        image = image.strip()
-        if not image or not command.strip():
-            raise ValueError(f"{value!r} is not of the form IMAGE=COMMAND")
-        commands.pop(image, None)  # The last pattern that matches wins, so a repeated one moves to the end.
-        commands[image] = command
-    return commands
-
-
-def parse_routes(values: Iterable[str]) -> dict[str, str]:
-    """Return the targets in values of the form ``[NAME:PORT=]HOST:PORT``, by the address that pods connect to."""
-    routes = {}
-    for value in values:
-        name, equals, target = value.partition("=")
-        routes[name] = target if equals else name
-    return routes
 
 
 def _resolve_command(image: str, command: CommandLine) -> list[str]:

@@ -6,9 +6,15 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_names
-from crdkit.testing.envtest.go_flags import Flags, split_lists
+from crdkit.options.declarations import EntryPoint, Option, options_of
+from crdkit.options.syntax import (
+    BOOLEANS,
+    FLAG,
+    split_lists,
+)
+from crdkit.options.values import DEFAULT_OPTIONS
+from crdkit.testing.envtest.go_flags import Flags
 
 _DEFAULTS: Final[Flags] = {
     "allow-privileged": ["false"],
@@ -17,15 +23,9 @@ _DEFAULTS: Final[Flags] = {
 }
 """The defaults of kube-apiserver that differ from crdkit's. The bind address deliberately stays loopback."""
 
-_RENAMED: Final = {"bind-address": "host", "secure-port": "port", "token-auth-file": "token-file"}
-_UNCHANGED: Final = """
-    allow-privileged api-audiences audit-log-path audit-policy-file client-ca-file etcd-cafile etcd-certfile
-    etcd-keyfile etcd-prefix event-ttl feature-gates min-request-timeout proxy-client-cert-file proxy-client-key-file
-    requestheader-allowed-names requestheader-client-ca-file requestheader-extra-headers-prefix
-    requestheader-group-headers requestheader-uid-headers requestheader-username-headers runtime-config
-    service-account-issuer service-account-key-file service-account-signing-key-file service-cluster-ip-range
-    service-node-port-range tls-cert-file tls-private-key-file
-"""
+_SUPPORTED: Final = {
+    option.upstream_name or option.flag.removeprefix("--"): option for option in options_of(EntryPoint.KUBE_APISERVER)
+}
 _IGNORED: Final = """
     advertise-address audit-log-maxage audit-log-maxbackup audit-log-maxsize contention-profiling
     default-watch-cache-size delete-collection-workers enable-aggregator-routing enable-priority-and-fairness
@@ -44,8 +44,10 @@ _BUILT_IN: Final = {
 }
 """Flags that are dropped without a warning if they have these values, which match what crdkit always does."""
 _LIST_VALIDATORS: Final[Mapping[str, Callable[[tuple[str]], object]]] = {
-    "enable-admission-plugins": lambda names: check_plugin_names(ClusterOptions(enable_admission_plugins=names)),
-    "disable-admission-plugins": lambda names: check_plugin_names(ClusterOptions(disable_admission_plugins=names)),
+    "enable-admission-plugins": lambda names: check_plugin_names(DEFAULT_OPTIONS | {"enable_admission_plugins": names}),
+    "disable-admission-plugins": lambda names: check_plugin_names(
+        DEFAULT_OPTIONS | {"disable_admission_plugins": names}
+    ),
 }
 """Flags that take lists, each with a function that raises `ValueError` for an unsupported item."""
 
@@ -63,15 +65,25 @@ def translate(flags: Flags, on_unsupported: Callable[[str], object]) -> Iterator
     for name, values in flags.items():
         for value in split_lists(values) if name in _LIST_VALIDATORS else values:
             if _is_supported(name, value):
-                yield f"--{_RENAMED.get(name, name)}={value}"
+                yield from _arguments(_SUPPORTED[name], value)
             elif value and name not in _IGNORED.split() and value != _BUILT_IN.get(name):
                 on_unsupported(f"--{name}={value}")
+
+
+def _arguments(option: Option, value: str) -> Iterator[str]:
+    """Yield the argument that gives an option a value. Unlike in Go, a flag that is on or off takes no value."""
+    if option.syntax is not FLAG or value not in BOOLEANS:
+        yield f"{option.flag}={value}"
+    elif BOOLEANS[value]:
+        yield option.flag
+    elif option.negative_flag:
+        yield option.negative_flag
 
 
 def _is_supported(name: str, value: str) -> bool:
     if name not in _LIST_VALIDATORS:
         # An empty value leaves a flag unset, and "-" is an audit log on standard output.
-        return value not in ("", "-") and (name in _RENAMED or name in _UNCHANGED.split())
+        return value not in ("", "-") and name in _SUPPORTED
     try:
         _LIST_VALIDATORS[name]((value,))
     except ValueError:

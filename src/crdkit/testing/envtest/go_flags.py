@@ -29,10 +29,5 @@ def parse(arguments: Iterable[str]) -> tuple[Flags, list[str]]:
     return flags, positional
 
 
-def split_lists(values: Iterable[str]) -> list[str]:
-    """Split the values of a repeated flag at commas: ``["a,b", "c"]`` gives ``["a", "b", "c"]``."""
-    return [item.strip() for value in values for item in value.split(",") if item.strip()]
-
-
 def _is_flag(argument: str) -> bool:
     return argument.startswith("-") and argument != "-"

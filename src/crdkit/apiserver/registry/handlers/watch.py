@@ -54,7 +54,7 @@ async def watch(store: Store, resource: Resource, request: Request) -> WatchResp
     options = await listing.parse_options(store, resource, request)
     _select_by_name(request, options)
     jitter = 1 + random.random()  # noqa: S311 (needs no secure randomness)
-    timeout = float(options.timeout or store.cluster.options.min_request_timeout * jitter or _NO_TIMEOUT)
+    timeout = float(options.timeout or store.cluster.options["min_request_timeout"] * jitter or _NO_TIMEOUT)
     if request.response_format.kind == "PartialObjectMetadataList":
         return WatchResponse(_no_events(), timeout)
     encoder = EventEncoder(resource.main, request, store.events)

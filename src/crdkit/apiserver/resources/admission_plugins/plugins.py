@@ -8,9 +8,9 @@ from typing import Final
 from weakref import WeakKeyDictionary
 
 from crdkit.apiserver.registry.admission import AdmissionPlugin
-from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.registry.context import Cluster
 from crdkit.apiserver.registry.resource import Endpoint
+from crdkit.options.declarations import Options
 
 PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "namespace_lifecycle:NamespaceLifecycle": ("*",),
@@ -60,12 +60,12 @@ class PluginNameError(ValueError):
     """An admission plugin cannot be enabled or disabled as requested."""
 
 
-def check_plugin_names(options: ClusterOptions) -> None:
+def check_plugin_names(options: Options) -> None:
     """Validate the names given to ``--enable-admission-plugins`` and ``--disable-admission-plugins``.
 
     Raises `PluginNameError` if a plugin is unknown, is in both lists, or cannot be enabled or disabled.
     """
-    enabled, disabled = set(options.enable_admission_plugins), set(options.disable_admission_plugins)
+    enabled, disabled = set(options["enable_admission_plugins"]), set(options["disable_admission_plugins"])
     implemented = set(map(_plugin_name, PLUGINS)) | _ALWAYS_ON
     for problem, names in (
         ("are unknown", (enabled | disabled) - implemented - set(_UNIMPLEMENTED.split())),
@@ -88,11 +88,11 @@ class AdmissionPlugins:
         self._cluster = cluster
         self._by_endpoint: WeakKeyDictionary[Endpoint, list[AdmissionPlugin]] = WeakKeyDictionary()
         self._instances: dict[str, AdmissionPlugin] = {}
-        disabled = set(cluster.options.disable_admission_plugins)
+        disabled = set(cluster.options["disable_admission_plugins"])
         off_by_default = {"OwnerReferencesPermissionEnforcement"}
         if not cluster.controllers:
             off_by_default.add("ServiceAccount")  # It would reject every pod, as nothing creates the default account.
-        disabled |= off_by_default.difference(cluster.options.enable_admission_plugins)
+        disabled |= off_by_default.difference(cluster.options["enable_admission_plugins"])
         enabled = {name: paths for name, paths in PLUGINS.items() if _plugin_name(name) not in disabled}
         self._by_path = {
             path: [name for name, paths in enabled.items() if path in paths or "*" in paths]

@@ -15,10 +15,13 @@ from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import BuiltinKind
-from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.registry.field_management import APISERVER_MANAGER
 from crdkit.apiserver.resources.apiregistration.automanaged import ON_START, automanaged_api_service
 from crdkit.apiserver.resources.apiregistration.availability import LOCAL_CONDITION
+from crdkit.options.declarations import Options
+from crdkit.options.syntax import (
+    parse_networks,
+)
 
 SYSTEM_NAMESPACES: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
 RECORDED: Final = Path(__file__).with_name("recorded.txt")
@@ -40,7 +43,7 @@ _VERSION_PRIORITIES: Final = {
 _DEFAULT_VERSION_PRIORITY: Final = 15
 
 
-def bootstrap_objects(kube: KubeVersion, kinds: Sequence[BuiltinKind], options: ClusterOptions) -> Iterator[JsonObject]:
+def bootstrap_objects(kube: KubeVersion, kinds: Sequence[BuiltinKind], options: Options) -> Iterator[JsonObject]:
     """Yield the objects that a new cluster starts with, such as the system namespaces and default RBAC roles.
 
     ``kinds`` are the served built-in kinds, whose API versions get APIServices. The caller may modify the objects.
@@ -102,8 +105,8 @@ def group_priority(group: str) -> int:
     return _GROUP_PRIORITIES.get(group.partition(".")[0], 0)
 
 
-def _kubernetes_service(options: ClusterOptions) -> JsonObject:
-    network = options.service_cluster_ip_range[0]
+def _kubernetes_service(options: Options) -> JsonObject:
+    network = parse_networks(options["service_cluster_ip_range"])[0]
     labels = {"component": "apiserver", "provider": "kubernetes"}
     return {
         "apiVersion": "v1",
@@ -123,12 +126,12 @@ def _kubernetes_service(options: ClusterOptions) -> JsonObject:
     }
 
 
-def _service_cidr(options: ClusterOptions) -> JsonObject:
+def _service_cidr(options: Options) -> JsonObject:
     ready = {"type": "Ready", "status": "True", "reason": "", "message": "Kubernetes default Service CIDR is ready"}
     return {
         "apiVersion": "networking.k8s.io/v1",
         "kind": "ServiceCIDR",
         "metadata": {"name": "kubernetes"},
-        "spec": {"cidrs": list(map(str, options.service_cluster_ip_range))},
+        "spec": {"cidrs": list(map(str, parse_networks(options["service_cluster_ip_range"])))},
         "status": {"conditions": [ready]},
     }

@@ -18,7 +18,6 @@ from crdkit.apimachinery.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind
 from crdkit.apiserver.managedfields import type_converter
 from crdkit.apiserver.managedfields.typed.schema import Type
 from crdkit.apiserver.managedfields.versions import Versions
-from crdkit.apiserver.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 from crdkit.apiserver.registry.encoding.codec import Codec
 from crdkit.apiserver.registry.encoding.patch_types import BUILTIN_PATCH_TYPES
 from crdkit.apiserver.registry.encoding.serialization import Encoded
@@ -30,6 +29,8 @@ from crdkit.apiserver.resources.builtin.codec import BuiltinCodec, internal_pack
 from crdkit.apiserver.resources.builtin.strategies import strategy_class
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
 from crdkit.apiserver.resources.builtin.streaming import reject_connection
+from crdkit.options.declarations import Options
+from crdkit.options.values import DEFAULT_OPTIONS
 
 
 class BuiltinResource(Resource):
@@ -40,7 +41,7 @@ class BuiltinResource(Resource):
 
     patch_types = BUILTIN_PATCH_TYPES
 
-    def __init__(self, kind: BuiltinKind, kube: KubeVersion, options: ClusterOptions = DEFAULT_OPTIONS) -> None:
+    def __init__(self, kind: BuiltinKind, kube: KubeVersion, options: Options = DEFAULT_OPTIONS) -> None:
         self._versions = {row.api_version: row for row in known_kinds(kube) if row.kind == kind.kind}
         # Where kube-apiserver stores an optional version, we store the most stable one, which it can read too.
         stored = self._versions.get(kind.stored_as, kind)

@@ -61,7 +61,11 @@ class PodTemplateStrategy(BuiltinStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return validate_template(
-            new["template"], _TEMPLATE, self.kube, old.get("template"), allow_privileged=self.options.allow_privileged
+            new["template"],
+            _TEMPLATE,
+            self.kube,
+            old.get("template"),
+            allow_privileged=self.options["allow_privileged"],
         )
 
     @override

@@ -7,6 +7,12 @@ from typing import Final
 from urllib.parse import urlsplit
 
 from crdkit.apimachinery.meta.records import record
+from crdkit.options.declarations import Options
+from crdkit.options.syntax import (
+    optional_path,
+    split_lists,
+)
+from crdkit.options.values import InvalidOption, reading_option
 
 ROOT: Final = "/registry"
 """kube-apiserver's default etcd prefix. The driver translates it to the configured prefix."""
@@ -56,6 +62,26 @@ class EtcdSettings:
     key: Path | None = None
     compacts: bool = True
     """Whether this server compacts etcd. Off when a kube-apiserver does."""
+
+    @classmethod
+    def from_options(cls, options: Options) -> EtcdSettings | None:
+        """Return the settings in the ``etcd_*`` options, or None if etcd is not used. Raises `InvalidOption`."""
+        if options["etcd_endpoints"] is None:
+            return None
+        has_tls = bool(options["etcd_cafile"] or options["etcd_certfile"])
+        with reading_option("etcd_endpoints"):
+            endpoints = tuple(Endpoint.parse(url, tls=has_tls) for url in split_lists([options["etcd_endpoints"]]))
+        if not endpoints:  # An unset shell variable must not make a restore overwrite the data directory instead.
+            raise InvalidOption("etcd_endpoints", "expected at least one URL")
+        prefix = options["etcd_prefix"].strip("/")
+        return cls(
+            endpoints=endpoints,
+            root=f"/{prefix}" if prefix else "",
+            ca_file=optional_path(options["etcd_cafile"]),
+            certificate=optional_path(options["etcd_certfile"]),
+            key=optional_path(options["etcd_keyfile"]),
+            compacts=not options["etcd_shared"],
+        )
 
     def __str__(self) -> str:
         return f"etcd at {', '.join(endpoint.target for endpoint in self.endpoints)} under {self.root}"

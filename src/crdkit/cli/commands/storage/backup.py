@@ -13,12 +13,12 @@ from crdkit.apiserver.storage.errors import StorageError
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.stores import open_etcd
 from crdkit.cli import options
-from crdkit.cli.etcd import etcd_options
+from crdkit.cli.server_options import etcd_options
 
 
 @click.command(epilog=options.examples("storage backup backup.db"))
 @click.argument("file", type=options.FILE)
-@options.data_dir
+@options.declared("data_dir")
 @etcd_options
 @options.kube_version
 def backup(*, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube_version: KubeVersion) -> None:

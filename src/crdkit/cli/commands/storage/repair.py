@@ -12,7 +12,7 @@ from crdkit.cli import options
 
 
 @click.command(epilog=options.examples("storage repair --data-dir ./data --dry-run"))
-@options.data_dir
+@options.declared("data_dir")
 @click.option("--dry-run", is_flag=True, help="Only list the corrupt objects, and exit with 1 if there are any.")
 def repair(*, data_dir: Path | None, dry_run: bool) -> None:
     """Remove objects whose stored values are corrupt, so that the server can start again.

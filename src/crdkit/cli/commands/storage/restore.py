@@ -14,12 +14,12 @@ from crdkit.apiserver.storage.errors import StorageError
 from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.apiserver.stores import open_etcd
 from crdkit.cli import options
-from crdkit.cli.etcd import etcd_options
+from crdkit.cli.server_options import etcd_options
 
 
 @click.command(epilog=options.examples("storage restore backup.db --data-dir ./data"))
 @click.argument("file", type=options.INPUT_FILE)
-@options.data_dir
+@options.declared("data_dir")
 @etcd_options
 @options.kube_version
 @click.option("--replace", is_flag=True, help="Replace all existing objects.")

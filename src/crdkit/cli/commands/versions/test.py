@@ -26,7 +26,7 @@ from crdkit.cli import conversion, inputs, options, reporting
 @options.inputs
 @conversion.converter_options
 @click.option(
-    "--time-limit", type=options.Duration(), default="5m", show_default=True, help="End the test after this time."
+    "--time-limit", type=options.DURATION, default="5m", show_default=True, help="End the test after this time."
 )
 @click.option(
     "--ignore-field",

@@ -25,8 +25,10 @@ class StandIn:
     def __init__(self, settings: Settings) -> None:
         self._directory = settings.directory / "kind"
         self._credentials = issue_client_certificate("kubernetes-admin", KUBEADM_ADMINS)
-        write_private(self._directory / "client-ca.crt", self._credentials.ca)
-        self.settings = replace(settings, client_ca_file=self._directory / "client-ca.crt")
+        bundle = self._directory / "client-ca.crt"
+        other_authorities = settings.client_ca_file.read_bytes() if settings.client_ca_file else b""
+        write_private(bundle, self._credentials.ca + other_authorities)
+        self.settings = replace(settings, options=settings.options | {"client_ca_file": bundle})
 
     async def install(self, kubeconfig: Path) -> None:
         """Make the running server look like a cluster from kind, and put the program first on this process's PATH.

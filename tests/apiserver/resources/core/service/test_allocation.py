@@ -18,7 +18,7 @@ FIXED = {"type": "NodePort", "clusterIP": "10.0.0.9", "ports": [{"port": 80, "no
 
 
 async def test_concurrent_creates_fill_the_range_exactly() -> None:
-    async with serving(MemoryDriver(), service_cluster_ip_range=(ip_network("10.0.0.0/27"),)) as api:
+    async with serving(MemoryDriver(), service_cluster_ip_range="10.0.0.0/27") as api:
         responses = await asyncio.gather(*(create(api, f"s{index}") for index in range(30)))
     addresses = [response.body["spec"]["clusterIP"] for response in responses[:-1]]
     assert sorted(addresses) == sorted(f"10.0.0.{host}" for host in range(2, 31))

@@ -86,12 +86,12 @@ class PodStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return validate_pod(obj, None, self.kube, allow_privileged=self.options.allow_privileged)
+        return validate_pod(obj, None, self.kube, allow_privileged=self.options["allow_privileged"])
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         scope = PodScope(self.kube, new["spec"])
-        yield from validate_pod(new, old, self.kube, allow_privileged=self.options.allow_privileged)
+        yield from validate_pod(new, old, self.kube, allow_privileged=self.options["allow_privileged"])
         yield from validate_annotation_update(new, old, scope)
         yield from validate_spec_update(new["spec"], old["spec"], scope)
 

@@ -31,6 +31,10 @@ from crdkit.apiserver.resources.core.service.spec import (
     uses_health_check,
     uses_node_ports,
 )
+from crdkit.options.syntax import (
+    parse_networks,
+    parse_port_range,
+)
 
 _ANY_NETWORK: Final = (IPv4Network("0.0.0.0/0"), IPv6Network("::/0"))
 """Offline validation does not know the cluster's ranges."""
@@ -66,9 +70,9 @@ class Assignment:
         self._spec: JsonObject = new["spec"]
         self._old: JsonObject = old["spec"] if old else {}
         self._dry_run = ctx.options.dry_run or allocator is None
-        networks = options.service_cluster_ip_range if allocator else _ANY_NETWORK
+        networks = parse_networks(options["service_cluster_ip_range"]) if allocator else _ANY_NETWORK
         self._networks = {f"IPv{network.version}": network for network in networks}
-        self._port_range = options.service_node_port_range
+        self._port_range = parse_port_range(options["service_node_port_range"])
         self._slots: set[Slot] = set()
         self._scans: dict[str, Iterator[int]] = {}
 
@@ -154,7 +158,8 @@ class Assignment:
             return "the provided network does not match the current range"
         # The Service default/kubernetes gets its address back at the next start if it has been deleted.
         is_kubernetes = (self._ctx.request.namespace, self._name) == ("default", "kubernetes")
-        permitted = is_kubernetes or address != self._ctx.info.cluster_options.service_cluster_ip_range[0][1]
+        primary_network = parse_networks(self._ctx.info.cluster_options["service_cluster_ip_range"])[0]
+        permitted = is_kubernetes or address != primary_network[1]
         if self._dry_run or (permitted and self._take(Slot(family, int(address)))):
             return None
         return "provided IP is already allocated"

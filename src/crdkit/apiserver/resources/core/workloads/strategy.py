@@ -48,7 +48,7 @@ class WorkloadStrategy(BuiltinStrategy):
 
     def spec_scope(self, old: JsonObject | None) -> WorkloadScope:
         """Return the context for the checks of a spec, given the stored object, or None on create."""
-        return WorkloadScope(self.kube, old["spec"] if old else {}, self.options.allow_privileged)
+        return WorkloadScope(self.kube, old["spec"] if old else {}, self.options["allow_privileged"])
 
     def spec_warnings(self, obj: JsonObject) -> Iterable[str]:
         """Return the API warnings for a new or changed workload spec. By default, only the pod template is checked."""

@@ -46,4 +46,4 @@ class SpecUpdateStrategy(SubresourceStrategy, ABC):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return validate_pod(new, old, self.kube, allow_privileged=self.parent.options.allow_privileged)
+        return validate_pod(new, old, self.kube, allow_privileged=self.parent.options["allow_privileged"])
