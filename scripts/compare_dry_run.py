@@ -15,7 +15,7 @@ from urllib.parse import quote
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import find_kind
-from crdkit.checkers.dry_run.cluster import Deployer, Method
+from crdkit.checkers.dry_run.cluster import DeployClient, Method
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.sources import read_source
 from crdkit.checkers.remote.client import ApiError, Client
@@ -67,7 +67,7 @@ def main() -> None:
     objects = [mutation(random, random.choice(originals)) for _ in range(options.count)]
     inputs = documents.parse("\n".join(map(json.dumps, objects)).encode(), "<input>")
     report = validate(
-        inputs, Settings(kube, deployer=Deployer(Method.SERVER_SIDE if options.server_side else Method.CREATE))
+        inputs, Settings(kube, deployer=DeployClient(Method.SERVER_SIDE if options.server_side else Method.CREATE))
     )
     same_result = same_messages = rejected = 0
     for line, obj in enumerate(objects, 1):

@@ -7,7 +7,7 @@ import pytest
 import crdkit
 from crdkit.apimachinery.meta.types import ABSENT
 from crdkit.checkers.comparison import show
-from crdkit.checkers.versions.tester.problems import Rule
+from crdkit.checkers.versions.tester.problems import ProblemType
 from tests.support.checkers.conversions import BROKEN, QUESTIONABLE, by_spec, found
 from tests.support.checkers.crds import load_crd
 from tests.support.conversion_webhook import conversion_webhook
@@ -141,4 +141,4 @@ def test_a_client_runs_into_every_finding(server, name):
 
 
 def test_there_is_a_case_for_every_sort_of_finding():
-    assert {case.rule for case in CASES.values()} == {rule.id for rule in Rule} - {"not-tested", "time-limit"}
+    assert {case.rule for case in CASES.values()} == {rule.id for rule in ProblemType} - {"not-tested", "time-limit"}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.checkers.manifests.documents import Document, Source
+from crdkit.checkers.manifests.documents import Document, DocumentText
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.explore.alternatives import split
 from tests.support.explore.builders import make
@@ -16,7 +16,7 @@ def documents(*files: str) -> list[Document]:
         Document(
             f"{number}.yaml",
             make("Secret" if word[0] == "s" else "Kite", word[0], spec=word),
-            Source(b"kind: Kite", line),
+            DocumentText(b"kind: Kite", line),
         )
         for number, file in enumerate(files)
         for line, word in enumerate(file.split(), 1)

@@ -16,6 +16,7 @@ from click.core import ParameterSource
 from crdkit.checkers.manifests import loading
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.options import ReadOptions, Sandbox
+from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.sandbox import access
 from crdkit.cli import config, options, reporting
@@ -108,7 +109,7 @@ def read_options_without_jobs(command: Callable[..., Any]) -> Callable[..., Any]
     return options.combine(*_OPTIONS)(wrapper)
 
 
-def load(paths: Sequence[str], reading: ReadOptions, progress: Progress) -> loading.Manifests:
+def load(paths: Sequence[str], reading: ReadOptions, progress: Progress) -> Manifests:
     """Read the manifests that a command is given. Raises `NoInput` if there are no paths or one is unreadable."""
     if not paths:
         raise NoInput("no files given")

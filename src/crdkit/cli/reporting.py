@@ -17,8 +17,8 @@ from typing_extensions import override
 from crdkit.apimachinery.meta.records import record
 from crdkit.checkers import limits
 from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.manifests.renderers.kustomize.standalone import UNUSED_PATCH
+from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report import baseline, escaping, formats
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.progress import Progress

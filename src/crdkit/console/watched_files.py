@@ -9,6 +9,7 @@ from pathlib import Path
 
 from crdkit.checkers.manifests import documents, files, loading
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 
 
@@ -17,7 +18,7 @@ class WatchedFiles:
 
     def __init__(self, paths: Sequence[str], options: ReadOptions, progress: Progress) -> None:
         self._paths, self._options = paths, options
-        self.manifests = loading.Manifests()
+        self.manifests = Manifests()
         self._read(self._snapshot(), progress)
         self._options = replace(options, jobs=1)  # The server has threads, so it cannot fork safely.
 

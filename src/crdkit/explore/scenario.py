@@ -242,7 +242,7 @@ def load(paths: Sequence[str], reading: ReadOptions) -> list[Scenario]:
         if isinstance(content, dict) and "kind" not in content:
             if len(paths) > 1:
                 raise ExploreError(f"{paths[0]} is a scenario. Give one scenario at a time, without other paths")
-            return [_parse(paths[0], content, documents.Source(data, 1), reading)]
+            return [_parse(paths[0], content, documents.DocumentText(data, 1), reading)]
         return _from_manifests(paths, [read(path, Path(), reading) for path in paths], reading)
     except (OSError, ValueError, ManifestError) as error:
         raise ExploreError(f"{' '.join(paths)}: {error}") from error
@@ -321,7 +321,7 @@ def _in_namespace(objects: Sequence[JsonObject], namespace: str) -> list[JsonObj
     return [obj | {"metadata": {"namespace": namespace} | obj["metadata"]} for obj in objects]
 
 
-def _parse(file: str, content: JsonObject, source: documents.Source, reading: ReadOptions) -> Scenario:
+def _parse(file: str, content: JsonObject, source: documents.DocumentText, reading: ReadOptions) -> Scenario:
     for key, value in content.items():
         if key not in _KEYS:
             raise ValueError(f"unknown key {key!r}: expected {', '.join(_KEYS)}")

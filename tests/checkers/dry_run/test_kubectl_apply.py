@@ -11,7 +11,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.dry_run import kubectl_apply
-from crdkit.checkers.dry_run.cluster import Deployer, Method, start_cluster
+from crdkit.checkers.dry_run.cluster import DeployClient, Method, start_cluster
 from crdkit.testing import Server
 from scripts.support.programs import KUBECTL
 from tests.support.checkers.crontabs import crontab, make_crd, schema, version
@@ -133,7 +133,7 @@ async def test_commands(case: Case, *, annotates: bool) -> None:
             await cluster.restore(resource, case.existing)
         for manifest in case.manifests:
             result = await cluster.apply(
-                resource, manifest, Deployer(Method.CLIENT_SIDE, annotates=annotates), dry_run=False
+                resource, manifest, DeployClient(Method.CLIENT_SIDE, annotates=annotates), dry_run=False
             )
     assert (result.message, result.unknown_fields, field(result.object, case.path)) == ("", [], case.expected)
 

@@ -14,7 +14,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.cache import Cache, Rendered
+from crdkit.checkers.manifests.cache import Cache, CacheEntry, Rendered
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.sandbox import processes
 from crdkit.checkers.sandbox.processes import Command
@@ -53,6 +53,10 @@ KUSTOMIZATION = {
         "namespace": "a",
     },
 }
+
+
+def stored_or(entry: CacheEntry, result: Rendered) -> Rendered:
+    return entry.read() or entry.write(result)
 
 
 @pytest.fixture
@@ -153,11 +157,11 @@ def test_the_file_of_a_flag_is_an_input() -> None:
 
 def test_a_damaged_entry_is_replaced() -> None:
     cache = Cache()
-    cache.rendering([b"key"], lambda: Rendered(b"first"))
+    stored_or(cache.entry(b"key"), Rendered(b"first"))
     entry = cache.path("results", b"key")
     entry.write_bytes(entry.read_bytes()[:-1])
-    assert cache.rendering([b"key"], lambda: Rendered(b"second")) == Rendered(b"second")
-    assert cache.rendering([b"key"], lambda: Rendered(b"third")) == Rendered(b"second")
+    assert stored_or(cache.entry(b"key"), Rendered(b"second")) == Rendered(b"second")
+    assert stored_or(cache.entry(b"key"), Rendered(b"third")) == Rendered(b"second")
 
 
 def test_unused_entries_are_removed() -> None:
@@ -165,7 +169,7 @@ def test_unused_entries_are_removed() -> None:
     old = cache.path("results", b"old")
     old.touch()
     os.utime(old, (0, 0))
-    cache.rendering([b"new"], lambda: Rendered(b""))
+    stored_or(cache.entry(b"new"), Rendered(b""))
     assert not old.exists()
 
 
@@ -194,8 +198,8 @@ def test_a_failure_is_kept_for_a_day(runs: list[str]) -> None:
 def test_a_failure_of_the_machine_is_not_kept(number: int | None, *, is_kept: bool) -> None:
     reason = os.strerror(number).lower() if number else "unknown field"
     failure = Rendered(f"Error: a.yaml: {reason}".encode(), has_failed=True)
-    assert Cache().rendering([b"key"], lambda: failure) == failure
-    assert Cache().rendering([b"key"], lambda: Rendered(b"a")) == (failure if is_kept else Rendered(b"a"))
+    assert stored_or(Cache().entry(b"key"), failure) == failure
+    assert stored_or(Cache().entry(b"key"), Rendered(b"a")) == (failure if is_kept else Rendered(b"a"))
 
 
 @needs_helm
@@ -213,9 +217,9 @@ def poison(monkeypatch: pytest.MonkeyPatch) -> Path:
     """Create a cache with one entry in a directory that others may enter, and return the entry."""
     monkeypatch.setenv("XDG_CACHE_HOME", str(Path("../shared/cache").resolve()))
     cache = Cache()
-    cache.rendering([b"key"], lambda: Rendered(b"forged"))
+    stored_or(cache.entry(b"key"), Rendered(b"forged"))
     cache.root.chmod(0o755)
-    assert Cache().rendering([b"key"], lambda: Rendered(b"true")) == Rendered(b"forged")
+    assert stored_or(Cache().entry(b"key"), Rendered(b"true")) == Rendered(b"forged")
     return cache.path("results", b"key")
 
 
@@ -236,7 +240,7 @@ def test_a_cache_that_another_user_can_write_is_not_used(
         path.chmod(0o770)
     else:
         path.chmod(0o777)
-    assert Cache().rendering([b"key"], lambda: Rendered(b"true")) == Rendered(b"true")
+    assert stored_or(Cache().entry(b"key"), Rendered(b"true")) == Rendered(b"true")
 
 
 def test_a_large_document_is_read_from_the_cache_as_it_was_parsed() -> None:

@@ -3,46 +3,36 @@
 from __future__ import annotations
 
 import io
-from collections.abc import Collection, Iterable, Sequence
-from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
-from crdkit.checkers.manifests import documents, loading
+from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.origin import Origin, Overlay
-from crdkit.checkers.manifests.renderers import plain
-from crdkit.checkers.manifests.renderers.base import Renderer, Stage, Task
+from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from tests.support.checkers.repository import commit, config_map, load, names, objects, skipped, stream, write
-from tests.support.programs import needs_kustomize
+from tests.support.programs import needs_helm, needs_kustomize
 
 
-class Links(Renderer):
-    """Builds the file that a ConfigMap named ``link`` points to, and hides ``secret.yaml``."""
-
-    def claim(self, paths: Sequence[Path]) -> Collection[Path]:
-        return [path for path in paths if path.name == "secret.yaml"]
-
-    def expected(self) -> Collection[Path]:
-        return [Path(name).absolute() for name in ("a.yaml", "b.yaml")]
-
-    def follow(self, document: documents.Document) -> Iterable[Task]:
-        if document.value["metadata"]["name"] == "link":
-            build = plain.prepare(self.tree, Path(document.value["data"]["to"]).absolute(), Origin("a link"))
-            yield Task(Stage.FLUX, lambda: [replace(build, is_fallback=False)], document)
+def test_a_fallback_build_gives_way_to_the_build_of_an_owner() -> None:
+    spec = {"source": {"path": "app"}, "destination": {"namespace": "web"}}
+    owner = {"apiVersion": "argoproj.io/v1alpha1", "kind": "Application", "metadata": {"name": "a"}, "spec": spec}
+    write({"app/a.yaml": config_map("a"), "other.yaml": config_map("b"), "owner.yaml": owner})
+    manifests = load(follow_releases=True)
+    labels = [(document.file, document.origin.label) for document in documents.objects(manifests.inputs)]
+    assert labels == [("other.yaml", ""), ("owner.yaml", ""), ("app/a.yaml", "Application a")]
+    assert not manifests.depends_on_version
 
 
-def test_renderer_needs_only_a_row_in_the_table(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(loading, "RENDERERS", (Links, *loading.RENDERERS))
-    write(
-        {f"{name}.yaml": config_map(name) for name in ("a", "b", "secret")}
-        | {"link.yaml": config_map("link", to="b.yaml")}
-    )
-    assert [(it.file, it.origin.label) for it in objects()] == [("link.yaml", ""), ("b.yaml", "a link"), ("a.yaml", "")]
-    assert (skipped(load()), load().depends_on_version) == ({"secret.yaml": "not part of any build"}, False)
+@needs_helm
+@needs_kustomize
+def test_a_chart_that_kustomize_renders_depends_on_the_kubernetes_version() -> None:
+    write({"kustomization.yaml": {"helmCharts": [{"name": "a", "releaseName": "a"}]}})
+    write({"charts/a/Chart.yaml": {"apiVersion": "v2", "name": "a", "version": "1.0.0"}})
+    write({"charts/a/templates/a.yaml": config_map("a")})
+    assert load("kustomization.yaml").depends_on_version
 
 
 @needs_kustomize
@@ -78,7 +68,7 @@ def test_distinct_drops_only_copies_from_other_overlays(monkeypatch: pytest.Monk
 def test_report_gets_the_files_and_warnings() -> None:
     report = Report()
     empty = Unchecked(Reason.NO_OBJECTS, "empty")
-    loading.Manifests([], ["a"], {"a": empty, "b": empty}, notes=[("a", "incomplete")]).add_to(report)
+    Manifests([], ["a"], {"a": empty, "b": empty}, notes=[("a", "incomplete")]).add_to(report)
     assert (report.files, [(it.file, it.severity, it.message) for it in report.findings]) == (
         {"a": None, "b": empty},
         [("a", "warning", "incomplete")],

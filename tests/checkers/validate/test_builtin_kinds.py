@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_34
 from crdkit.checkers.dry_run import kubectl_apply
-from crdkit.checkers.dry_run.cluster import Deployer, Method
+from crdkit.checkers.dry_run.cluster import DeployClient, Method
 from crdkit.checkers.manifests.sources import read_source
 from crdkit.checkers.validate.settings import Settings
 from crdkit.checkers.validate.validator import validate
@@ -61,7 +61,7 @@ NAMESPACE = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "a"}}
 
 @pytest.fixture(params=[False, True], ids=["create", "server-side"])
 def settings(request: pytest.FixtureRequest) -> Settings:
-    return Settings(V1_34, deployer=Deployer(Method.SERVER_SIDE if request.param else Method.CREATE_OR_UPDATE))
+    return Settings(V1_34, deployer=DeployClient(Method.SERVER_SIDE if request.param else Method.CREATE_OR_UPDATE))
 
 
 @pytest.mark.parametrize(
@@ -163,7 +163,7 @@ def test_strategy_of_an_exported_deployment_can_change(method: Method) -> None:
     new = repository.deployment()
     new["spec"]["strategy"] = {"type": "Recreate"}
     old = placed("old.yaml", exported(repository.deployment()))
-    assert validate(placed("a.yaml", new), Settings(deployer=Deployer(method)), against=old).findings == []
+    assert validate(placed("a.yaml", new), Settings(deployer=DeployClient(method)), against=old).findings == []
 
 
 @pytest.mark.parametrize(("method", "errors"), [(Method.CREATE_OR_UPDATE, 0), (Method.CLIENT_SIDE, 1)])
@@ -177,7 +177,7 @@ def test_only_kubectl_keeps_stale_list_fields_and_defaults(method: Method, error
     )
     for before, after in ((exported(old), new), (stateful_set(), stateful_set(updateStrategy={"type": "OnDelete"}))):
         report = validate(
-            placed("a.yaml", after), Settings(deployer=Deployer(method)), against=placed("b.yaml", before)
+            placed("a.yaml", after), Settings(deployer=DeployClient(method)), against=placed("b.yaml", before)
         )
         assert len(report.findings) == errors
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.checkers.dry_run.cluster import Deployer, Method
+from crdkit.checkers.dry_run.cluster import DeployClient, Method
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.progress import Progress
@@ -95,7 +95,7 @@ def test_null_is_rejected_only_by_server_side_apply() -> None:
     manifests = inputs(make_crd(), crontab(tags=None))
     assert validate(manifests, Settings()).findings == []
     assert [
-        finding.field for finding in validate(manifests, Settings(deployer=Deployer(Method.SERVER_SIDE))).findings
+        finding.field for finding in validate(manifests, Settings(deployer=DeployClient(Method.SERVER_SIDE))).findings
     ] == ["spec.tags"]
 
 
@@ -306,25 +306,27 @@ def test_custom_resource_is_replaced_if_the_tool_is_unknown() -> None:
         crontab() | {"metadata": {"name": "a", "uid": "b", "resourceVersion": "9"}},
     )
     assert [
-        len(validate(new, Settings(deployer=Deployer(it)), against=inputs(old)).findings)
+        len(validate(new, Settings(deployer=DeployClient(it)), against=inputs(old)).findings)
         for it in (Method.CREATE_OR_UPDATE, Method.CLIENT_SIDE)
     ] == [1, 0]
 
 
 def test_server_side_apply_has_no_conflict_with_an_object_whose_managers_are_unknown() -> None:
     new, old = obj("ConfigMap", "a", data={"a": "b"}), obj("ConfigMap", "a", data={"a": "c"}, metadata={"uid": "a"})
-    assert validate(inputs(new), Settings(deployer=Deployer(Method.SERVER_SIDE)), against=inputs(old)).findings == []
+    assert (
+        validate(inputs(new), Settings(deployer=DeployClient(Method.SERVER_SIDE)), against=inputs(old)).findings == []
+    )
 
 
 def test_server_side_apply_removes_what_the_old_manifest_had() -> None:
-    settings = Settings(deployer=Deployer(Method.SERVER_SIDE, "flux"))
+    settings = Settings(deployer=DeployClient(Method.SERVER_SIDE, "flux"))
     report = validate(inputs(obj("ConfigMap", "a")), settings, against=inputs(obj("ConfigMap", "a", data={"a": "b"})))
     assert ["data" in it for it in report.objects.values()] == [False]
 
 
 def test_client_side_apply_accepts_generate_name_beside_a_name() -> None:
     value = obj("ConfigMap", "a", metadata={"generateName": "b-"})
-    assert validate(inputs(value), Settings(deployer=Deployer(Method.CLIENT_SIDE))).findings == []
+    assert validate(inputs(value), Settings(deployer=DeployClient(Method.CLIENT_SIDE))).findings == []
 
 
 @pytest.mark.parametrize(

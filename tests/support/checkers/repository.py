@@ -12,6 +12,7 @@ import pytest
 
 from crdkit.checkers.manifests import documents, loading
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.result import Manifests
 
 needs_links = pytest.mark.skipif(sys.platform == "win32", reason="needs symbolic links")
 
@@ -42,7 +43,7 @@ def commit() -> None:
         subprocess.run(["git", *command.split()], check=True, capture_output=True)
 
 
-def load(*paths: str, **options: Any) -> loading.Manifests:
+def load(*paths: str, **options: Any) -> Manifests:
     return loading.load(paths or ["."], ReadOptions(**options))
 
 
@@ -55,7 +56,7 @@ def names(*paths: str, **options: Any) -> list[str]:
     return sorted(document.value["metadata"]["name"] for document in objects(*paths, **options))
 
 
-def errors(manifests: loading.Manifests) -> dict[str, str]:
+def errors(manifests: Manifests) -> dict[str, str]:
     return {file: str(item) for file, item in manifests.inputs if isinstance(item, documents.DocumentError)}
 
 
@@ -100,11 +101,11 @@ def outcome(*paths: str, **options: Any) -> str:
     return "\n".join([f"error: {message}" for message in errors(manifests).values()] or unrendered(manifests))
 
 
-def unrendered(manifests: loading.Manifests) -> list[str]:
+def unrendered(manifests: Manifests) -> list[str]:
     return [str(entry.cause) for entry in manifests.unrendered]
 
 
-def skipped(manifests: loading.Manifests) -> dict[str, str]:
+def skipped(manifests: Manifests) -> dict[str, str]:
     return {file: cause.detail or str(cause) for file, cause in manifests.skipped.items()}
 
 

@@ -21,6 +21,7 @@ from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import loading, sources
 from crdkit.checkers.manifests.documents import Document, NoInput, parse, parsed
 from crdkit.checkers.manifests.identity import entry_versions
+from crdkit.checkers.manifests.result import Manifests
 
 
 @record
@@ -82,7 +83,7 @@ class ObjectReport:
     checked: int = 0
     skipped: int = 0
     affected: list[AffectedObject] = field(default_factory=list)
-    files: list[loading.Manifests] = field(default_factory=list)
+    files: list[Manifests] = field(default_factory=list)
 
 
 def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -> ObjectReport:

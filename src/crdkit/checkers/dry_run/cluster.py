@@ -67,7 +67,7 @@ class Method(enum.StrEnum):
 
 
 @record
-class Deployer:
+class DeployClient:
     """The client that deploys manifests. ``force_conflicts`` applies to server-side apply."""
 
     method: Method = Method.CREATE_OR_UPDATE
@@ -78,7 +78,7 @@ class Deployer:
     user: User = _ADMIN
 
 
-DEFAULT_DEPLOYER: Final = Deployer()
+DEFAULT_DEPLOYER: Final = DeployClient()
 
 
 class _WithoutWebhooks(ConverterFactory):
@@ -159,7 +159,7 @@ class TargetCluster:
         self,
         resource: Resource,
         manifest: JsonObject,
-        deployer: Deployer = DEFAULT_DEPLOYER,
+        deployer: DeployClient = DEFAULT_DEPLOYER,
         *,
         dry_run: bool,
         retries: int = 10,
@@ -255,7 +255,9 @@ class TargetCluster:
     def _stored(self, resource: Resource, manifest: JsonObject) -> Entry | None:
         return self._registry.cache.get(_storage_key(resource, manifest)) if resource.info.prefix else None
 
-    async def _request(self, resource: Resource, manifest: JsonObject, deployer: Deployer, *, dry_run: bool) -> Request:
+    async def _request(
+        self, resource: Resource, manifest: JsonObject, deployer: DeployClient, *, dry_run: bool
+    ) -> Request:
         info = resource.info
         key = object_key(manifest, namespaced=info.namespaced)
         query = Query(fieldManager=[deployer.field_manager], fieldValidation=["Warn"])
@@ -279,7 +281,9 @@ class TargetCluster:
         request.body = json.encode(body, sort=True)
         return request
 
-    async def _updated(self, resource: Resource, entry: Entry, manifest: JsonObject, deployer: Deployer) -> JsonObject:
+    async def _updated(
+        self, resource: Resource, entry: Entry, manifest: JsonObject, deployer: DeployClient
+    ) -> JsonObject:
         """Return the request body that updates the stored object ``entry`` to match a manifest.
 
         If the tool is unknown, a custom resource is replaced. A built-in object is merged all the same, to keep fields

@@ -19,14 +19,14 @@ from crdkit.checkers.lint import (
     version_rules,
 )
 from crdkit.checkers.lint.crd_rules import CRDInInput
-from crdkit.checkers.lint.rules import Rule, Violation, root
+from crdkit.checkers.lint.rules import LintRule, Violation, root
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.report.findings import Finding, Report, Severity, field_text
 from crdkit.checkers.responses.crds import ValidCRD, check_crds
 
 _VERSION_RULES: Final = (*version_rules.RULES, *client_rules.RULES, *unsatisfiable.RULES)
 _NODE_RULES: Final = (*cel_rules.RULES, *node_rules.RULES)
-RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.INPUT_RULES, *_VERSION_RULES, *_NODE_RULES)
+RULES: Final[tuple[LintRule[Any], ...]] = (*crd_rules.RULES, *crd_rules.INPUT_RULES, *_VERSION_RULES, *_NODE_RULES)
 DEFAULT_RULES: Final = frozenset(rule.id for rule in RULES if rule.severity is not Severity.NOTE)
 _Target = TypeVar("_Target")
 _Limit = Callable[[str], AbstractContextManager[object]]
@@ -64,7 +64,7 @@ def add_rule_findings(
         previous.append(crd)
 
 
-def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], Violation]]) -> Iterator[Finding]:
+def _findings(valid: ValidCRD, violations: Iterable[tuple[LintRule[Any], Violation]]) -> Iterator[Finding]:
     """Turn a CRD's lint violations into findings with line numbers.
 
     Repeats are dropped, since several versions or fields often have the same generated schema.
@@ -88,7 +88,7 @@ def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], Violation]]
         )
 
 
-def _violations(target: CRDInInput, enabled: frozenset[str]) -> Iterator[tuple[Rule[Any], Violation]]:
+def _violations(target: CRDInInput, enabled: frozenset[str]) -> Iterator[tuple[LintRule[Any], Violation]]:
     crd = target.crd
     yield from _apply(crd_rules.RULES, crd, ROOT, enabled)
     yield from _apply(crd_rules.INPUT_RULES, target, ROOT, enabled)
@@ -100,8 +100,8 @@ def _violations(target: CRDInInput, enabled: frozenset[str]) -> Iterator[tuple[R
 
 
 def _apply(
-    rules: Iterable[Rule[_Target]], target: _Target, path: FieldPath, enabled: frozenset[str]
-) -> Iterator[tuple[Rule[Any], Violation]]:
+    rules: Iterable[LintRule[_Target]], target: _Target, path: FieldPath, enabled: frozenset[str]
+) -> Iterator[tuple[LintRule[Any], Violation]]:
     for rule in rules:
         if rule.id in enabled:
             for violation in rule.check(target):

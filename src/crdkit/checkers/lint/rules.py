@@ -37,7 +37,7 @@ class Violation(NamedTuple):
 
 
 @record
-class Rule(Generic[Target]):
+class LintRule(Generic[Target]):
     """A lint rule with its rationale and suggested fix. ``check`` takes a schema node, a version or a CRD."""
 
     id: str
@@ -48,16 +48,16 @@ class Rule(Generic[Target]):
     """Warning for a likely bug; note for a style rule, which runs only on request."""
 
 
-class Rules(list[Rule[Target]]):
+class Rules(list[LintRule[Target]]):
     """The lint rules for one kind of target, in the order in which they are defined."""
 
     def rule(
         self, name: str, *, why: str, fix: str, severity: Severity = Severity.WARNING
-    ) -> Callable[[Callable[[Target], Iterator[Violation]]], Rule[Target]]:
-        """Return a decorator that turns a check function into a `Rule` and adds it to this list."""
+    ) -> Callable[[Callable[[Target], Iterator[Violation]]], LintRule[Target]]:
+        """Return a decorator that turns a check function into a `LintRule` and adds it to this list."""
 
-        def add(check: Callable[[Target], Iterator[Violation]]) -> Rule[Target]:
-            self.append(Rule(name, why, fix, check, severity))
+        def add(check: Callable[[Target], Iterator[Violation]]) -> LintRule[Target]:
+            self.append(LintRule(name, why, fix, check, severity))
             return self[-1]
 
         return add

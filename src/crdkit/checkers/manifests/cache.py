@@ -1,4 +1,4 @@
-"""Keeps downloads and renderings in the user's cache directory, unless a checkout could have supplied them."""
+"""Caches downloads, parsed YAML and the output of Helm and kustomize in the user's cache directory."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ import marshal
 import os
 import tempfile
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.system import SYSTEM
 
@@ -29,6 +29,33 @@ class Rendered(NamedTuple):
 
     output: bytes
     has_failed: bool = False
+
+
+class CacheEntry(NamedTuple):
+    """The file for one result. It has a checksum on its first line, then 1 for a failure or 0, and then the output."""
+
+    path: Path
+
+    def read(self) -> Rendered | None:
+        """Return the stored result, or None if it is missing, damaged, or a failure that is older than a day."""
+        with contextlib.suppress(OSError):
+            checksum, _, content = self.path.read_bytes().partition(b"\n")
+            if checksum != _checksum(content):
+                return None
+            if not content.startswith(b"1"):
+                self.path.touch()
+                return Rendered(content[1:])
+            if _age(self.path) < _DAY_SECONDS:
+                return Rendered(content[1:], has_failed=True)
+        return None
+
+    def write(self, result: Rendered) -> Rendered:
+        """Store and return a result. A failure that quotes a system error, such as a full disk, is not stored."""
+        if not (result.has_failed and _quotes_system_error(result.output)):
+            content = b"%d%b" % (result.has_failed, result.output)
+            _write(self.path, _checksum(content) + b"\n" + content)
+            _remove_unused(self.path.parent)
+        return result
 
 
 class Cache:
@@ -59,51 +86,37 @@ class Cache:
         _make_directory(self.root / section)
         return self.root / section / digest.hexdigest()
 
-    def rendering(self, key: Iterable[bytes], render: Callable[[], Rendered]) -> Rendered:
-        """Return the result for a key, calling ``render`` if it is not stored yet.
-
-        A failure is kept for only a day, and not at all if it quotes an error of the system, such as a full disk.
-        """
-        path = self.path("results", *key)
-        with contextlib.suppress(OSError):  # A missing or damaged entry is replaced below.
-            checksum, _, content = path.read_bytes().partition(b"\n")
-            stored = Rendered(content[1:], has_failed=content.startswith(b"1"))
-            if checksum == _checksum(content) and not stored.has_failed:
-                path.touch()
-                return stored
-            if checksum == _checksum(content) and _age(path) < _DAY_SECONDS:
-                return stored
-        result = render()
-        if result.has_failed and _quotes_system_error(result.output):
-            return result
-        content = b"%d%b" % (result.has_failed, result.output)
-        _write(path, _checksum(content) + b"\n" + content)
-        _remove_unused(path.parent)
-        return result
+    def entry(self, *key: bytes) -> CacheEntry:
+        """Return the entry for the result that some inputs give."""
+        return CacheEntry(self.path("results", *key))
 
     def read_yaml(self, text: bytes) -> documents.ParsedYaml:
         """Parse a document as `documents.read_yaml` does. A large one, such as a CRD, is parsed only once."""
         if len(text) < _MIN_YAML_BYTES:
             return documents.read_yaml(text)
-        stored = self.rendering([installation(), text], lambda: Rendered(marshal.dumps(documents.read_yaml(text))))
+        entry = self.entry(installation(), text)
+        stored = entry.read() or entry.write(Rendered(marshal.dumps(documents.read_yaml(text))))
         result: documents.ParsedYaml = marshal.loads(stored.output)  # noqa: S302 (only the user can write the cache)
         return result
 
-    def download(self, url: str, fetch: Callable[[str], bytes]) -> bytes:
-        """Return the content at a URL, calling ``fetch`` unless it has succeeded within a day.
+    def download(self, url: str, *, missing_ok: bool = False) -> bytes:
+        """Return the content at a URL, which is downloaded at most once a day. With ``missing_ok``, 404 means empty.
 
-        If ``fetch`` raises `NoInput`, older content is returned, if there is any.
+        If the download fails, older content is returned. Raises `NoInput` if there is none.
         """
         path = self.path("downloads", url.encode(errors="replace"))
         with contextlib.suppress(OSError):
             if _age(path) < _DAY_SECONDS:
                 return path.read_bytes()
         try:
-            content = fetch(url)
-        except NoInput:
-            if files.is_file(path):
+            content = sources.download(url)
+        except NoInput as error:
+            if missing_ok and isinstance(error, sources.NotFound):
+                content = b""
+            elif files.is_file(path):
                 return path.read_bytes()
-            raise
+            else:
+                raise
         _write(path, content)
         return content
 
@@ -120,6 +133,7 @@ def installation() -> bytes:
 
 
 def _quotes_system_error(message: bytes) -> bool:
+    """Return whether a message has the text of an ``errno``, such as "no space left on device"."""
     lowered = message.decode(errors="replace").lower()  # Go has the C library's texts, in lower case.
     return any(os.strerror(number).lower() in lowered for number in errno.errorcode)
 

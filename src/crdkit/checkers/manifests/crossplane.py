@@ -21,6 +21,7 @@ _VERSION_FIELDS: Final = ("name", "served", "deprecated", "deprecationWarning", 
 
 
 def _object(*required: str, **optional: JsonObject) -> JsonObject:
+    """Return the schema of an object with some required string fields and some optional fields."""
     schema: JsonObject = {"type": "object", "properties": dict.fromkeys(required, _STRING) | optional}
     if required:
         schema["required"] = list(required)
@@ -70,6 +71,7 @@ def with_derived_crds(inputs: Iterable[Input]) -> Iterator[Input]:
 
 
 def _crds(xrd: JsonObject) -> Iterator[JsonObject]:
+    """Yield the CRD of an XRD's composite resource, and that of its claim if it has one."""
     spec = mapping_at(xrd, "spec")
     scope = string_at(spec, "scope")
     if not scope:
@@ -85,6 +87,7 @@ def _crds(xrd: JsonObject) -> Iterator[JsonObject]:
 
 
 def _crd(spec: JsonObject, name: str, names_field: str, scope: str, added: JsonObject) -> JsonObject:
+    """Return a CRD for the spec of an XRD. ``added`` has the fields that Crossplane adds to each version's spec."""
     versions = items_at(spec, "versions")
     derived = {"group": spec.get("group"), "names": spec.get(names_field), "scope": scope}
     derived["versions"] = [_version(version, added) for version in versions if isinstance(version, dict)]

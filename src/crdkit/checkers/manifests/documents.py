@@ -64,7 +64,7 @@ class DuplicateKey:
     line: int
 
 
-class Source:
+class DocumentText:
     """The raw text of one YAML or JSON document and its first line in the file, for finding fields' line numbers."""
 
     def __init__(self, data: bytes, first_line: int) -> None:
@@ -79,11 +79,11 @@ class Source:
 
 @record(frozen=False)
 class Document:
-    """An object read from a file. ``list_path`` is its position in a List (``items[3]``), or empty."""
+    """An object that was read or rendered. ``list_path`` is its place in the YAML document, such as ``items[3]``."""
 
     file: str
     value: JsonObject
-    source: Source
+    source: DocumentText
     list_path: FieldPath = ROOT
     duplicates: tuple[DuplicateKey, ...] = ()
     origin: Origin = PLAIN
@@ -100,7 +100,7 @@ class Document:
     assumptions: tuple[Assumption, ...] = ()
     """Why the object may have errors that the deployed one lacks."""
     is_kept: bool = False
-    """Whether an existing object would stay as it is, as the CRDs in a chart's ``crds`` do."""
+    """Whether the object is only ever created, and never updated, like the CRDs in a chart's ``crds``."""
     release_digest: bytes = b""
     """Identifies the chart and the values that the object was rendered with."""
     release_namespace: str = ""
@@ -231,11 +231,11 @@ def _json_documents(data: bytes, file: str) -> Iterator[Document]:
             value, errors = json.decode_strict(part)
         except JsonError as error:
             raise DocumentSyntaxError(f"json parse error: {error}", first_line) from error
-        source = Source(part, first_line)
+        source = DocumentText(part, first_line)
         yield from _objects(file, value, source, [_json_duplicate(message, source) for message in errors])
 
 
-def _json_duplicate(message: str, source: Source) -> DuplicateKey:
+def _json_duplicate(message: str, source: DocumentText) -> DuplicateKey:
     """Add a line number to an error such as ``duplicate field "spec.a"``, by finding the field in ``source``."""
     assert isinstance(message, DuplicateField)
     path = FieldPath(message.steps)
@@ -274,7 +274,7 @@ def _yaml_documents(data: bytes, file: str, line: int, reader: YamlReader) -> It
             continue
         duplicates = [DuplicateKey(key, message, first_line + offset - 1) for key, message, offset in repeated]
         try:
-            yield from _objects(file, value, Source(part, first_line), duplicates)
+            yield from _objects(file, value, DocumentText(part, first_line), duplicates)
         except DocumentError as error:
             yield error
 
@@ -294,7 +294,7 @@ def split(data: bytes, line: int = 1, *, min_size: int = 0) -> list[tuple[bytes,
     return parts
 
 
-def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateKey]) -> Iterator[Document]:
+def _objects(file: str, value: Json, source: DocumentText, duplicates: list[DuplicateKey]) -> Iterator[Document]:
     """Yield the Kubernetes object in a parsed document, or each item if it is a List. Raises `DocumentError`."""
     if type(value) is not dict:
         msg = f"not an object, but {'a list' if type(value) is list else 'a single value'}"  # It may be a secret.

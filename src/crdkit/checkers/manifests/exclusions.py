@@ -4,13 +4,33 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from crdkit.checkers.manifests.documents import NoInput
 
+if TYPE_CHECKING:
+    from pathspec import GitIgnoreSpec
+
 _TEST_DIRECTORY: Final = re.compile(r"conformance|docs|e2e|examples?|fixtures|hack|samples|testdata|tests|test")
+
+
+class ExclusionMatcher(NamedTuple):
+    """Compiled patterns that are relative to ``base``. With ``inside``, they match only at or below that path."""
+
+    spec: GitIgnoreSpec | None
+    base: Path
+    inside: Path | None = None
+
+    def matches(self, path: Path) -> bool:
+        """Return whether a file or directory is excluded."""
+        if self.spec is None or path == self.base or (self.inside and not path.is_relative_to(self.inside)):
+            return False
+        name = _relative(path, self.base)
+        if os.path.isdir(path):  # noqa: PTH112 (tolerates long names)
+            name += "/"
+        return self.spec.match_file(name)
 
 
 class Exclusions(NamedTuple):
@@ -21,13 +41,13 @@ class Exclusions(NamedTuple):
     """Whether a pattern can exclude a named path, as it should in ``validate * --exclude tests``, or a base outside."""
     working_directory: Path = Path()
 
-    def matcher(self, named: Path, root: Path) -> Callable[[Path], bool]:
-        """Return a function that reports whether a file that is found through the path ``named`` is excluded.
+    def matcher(self, named: Path, root: Path) -> ExclusionMatcher:
+        """Compile the patterns for the files that are found through a path that the user has ``named``.
 
         Directories above ``root`` are never matched. All paths are real. Raises `NoInput` for a malformed pattern.
         """
         if not self.patterns:
-            return lambda _: False
+            return ExclusionMatcher(None, root)
         current = self.working_directory.resolve()
         base = root
         if named.is_relative_to(current) and current.is_relative_to(root):
@@ -37,13 +57,12 @@ class Exclusions(NamedTuple):
         patterns = []
         for pattern in self.patterns:
             if named != base:
-                matches_pattern = _matcher([pattern], base, current)
-                if matches_pattern(named) or matches_pattern(named / "*"):  # It would exclude all of the named path.
+                single = _matcher([pattern], base, current)
+                if single.matches(named) or single.matches(named / "*"):  # It would exclude all of the named path.
                     continue
             patterns.append(pattern)
-        matches = _matcher(patterns, base, current)
         inside = named if named.exists() else base  # A glob pattern does not exist.
-        return lambda path: path.is_relative_to(inside) and matches(path)
+        return _matcher(patterns, base, current)._replace(inside=inside)
 
 
 def test_directory(file: str) -> str:
@@ -60,26 +79,17 @@ def _without_root(path: str) -> str:
     return os.path.relpath(path) if Path(path).is_absolute() else path
 
 
-def _matcher(patterns: Iterable[str], base: Path, current: Path) -> Callable[[Path], bool]:
+def _matcher(patterns: Iterable[str], base: Path, current: Path) -> ExclusionMatcher:
+    """Compile patterns that were written in the directory ``current``, to match paths relative to ``base``."""
     from pathspec import GitIgnoreSpec  # noqa: PLC0415 (most runs exclude nothing)
 
     lines = []
     for pattern in patterns:
         lines += _gitignore_lines(pattern, base, current)
     try:
-        spec = GitIgnoreSpec.from_lines(lines)
+        return ExclusionMatcher(GitIgnoreSpec.from_lines(lines), base)
     except (ValueError, re.error) as error:
         raise NoInput(f"--exclude: {error}") from error
-
-    def matches(path: Path) -> bool:
-        if path == base:
-            return False
-        name = _relative(path, base)
-        if os.path.isdir(path):  # noqa: PTH112 (tolerates long names)
-            name += "/"
-        return spec.match_file(name)
-
-    return matches
 
 
 def _gitignore_lines(pattern: str, base: Path, current: Path) -> list[str]:

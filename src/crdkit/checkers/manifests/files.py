@@ -1,16 +1,19 @@
-"""Finds the manifest files below directories, without following links out of the checkout."""
+"""Lists the manifest files below directories, without following links out of the checkout.
+
+The files may come from an untrusted pull request, whose links could otherwise put a secret file into a report.
+"""
 
 from __future__ import annotations
 
 import errno
 import glob
 import os
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path, PurePath
 from typing import Final, NamedTuple
 
 from crdkit.checkers.manifests.documents import STDIN, NoInput
-from crdkit.checkers.manifests.exclusions import Exclusions
+from crdkit.checkers.manifests.exclusions import ExclusionMatcher, Exclusions
 from crdkit.checkers.report.unchecked import NOT_YAML, Reason, Unchecked
 
 SUFFIXES: Final = (".yaml", ".yml", ".json")
@@ -92,11 +95,14 @@ def _verified_target(path: Path) -> Path | None:
 
 
 class Scope(NamedTuple):
-    """The limits that apply to everything that is found through one path that the user named."""
+    """The checkout and the ``--exclude`` patterns for all files that are found through one path of the input."""
 
     checkout: Checkout
-    is_excluded: Callable[[Path], bool]
-    """Takes a path from `locate`."""
+    exclusions: ExclusionMatcher
+
+    def is_excluded(self, path: Path) -> bool:
+        """Return whether ``--exclude`` matches a path from `locate`."""
+        return self.exclusions.matches(path)
 
 
 class Listing:
@@ -128,6 +134,7 @@ class Listing:
                 self._add_directory(link, scope)
 
     def _scope(self, found: str, named: str) -> Scope:
+        """Return the scope of a path that was ``found`` through the path or glob pattern that the user ``named``."""
         checkout = Checkout.around(found)
         is_alone = not checkout.is_repository and checkout.root != Path.cwd()
         root = real(checkout.root.parent if is_alone else checkout.root)

@@ -1,4 +1,4 @@
-"""Copies manifests out of a git revision, without touching the working tree."""
+"""Resolves inputs of the form ``REVISION:PATH``, and copies their files out of git into a temporary directory."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.git_repository import LINK_MODE, NOT_FOUND, Entry, GitError, GitRepository
-from crdkit.checkers.manifests.renderers import MARKER_FILES
+from crdkit.checkers.manifests.stages.discovery import MARKER_FILES
 from crdkit.checkers.manifests.submodules import Submodules
 
 _MERGE_BASE: Final = "..."
@@ -20,7 +20,7 @@ _FETCH_IT: Final = "if it is a branch or tag, fetch it first"
 _RELEASE_MARKERS: Final = (b"toolkit.fluxcd.io", b"argoproj.io")
 
 
-class Copy(NamedTuple):
+class RevisionCopy(NamedTuple):
     """The copy of a revision, with the place of each ``REVISION:PATH`` and of the working directory in it."""
 
     places: dict[str, Path]
@@ -66,7 +66,7 @@ def with_paths(source: str, paths: Sequence[str], *, is_base: bool = False) -> l
     return [f"{source}:./{Path(files.relative_path(path)).as_posix()}".removesuffix("/.") for path in paths]
 
 
-def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = False) -> Copy:
+def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = False) -> RevisionCopy:
     """Write the files that some ``REVISION:PATH`` of one revision need to an empty directory. Raises `NoInput`.
 
     As in git, PATH is relative to the root of the repository unless it starts with a dot. With ``may_be_new``, a path
@@ -76,7 +76,7 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
     repository = _repository()
     own_entries, submodules = _list_files(repository, _tree(repository, source), source)
     entries = [entry for entry in (*own_entries, *submodules.files) if entry.is_readable]
-    copy = Copy({}, directory / _path_in(repository, ":."), {}, {})
+    copy = RevisionCopy({}, directory / _path_in(repository, ":."), {}, {})
     selected: set[Entry] = set()
     for location in locations:
         wanted = _path_in(repository, location)
@@ -180,6 +180,7 @@ def _list_files(repository: GitRepository, tree: str, source: str) -> tuple[list
 
 
 def _commit(name: str) -> str:
+    """Return the ID of the commit that a revision names, or "" if there is none."""
     return _look_up(name, "rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}")
 
 

@@ -1,6 +1,6 @@
-"""Finds the Helm value that has caused an error in a rendered object.
+"""Finds the Helm value that has caused an error in a rendered object, so that the finding can point to its line.
 
-The finding then points to that value. It is also an error if other values are unknown, since those did not cause it.
+Helm does not say which value went into which field. So values are matched by their text and by the words in their keys.
 """
 
 from __future__ import annotations
@@ -34,8 +34,8 @@ def find(
 ) -> tuple[str, int] | None:
     """Return the file and line of the Helm value or key that has given a field its invalid value.
 
-    If that is None, look for a value that is named like the field. Among several, take the one whose path is most
-    like the field's, and then the last. With ``is_exact``, a value that is only a part of it does not count.
+    If ``invalid_value`` is None, look for a value that is named like the field. Among several, take the one whose path
+    is most like the field's, and then the last. Unless ``is_exact``, the value may be a substring of the invalid one.
     """
     wanted = None if invalid_value is None else _text(invalid_value)
     field_words = _words(field)

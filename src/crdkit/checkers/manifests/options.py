@@ -62,7 +62,7 @@ class ReadOptions:
     follow_releases: bool = False
     """Whether to render all that would be deployed: releases, Applications, and charts with the repository's values."""
     fail_on_unchecked: bool = False
-    """Whether to look for objects in all skipped files, even those that git ignores. A ``.venv`` can take seconds."""
+    """Whether what is not checked is an error. Even files that git ignores are then searched for objects."""
     is_update: bool = False
     """Whether the objects will be compared with existing ones, so that Helm would upgrade its releases."""
     installed_crds: tuple[documents.Document, ...] | None = field(default=None, compare=False)

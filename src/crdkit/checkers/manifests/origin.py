@@ -1,4 +1,4 @@
-"""Where an object comes from, and what follows from that for checking it."""
+"""Defines where an object comes from: its overlay, the tool that deploys it, and what was assumed to render it."""
 
 from __future__ import annotations
 

@@ -1,7 +1,6 @@
 """Runs independent tasks in several processes, and reports their progress.
 
-The processes are forked for one list of tasks, so that they inherit the parsed manifests and nothing has to be sent to
-them. The pools of ``explore`` and of the console do something else: they keep their processes for jobs that come later.
+The processes are forked for one list of tasks, so that they inherit the parsed manifests and need not be sent any.
 """
 
 from __future__ import annotations

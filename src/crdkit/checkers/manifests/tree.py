@@ -1,16 +1,16 @@
-"""The local files of one run: their names, their parsed content, and the objects that have been built from them.
+"""Defines `Tree`, the state that all stages share: the local files, their parsed content, and the objects built so far.
 
-`Coverage` records what has become of each file, so that every one is either used or skipped with a reason.
+Its `Coverage` records what has become of each file, so that every one is either used or skipped with a reason.
 """
 
 from __future__ import annotations
 
 import os
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Sequence
-from functools import cached_property, partial
+from collections.abc import Callable, Iterable, Sequence
+from functools import cached_property, partial, wraps
 from pathlib import Path
-from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
+from typing import Any, Concatenate, Final, NamedTuple, ParamSpec, Protocol, TypeVar
 
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files, parallel
@@ -22,14 +22,18 @@ from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
-CustomApis: TypeAlias = Callable[[set[str]], Iterable[str]]
-"""Returns the custom APIs that the cluster serves in some API groups, as ``group/version/Kind``."""
 _PIECE_BYTES: Final = 64 << 10
+_Arguments = ParamSpec("_Arguments")
 _Value = TypeVar("_Value")
 RENDERING_FAILED: Final = "rendering failed"
 """The detail of the reason for skipping the files of a build that has failed."""
-_ONLY_FOR_OBJECTS: Final = (Reason.NOT_DEPLOYED, Reason.NEEDS_VALUES, Reason.OTHER_FINDING)
-"""The reasons that give way to `Reason.NO_OBJECTS` if a file has no object."""
+
+
+class CrdLookup(Protocol):
+    """The CRDs that the cluster has besides those in the input. They are read only if a chart asks for their group."""
+
+    def apis(self, groups: set[str]) -> Iterable[str]:
+        """Return ``group/version/Kind`` for each served version of the CRDs in some API groups."""
 
 
 class Unrendered(NamedTuple):
@@ -64,44 +68,22 @@ class Coverage:
         self.uncertain: dict[Path, Unchecked] = {}
         """The directories whose files may not be deployed as they are, such as test data or the input of a plugin."""
         self.unrendered: list[Unrendered] = []
-        self.charts: list[RenderedChart] = []
-        self._skipped: dict[Path, Unchecked] = {}
+        self.excluded: list[str] = []
+        """The excluded files that a program has rendered all the same."""
+        self.skipped: dict[Path, Unchecked] = {}
 
     def skip(self, paths: Iterable[Path], cause: Unchecked) -> None:
         """Record why files are not checked, unless a build uses them. A file's first reason stands."""
         for path in paths:
-            self._skipped.setdefault(path, cause)
+            self.skipped.setdefault(path, cause)
 
     def fail(self, paths: Iterable[Path]) -> None:
         """Record that the build of some files has failed, which takes the place of other reasons."""
-        self._skipped |= dict.fromkeys(paths, Unchecked(Reason.OTHER_FINDING, RENDERING_FAILED))
+        self.skipped |= dict.fromkeys(paths, Unchecked(Reason.OTHER_FINDING, RENDERING_FAILED))
 
     def mark(self, document: Document, cause: Unchecked) -> None:
         """Record why some of what an object deploys is not checked."""
         self.unrendered.append(Unrendered.of(document, cause))
-
-    def account(
-        self, listing: files.Listing, has_objects: Callable[[Path], bool]
-    ) -> tuple[list[str], dict[str, Unchecked]]:
-        """Return the names of the listed files that were used, and the reason for each of the others.
-
-        Whether a skipped file matters depends on its content, and not on the rule that has skipped it.
-        """
-        entries = [(files.locate(name), name, cause) for name, cause in listing.skipped.items()]
-        unbuilt = Unchecked(Reason.NOT_DEPLOYED, "not part of any build")
-        entries += [(path, name, self._skipped.get(path, unbuilt)) for path, name in listing.found.items()]
-        used = []
-        skipped = {}
-        for path, name, cause in entries:
-            if path in self.used and cause.reason is not Reason.EXCLUDED:
-                used.append(name)
-            elif cause.reason in _ONLY_FOR_OBJECTS and not has_objects(path):
-                skipped[name] = Unchecked(Reason.NO_OBJECTS, cause.detail)
-            elif cause == files.OTHER_FORMAT:  # A renderer may know more, as about a chart's pod.tpl.
-                skipped[name] = self._skipped.get(path, cause)
-            else:
-                skipped[name] = cause
-        return used, skipped
 
 
 class Inventory:
@@ -109,17 +91,15 @@ class Inventory:
 
     def __init__(self, objects: Iterable[Document] = ()) -> None:
         self._by_kind: defaultdict[str, list[Document]] = defaultdict(list)
+        self._by_name: defaultdict[tuple[str, str], list[Document]] = defaultdict(list)
         self.add(objects)
 
     def add(self, objects: Iterable[Document]) -> None:
         """Add some objects."""
         for document in objects:
-            self._by_kind[string_at(document.value, "kind")].append(document)
-
-    def remove(self, identities: Collection[int]) -> None:
-        """Remove the objects with some values of ``id()``."""
-        for objects in self._by_kind.values():
-            objects[:] = [document for document in objects if id(document) not in identities]
+            kind = string_at(document.value, "kind")
+            self._by_kind[kind].append(document)
+            self._by_name[kind, string_at(document.value, "metadata", "name")].append(document)
 
     def of_kind(self, kind: str) -> list[Document]:
         """Return the objects of a kind, in any API group."""
@@ -127,7 +107,7 @@ class Inventory:
 
     def named(self, kind: str, name: str) -> list[Document]:
         """Return the objects with a kind and a name, in any namespace."""
-        return [document for document in self.of_kind(kind) if string_at(document.value, "metadata", "name") == name]
+        return self._by_name.get((kind, name), [])
 
 
 class Tree:
@@ -137,12 +117,12 @@ class Tree:
         self,
         paths: Sequence[str],
         options: ReadOptions,
-        custom_apis: CustomApis,
+        crds: CrdLookup | None,
         progress: Progress,
         working_directory: Path,
     ) -> None:
         self.options = options
-        self.custom_apis = custom_apis
+        self.crds = crds
         self.progress = progress
         self.listing = files.Listing(paths, options.exclusions._replace(working_directory=working_directory))
         self.named = {files.locate(path) for path in paths} | {files.real(path) for path in paths}
@@ -153,7 +133,8 @@ class Tree:
         self.working_directory = files.real(working_directory)
         """The working directory, or its place in the copy of a revision."""
         self._parsed: dict[Path, list[Input]] = {}
-        self._results: dict[object, Any] = {}
+        self.memo: dict[object, Any] = {}
+        """The values that are computed only once in a run, mostly through `once_per_tree`."""
         self._is_absolute = any(Path(path).is_absolute() for path in paths)
 
     def name(self, path: Path) -> str:
@@ -169,7 +150,7 @@ class Tree:
 
     @cached_property
     def is_whole(self) -> bool:
-        """Whether the input is not just a part of a git repository."""
+        """Whether the user named the root of each git repository, so that none of its files is outside the input."""
         return all(files.real(checkout.root) in self.named for checkout in self.checkouts if checkout.is_repository)
 
     @cached_property
@@ -177,15 +158,8 @@ class Tree:
         """The cache of renderings and downloads."""
         return Cache(checkout.root for checkout in self.checkouts)
 
-    def once(self, key: object, compute: Callable[[], _Value]) -> _Value:
-        """Return the result of a function, which is called only the first time that its key is used."""
-        if key not in self._results:
-            self._results[key] = compute()
-        result: _Value = self._results[key]
-        return result
-
     def scope(self, file: Path) -> files.Scope:
-        """Return the limits for a file. One that a build has read is within those of a file that was found."""
+        """Return the scope of a file. A file outside the listing gets that of a listed file in the same checkout."""
         scopes = self.listing.scopes
         if file not in scopes:
             by_checkout = {scope.checkout: scope for scope in reversed(scopes.values())}
@@ -249,3 +223,19 @@ class Tree:
     def objects(self, *paths: Path) -> list[Document]:
         """Return the well-formed documents in files."""
         return [document for path in paths for document in documents.objects(self.read(path))]
+
+
+def once_per_tree(
+    function: Callable[Concatenate[Tree, _Arguments], _Value],
+) -> Callable[Concatenate[Tree, _Arguments], _Value]:
+    """Cache the results of a function like `functools.cache`, but only for the life of the tree that it is given."""
+
+    @wraps(function)
+    def cached(tree: Tree, /, *arguments: _Arguments.args, **keywords: _Arguments.kwargs) -> _Value:
+        key = (function, *arguments, *keywords.items())
+        if key not in tree.memo:
+            tree.memo[key] = function(tree, *arguments, **keywords)
+        result: _Value = tree.memo[key]
+        return result
+
+    return cached

@@ -110,6 +110,7 @@ def faults(document: Document, values: Mapping[str, str]) -> Iterator[tuple[Fiel
 
 
 def _is_well_formed(text: str, *, is_item: bool) -> bool:
+    """Return whether unquoted text is valid YAML as a list item, or else as the value of a key."""
     try:
         yaml.read(f"- {text}".encode() if is_item else f"value: {text}".encode())
     except yaml.YamlError:
@@ -118,9 +119,10 @@ def _is_well_formed(text: str, *, is_item: bool) -> bool:
 
 
 class StandIns:
-    """Takes the place of unknown values while Helm renders them: the variables ``names``, and what is encrypted.
+    """Replaces unknown values with made-up ones before Helm runs, and puts them back in its output.
 
-    A stand-in has digits, which survive functions such as ``int``, and then a ``suffix``.
+    Unknown are the variables in ``names`` and the values that SOPS has encrypted. Each stand-in is a distinct number,
+    which survives template functions such as ``int``, followed by ``suffix``.
     """
 
     def __init__(self, names: frozenset[str] = frozenset(), suffix: str = "") -> None:
@@ -147,7 +149,7 @@ class StandIns:
         return self.is_in(value) and _UNKNOWN_VALUE.fullmatch(value) is not None
 
     def hide(self, text: str) -> str:
-        """Replace the unknown values in a text."""
+        """Return a text with a stand-in for each unknown value, and remember which were used for `restore`."""
         self._used.update(self.names_in(text))
         return _UNKNOWN_VALUE.sub(lambda match: self._texts.get(match["name"] or _ENCRYPTED, match[0]), text)
 

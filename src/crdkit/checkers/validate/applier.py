@@ -11,7 +11,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.resources.registry import Registry
-from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster, without_metadata
+from crdkit.checkers.dry_run.cluster import DeployClient, Method, TargetCluster, without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
@@ -26,7 +26,7 @@ from crdkit.checkers.validate.plan import Plan, Step, is_test_file
 from crdkit.checkers.validate.relations import definitions
 from crdkit.checkers.validate.unknown_values.placeholders import is_encrypted
 
-_DEPLOYER: Final = Deployer(Method.CLIENT_SIDE, "kubectl-client-side-apply", annotates=False)
+_DEPLOYER: Final = DeployClient(Method.CLIENT_SIDE, "kubectl-client-side-apply", annotates=False)
 _VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")
 
 

@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
 from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.checkers.dry_run import kubectl_apply
-from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
+from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method
 from crdkit.checkers.dry_run.result import ValidationError, error_at
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
@@ -42,7 +42,7 @@ _NO_NAMESPACE: Final = {
 class Delivery(NamedTuple):
     """How one object is sent: the method and the field manager, and what its deploy tool does to it beforehand."""
 
-    deployer: Deployer
+    deployer: DeployClient
     tool: Tool = Tool.UNKNOWN
     """The deploy tool, or ``UNKNOWN`` if the user's ``--method`` applies."""
     normalizes: bool = False
@@ -66,7 +66,7 @@ class Delivery(NamedTuple):
             yield error_at(METADATA / "annotations", message, "BadRequest")
 
 
-def of(document: Document, chosen: Deployer) -> Delivery:
+def of(document: Document, chosen: DeployClient) -> Delivery:
     """Return how an object is sent. ``chosen`` has the user's ``--method`` and the options that go with it.
 
     Flux and Argo CD always use their own methods. For a chart that neither deploys, ``chosen`` overrides Helm's.
@@ -74,7 +74,7 @@ def of(document: Document, chosen: Deployer) -> Delivery:
     tool = document.origin.tool
     if tool not in _FIELD_MANAGERS or (tool is Tool.HELM and chosen != DEFAULT_DEPLOYER):
         return Delivery(chosen)
-    deployer = Deployer(_method(document), _FIELD_MANAGERS[tool], force_conflicts=True)
+    deployer = DeployClient(_method(document), _FIELD_MANAGERS[tool], force_conflicts=True)
     group, kind = group_kind(document.value)
     normalizes = (
         tool is Tool.KUSTOMIZE_CONTROLLER and group in builtin_groups() and kind not in _SENT_AS_WRITTEN_BY_FLUX
@@ -99,7 +99,7 @@ def _method(document: Document) -> Method:
     return Method.CLIENT_SIDE if is_argo else Method.CREATE_OR_UPDATE
 
 
-def is_method_unknown(document: Document, chosen: Deployer) -> bool:
+def is_method_unknown(document: Document, chosen: DeployClient) -> bool:
     """Return whether neither ``--method`` nor the repository says how an object is sent, so it may be client-side.
 
     An object that is too large for client-side apply then gets a warning.

@@ -17,8 +17,8 @@ from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.manifests import documents, files, git, loading, sources
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.manifests.identity import display_name, group_kind
-from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
@@ -84,8 +84,8 @@ def _rendered(
             current_reading = replace(
                 reading, is_update=bool(options.against), fail_on_unchecked=options.fail_on_unchecked
             )
-            current = loading.load(options.paths, current_reading, progress, library.apis)
-            existing = loading.load(old_paths, replace(reading, is_base=True), progress, library.apis)
+            current = loading.load(options.paths, current_reading, progress, library)
+            existing = loading.load(old_paths, replace(reading, is_base=True), progress, library)
             for source in clusters:
                 existing.inputs += live.read_existing(source, current.inputs)
             must_render = can_read_again and (current.depends_on_version or existing.depends_on_version)

@@ -18,7 +18,7 @@ from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.apiserver.auth.user import AUTHENTICATED, service_account_user
 from crdkit.apiserver.registry.resource import Resource
 from crdkit.apiserver.resources.admission_plugins.service_account import mount_token
-from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster
+from crdkit.checkers.dry_run.cluster import DeployClient, Method, TargetCluster
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, check_of
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.identity import group_kind
@@ -80,7 +80,7 @@ class PodCheck:
         for obj in stand_ins:
             await self._cluster.restore(self._resource(obj), obj)
         account = service_account_user("kube-system", workloads.CONTROLLERS[group_kind(workload)])
-        controller = Deployer(Method.CREATE, "kube-controller-manager", user=account.with_group(AUTHENTICATED))
+        controller = DeployClient(Method.CREATE, "kube-controller-manager", user=account.with_group(AUTHENTICATED))
         response = await self._cluster.apply(self._resource(pod), pod, controller, dry_run=True)
         for obj in stand_ins:
             await self._cluster.forget(self._resource(obj), obj)

@@ -21,7 +21,7 @@ from typing import Final
 from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
-from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster, validates_spec
+from crdkit.checkers.dry_run.cluster import DeployClient, Method, TargetCluster, validates_spec
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import variables
@@ -167,7 +167,7 @@ class Runner:
 
         The manifest is validated as a create, and the other objects are validated against the ``old`` version.
         """
-        result = await self._sender.apply(step, step.document.value, Deployer(Method.CREATE), store=False)
+        result = await self._sender.apply(step, step.document.value, DeployClient(Method.CREATE), store=False)
         if result.code == 409:  # AlreadyExists is expected, and comes only after validation has passed.
             result = replace(result, errors=[])
         self._add_findings(step, placeholders.Outcome(result), {}, report)

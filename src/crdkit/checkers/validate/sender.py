@@ -15,7 +15,7 @@ from typing import Final
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
-from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method, TargetCluster, without_metadata
+from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method, TargetCluster, without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.manifests.documents import Document
@@ -93,7 +93,7 @@ class Sender:
             return replace(result, object=None, errors=[*errors, *result.errors])
         return result
 
-    async def apply(self, step: Step, manifest: JsonObject, deployer: Deployer, *, store: bool) -> ValidationResult:
+    async def apply(self, step: Step, manifest: JsonObject, deployer: DeployClient, *, store: bool) -> ValidationResult:
         """Send one request, and return the response. After storing a CRD, record whether its kind is served."""
         if resource := self._cluster.find(manifest):
             dry_run = not store or step.is_webhook_configuration
@@ -165,7 +165,7 @@ class Sender:
         storage_class = self.inputs.get(ObjectKey(_STORAGE_CLASS, "", string_at(claim, "spec", "storageClassName")))
         return storage_class is None or storage_class.document.value.get("allowVolumeExpansion") is True
 
-    def _earlier_deployer(self, step: Step) -> Deployer:
+    def _earlier_deployer(self, step: Step) -> DeployClient:
         """Return the client with which to store the old version of a step's object.
 
         Server-side apply must store both versions, so that its field manager owns the old fields and removes those

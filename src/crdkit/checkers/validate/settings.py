@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer
+from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.identity import GroupKind
 
@@ -19,7 +19,7 @@ class Settings:
 
     kube: KubeVersion = DEFAULT
     validation: FieldValidation = FieldValidation.STRICT
-    deployer: Deployer = DEFAULT_DEPLOYER
+    deployer: DeployClient = DEFAULT_DEPLOYER
     ignore_kinds: tuple[str, ...] = ()
     jobs: int = 1
     keep_objects: bool = True

@@ -21,8 +21,8 @@ from crdkit.checkers.diff.revisions import (
     lost_to_failures,
     read_revisions,
 )
-from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.findings import FailOn, Finding, Report, Severity
 from crdkit.checkers.report.formats import Output, abbreviate
 from crdkit.checkers.report.unchecked import Reason

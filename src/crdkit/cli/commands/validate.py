@@ -6,7 +6,7 @@ from typing import Any
 
 import click
 
-from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
+from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, DeployClient, Method
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.report.findings import FailOn, Severity
@@ -87,7 +87,7 @@ def validate(*, fail_on: FailOn, output: str, verbose: bool, baseline: reporting
         raise NoInput("no files given")
     settings = Settings(
         validation=FieldValidation[values.pop("field_validation").upper()],
-        deployer=Deployer(Method(values.pop("method")), values.pop("field_manager"), values.pop("force_conflicts")),
+        deployer=DeployClient(Method(values.pop("method")), values.pop("field_manager"), values.pop("force_conflicts")),
         ignore_kinds=values.pop("ignore_kind"),
         jobs=values["reading"].jobs,
         keep_objects=False,

@@ -19,7 +19,7 @@ from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests.documents import Document, Input, Source
+from crdkit.checkers.manifests.documents import Document, DocumentText, Input
 from crdkit.checkers.manifests.identity import GroupKind, group_kind, needs_operator, object_key
 from crdkit.checkers.validate.applier import Applier, Outcome
 from crdkit.simulation.completion import wait_for_completion
@@ -90,7 +90,7 @@ class SupervisedInstaller:
 
     def apply(self, objects: Sequence[JsonObject]) -> None:
         """Apply some objects, in new namespaces if need be, and wait for the CRDs that the operator creates."""
-        self._run(self._installation.apply([Document("", obj, Source(b"", 1)) for obj in objects]))
+        self._run(self._installation.apply([Document("", obj, DocumentText(b"", 1)) for obj in objects]))
         self._raise_rejections()
 
     def delete(self, objects: Sequence[JsonObject], delete: Callable[[Sequence[JsonObject]], None]) -> None:

@@ -1,13 +1,12 @@
-"""Finds out from the input how Flux and Argo CD are installed, where that changes what they accept.
+"""Reads the version and the settings of Flux and Argo CD from their own manifests in the input.
 
-If the input does not say, the defaults of their latest releases apply.
+Some of these change what the tools accept. If the input does not have them, the defaults of the latest releases apply.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -15,7 +14,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.documents import STDIN, Document
 from crdkit.checkers.manifests.origin import Overlay
-from crdkit.checkers.manifests.tree import Inventory, Tree
+from crdkit.checkers.manifests.tree import Inventory, Tree, once_per_tree
 
 NO_LOAD_RESTRICTIONS: Final = "--load-restrictor=LoadRestrictionsNone"
 _IMAGE_VERSION: Final = re.compile(r"/([a-z]++-controller):v1\.([0-9]{1,4}+)\.")
@@ -26,7 +25,7 @@ _ARGO_SETTING: Final = re.compile(
 )
 
 
-class Feature(NamedTuple):
+class FluxFeature(NamedTuple):
     """A behavior of a Flux controller that a feature gate or the version decides.
 
     It is on from the minor version ``since`` of the controller, which came with the minor version ``since_flux`` of
@@ -40,16 +39,16 @@ class Feature(NamedTuple):
     off: str
 
 
-STRICT_SUBSTITUTION: Final = Feature(
+STRICT_SUBSTITUTION: Final = FluxFeature(
     "kustomize-controller", 9, 9, "StrictPostBuildSubstitutions=true", "StrictPostBuildSubstitutions=false"
 )
-HELM_SERVER_SIDE_APPLY: Final = Feature("helm-controller", 5, 8, "UseHelm3Defaults=false", "UseHelm3Defaults=true")
-CHART_DIGEST_TRACKING: Final = Feature(
+HELM_SERVER_SIDE_APPLY: Final = FluxFeature("helm-controller", 5, 8, "UseHelm3Defaults=false", "UseHelm3Defaults=true")
+CHART_DIGEST_TRACKING: Final = FluxFeature(
     "helm-controller", 0, 0, "DisableChartDigestTracking=false", "DisableChartDigestTracking=true"
 )
 
 
-def has_feature(tree: Tree, overlay: Overlay, feature: Feature, siblings: Inventory | None = None) -> bool:
+def has_feature(tree: Tree, overlay: Overlay, feature: FluxFeature, siblings: Inventory | None = None) -> bool:
     """Return whether Flux has a feature in the cluster of an overlay, or else in every cluster of the input.
 
     ``siblings`` are objects that are being built.
@@ -61,19 +60,21 @@ def has_feature(tree: Tree, overlay: Overlay, feature: Feature, siblings: Invent
     return all(_is_on(document, feature) for document in own or installations or _written(tree, feature))
 
 
-def _written(tree: Tree, feature: Feature) -> Iterator[Document]:
+def _written(tree: Tree, feature: FluxFeature) -> Iterator[Document]:
     """Yield the installations of Flux in files that have not been built yet."""
-    for document in tree.objects(*tree.once(_written, partial(_files_with, tree, b"fluxcd"))):
+    for document in tree.objects(*_files_with(tree, b"fluxcd")):
         identity = document.value.get("kind"), string_at(document.value, "metadata", "name")
         if identity == ("Deployment", feature.controller) or identity[0] == "FluxInstance":
             yield document
 
 
+@once_per_tree
 def _files_with(tree: Tree, text: bytes) -> list[Path]:
     return [path for path in tree.listing.found if str(path) != STDIN and text in tree.content(path)]
 
 
-def _is_on(installation: Document, feature: Feature) -> bool:
+def _is_on(installation: Document, feature: FluxFeature) -> bool:
+    """Return whether a controller's Deployment or a FluxInstance enables a feature, by a gate or by its version."""
     text = json.encode(installation.value).decode()
     if feature.on in text or feature.off in text:
         return feature.on in text
@@ -94,14 +95,11 @@ def has_new_file_globbing(tree: Tree) -> bool:
     return b"true" in _argo_settings(tree).get(b"new.git.file.globbing", b"")
 
 
+@once_per_tree
 def _argo_settings(tree: Tree) -> dict[bytes, bytes]:
     """Return the text of the settings of Argo CD, which may be in a ConfigMap, a patch or the values of its chart."""
-
-    def read() -> dict[bytes, bytes]:
-        settings: dict[bytes, bytes] = {}
-        for path in (*_files_with(tree, b".buildOptions"), *_files_with(tree, b".globbing")):
-            for name, value in _ARGO_SETTING.findall(tree.content(path)):
-                settings[name] = settings.get(name, b"") + value
-        return settings
-
-    return tree.once(_argo_settings, read)
+    settings: dict[bytes, bytes] = {}
+    for path in (*_files_with(tree, b".buildOptions"), *_files_with(tree, b".globbing")):
+        for name, value in _ARGO_SETTING.findall(tree.content(path)):
+            settings[name] = settings.get(name, b"") + value
+    return settings

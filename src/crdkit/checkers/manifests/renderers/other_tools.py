@@ -1,14 +1,16 @@
-"""Recognizes what belongs to tools that are not run here: their input files, and their objects that deploy others."""
+"""Recognizes the files and objects of tools that crdkit does not run, so that they are reported as not checked.
+
+The input files of test and template tools look like manifests, but are often incomplete or invalid on purpose. Objects
+such as a Fleet Bundle deploy further objects, which crdkit cannot render.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Final, NamedTuple
-
-from typing_extensions import override
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import JsonObject
@@ -17,8 +19,7 @@ from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.manifests.renderers import plain
-from crdkit.checkers.manifests.renderers.base import Renderer
-from crdkit.checkers.manifests.tree import Unrendered
+from crdkit.checkers.manifests.tree import Tree, Unrendered
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _RENDERED: Final[dict[str, tuple[str, ...]]] = {
@@ -78,53 +79,51 @@ _TEMPLATE: Final = re.compile(rb"\{\{|\{%")
 _HELMFILE: Final = re.compile(rb"^(?:releases|helmfiles): *+$", re.MULTILINE)
 
 
-class OtherTools(Renderer):
-    """Claims the files that another tool's own files declare as its input, and skips them."""
+def skip_inputs(tree: Tree, paths: Sequence[Path]) -> set[Path]:
+    """Return the paths that are the input of other tools, and record that. Also mark the directories of test data."""
+    contents = {path: tree.content(path) for path in paths if str(path) != documents.STDIN}
+    skipped: set[Path] = set()
+    for path, content in contents.items():
+        for tool, inputs in (*_template_inputs(tree, path, content), *_test_inputs(tree, path, paths)):
+            unnamed = set(inputs) - tree.named
+            tree.coverage.skip(unnamed, Unchecked(Reason.NOT_DEPLOYED, f"input of {tool}"))
+            skipped |= unnamed
+    for name in tree.listing.skipped:
+        if "helmfile" in name and name.endswith(".gotmpl") and "values" not in Path(name).name:
+            tree.coverage.unrendered.append(Unrendered(name, "helmfile", _HELMFILE_CAUSE))
+    for directory in {parent for path in tree.listing.found for parent in path.parents}:
+        is_below_named = not tree.named.isdisjoint(directory.parents) and directory not in tree.named
+        if is_below_named and any(map(directory.match, _TEST_DATA)):
+            tree.coverage.uncertain[directory] = Unchecked(Reason.NOT_DEPLOYED, "it is test data")
+    return skipped
 
-    @override
-    def claim(self, paths: Sequence[Path]) -> Collection[Path]:
-        tree = self.tree
-        tree.read_all(paths)
-        contents = {path: tree.content(path) for path in paths if str(path) != documents.STDIN}
-        claimed: set[Path] = set()
-        for path, content in contents.items():
-            for tool, inputs in (*self._template_inputs(path, content), *self._test_inputs(path, paths)):
-                unnamed = set(inputs) - tree.named
-                tree.coverage.skip(unnamed, Unchecked(Reason.NOT_DEPLOYED, f"input of {tool}"))
-                claimed |= unnamed
-        for name in tree.listing.skipped:
-            if "helmfile" in name and name.endswith(".gotmpl") and "values" not in Path(name).name:
-                tree.coverage.unrendered.append(Unrendered(name, "helmfile", _HELMFILE_CAUSE))
-        for directory in {parent for path in tree.listing.found for parent in path.parents}:
-            is_below_named = not tree.named.isdisjoint(directory.parents) and directory not in tree.named
-            if is_below_named and any(map(directory.match, _TEST_DATA)):
-                tree.coverage.uncertain[directory] = Unchecked(Reason.NOT_DEPLOYED, "it is test data")
-        return claimed
 
-    def _template_inputs(self, path: Path, content: bytes) -> Iterator[_Inputs]:
-        """Yield the template tool that a file belongs to, if any."""
-        if _HELMFILE.search(content) and (b"chart:" in content or "helmfile" in str(path) + content.decode("latin-1")):
-            self.tree.coverage.unrendered.append(Unrendered(self.tree.name(path), "helmfile", _HELMFILE_CAUSE))
-            yield _Inputs("helmfile", self._unless_mixed(path))
-        elif _TEMPLATE.search(content) and any(map(_is_ansible_templates, path.parents)):
-            yield _Inputs("Ansible", [path])
+def _template_inputs(tree: Tree, path: Path, content: bytes) -> Iterator[_Inputs]:
+    """Yield a file with the name of its tool, if it is a helmfile or a template of an Ansible role."""
+    if _HELMFILE.search(content) and (b"chart:" in content or "helmfile" in str(path) + content.decode("latin-1")):
+        tree.coverage.unrendered.append(Unrendered(tree.name(path), "helmfile", _HELMFILE_CAUSE))
+        yield _Inputs("helmfile", _unless_mixed(tree, path))
+    elif _TEMPLATE.search(content) and any(map(_is_ansible_templates, path.parents)):
+        yield _Inputs("Ansible", [path])
 
-    def _test_inputs(self, path: Path, paths: Sequence[Path]) -> Iterator[_Inputs]:
-        """Yield the test tool of each test definition or assertion in a file."""
-        for document in self.tree.objects(path):
-            group, kind = group_kind(document.value)
-            if tool := _TEST_TOOLS.get(group):
-                inputs = _matching(path, _declared_names(document.value, tool), paths)
-                if kind in tool.step_kinds:
-                    inputs += [other for other in paths if other.parent == path.parent and other.match(tool.steps)]
-                yield _Inputs(tool.name, [*self._unless_mixed(path), *inputs])
 
-    def _unless_mixed(self, definition: Path) -> list[Path]:
-        """Return the file of a tool's definition, unless it also has an object that could be applied."""
-        for document in self.tree.objects(definition):
-            if plain.is_manifest(document.value) and group_kind(document.value).group not in _TEST_TOOLS:
-                return []
-        return [definition]
+def _test_inputs(tree: Tree, path: Path, paths: Sequence[Path]) -> Iterator[_Inputs]:
+    """Yield the tool and the input files of each test definition in a file."""
+    for document in tree.objects(path):
+        group, kind = group_kind(document.value)
+        if tool := _TEST_TOOLS.get(group):
+            inputs = _matching(path, _declared_names(document.value, tool), paths)
+            if kind in tool.step_kinds:
+                inputs += [other for other in paths if other.parent == path.parent and other.match(tool.steps)]
+            yield _Inputs(tool.name, [*_unless_mixed(tree, path), *inputs])
+
+
+def _unless_mixed(tree: Tree, definition: Path) -> list[Path]:
+    """Return the file of a tool's definition, unless it also has an object that could be applied."""
+    for document in tree.objects(definition):
+        if plain.is_manifest(document.value) and group_kind(document.value).group not in _TEST_TOOLS:
+            return []
+    return [definition]
 
 
 def _is_ansible_templates(directory: Path) -> bool:
@@ -164,7 +163,7 @@ def is_base_of_bundle(manifest: JsonObject) -> bool:
 
 
 def unrendered(inputs: Iterable[Input], *, were_followed: bool = False) -> list[Unrendered]:
-    """Return the objects that deploy others which are not rendered."""
+    """Return the objects whose deployments are not rendered. Unless they ``were_followed``, Flux and Argo CD count."""
     tables = [_NOT_RENDERED] if were_followed else [_NOT_RENDERED, _RENDERED]
     found = []
     for document in documents.objects(inputs):

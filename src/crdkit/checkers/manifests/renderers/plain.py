@@ -1,17 +1,18 @@
-"""Reads the files that need no rendering, and recognizes those that are not manifests."""
+"""Plans the builds of plain manifests, and tells manifests from other YAML, such as a CI configuration.
+
+`has_objects` does the same for a file that was skipped, which is reported as not checked only if it has an object.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import replace
 from functools import cache
 from itertools import chain, takewhile
 from pathlib import Path
 from typing import Final
-
-from typing_extensions import override
 
 from crdkit.apimachinery.gocompat.yaml import YamlError
 from crdkit.apimachinery.meta.types import JsonObject
@@ -23,7 +24,7 @@ from crdkit.checkers.manifests.documents import Document, NoInput, ScanResult
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
 from crdkit.checkers.manifests.origin import PLAIN, Origin
 from crdkit.checkers.manifests.renderers import repositories
-from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task
+from crdkit.checkers.manifests.renderers.build import Build, ReadyBuild
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
@@ -34,32 +35,15 @@ _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTIL
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
 
-class Plain(Renderer):
-    """Claims all files that are left, and reads those that are manifests."""
-
-    _files: Sequence[Path] = ()
-
-    @override
-    def claim(self, paths: Sequence[Path]) -> Collection[Path]:
-        self.tree.read_all(paths)
-        self._files = paths
-        return paths
-
-    @override
-    def tasks(self) -> Iterable[Task]:
-        builds = [prepare(self.tree, path) for path in self._files if is_readable(self.tree, path)]
-        return [Task(Stage.STANDALONE, lambda: builds)]
-
-
-def prepare(tree: Tree, path: Path, origin: Origin = PLAIN) -> Build:
+def plan(tree: Tree, path: Path, origin: Origin = PLAIN) -> Build:
     """Return the fallback build that reads a file as it is, without the documents that are templates for ytt."""
     inputs = tree.read(path)
-    build = Build(file=path, sources=[path], origin=origin, trace=lambda _: inputs, is_fallback=True)
+    build = ReadyBuild(file=path, sources=[path], origin=origin, inputs=inputs, is_fallback=True)
     if path in tree.named or str(path) == documents.STDIN or not _YTT_FILE.search(tree.content(path)):
         return build
     templates = _ytt_lines(tree.content(path))
     others = [item for item in inputs if _line(item.document) not in templates]
-    return replace(build, trace=lambda _: others, unchecked=[Unchecked(Reason.NOT_DEPLOYED, "input of ytt")])
+    return replace(build, inputs=others, unchecked=[Unchecked(Reason.NOT_DEPLOYED, "input of ytt")])
 
 
 def _line(document: ScanResult) -> int:
@@ -79,7 +63,7 @@ def _ytt_lines(content: bytes) -> set[int]:
     return found
 
 
-def is_readable(tree: Tree, path: Path) -> bool:
+def accept(tree: Tree, path: Path) -> bool:
     """Return whether a file has manifests. If not, record why it is skipped."""
     if not tree.read(path):
         cause = Unchecked(Reason.NO_OBJECTS, "empty")

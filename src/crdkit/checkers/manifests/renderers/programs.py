@@ -1,16 +1,15 @@
-"""Runs programs such as kustomize and Helm on copies of their input, and parses the manifests that they print."""
+"""Runs kustomize and Helm in a sandbox on a copy of their input, and caches and parses their output."""
 
 from __future__ import annotations
 
 import os
 import re
 import shutil
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager, suppress
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import field
-from functools import partial
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple, TypeAlias
 
 from typing_extensions import override
 
@@ -20,7 +19,7 @@ from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.cache import Rendered
 from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.manifests.options import Sandbox
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.tree import Tree, once_per_tree
 from crdkit.checkers.sandbox import access, executables, processes
 from crdkit.checkers.sandbox.executables import Executable
 from crdkit.checkers.sandbox.processes import Command, ProcessError
@@ -70,6 +69,16 @@ class ProgramError(DocumentError):
         return type(self), (str(self), self.line, self.stderr)
 
 
+class WorkspacePath(NamedTuple):
+    """An argument that names a file in a workspace, whose directory is not known yet. ``prefix`` may be a flag."""
+
+    name: str
+    prefix: str = ""
+
+
+Argument: TypeAlias = str | WorkspacePath
+
+
 @record(kw_only=True)
 class Workspace:
     """The regular files that a program is given, by their paths in a temporary directory.
@@ -112,25 +121,22 @@ class Workspace:
             yield self.files[name]
 
 
+@once_per_tree
 def find(tree: Tree, name: str) -> Executable | None:
-    """Return an installed program that is about to render, and add notices about how it differs from the user's.
+    """Return an installed program, or None. Add a notice if it runs unconfined or may not be the user's usual one.
 
-    Call this before the builds are divided among processes.
+    Call this before any process is forked, since the notices of a forked process are lost.
     """
-
-    def compute() -> Executable | None:
-        is_sandboxed = tree.options.sandbox is not Sandbox.OFF
-        program = executables.find(name, is_sandboxed=is_sandboxed)
-        if skipped := processes.skipped(name):
-            tree.options.notices.add(
-                f"Did not run {skipped}, since PATH names its directory by a relative path;"
-                " if you trust the checkout, use the absolute one"
-            )
-        if program:
-            tree.options.notices.update(_notices(program, is_sandboxed=is_sandboxed))
-        return program
-
-    return tree.once((find, name), compute)
+    is_sandboxed = tree.options.sandbox is not Sandbox.OFF
+    program = executables.find(name, is_sandboxed=is_sandboxed)
+    if skipped := processes.skipped(name):
+        tree.options.notices.add(
+            f"Did not run {skipped}, since PATH names its directory by a relative path;"
+            " if you trust the checkout, use the absolute one"
+        )
+    if program:
+        tree.options.notices.update(_notices(program, is_sandboxed=is_sandboxed))
+    return program
 
 
 def _notices(program: Executable, *, is_sandboxed: bool) -> Iterator[str]:
@@ -158,29 +164,24 @@ def require(tree: Tree, name: str) -> Executable:
     return program
 
 
-def render(tree: Tree, command: Callable[[Path], Sequence[str]], workspace: Workspace) -> bytes:
-    """Run a program on a workspace and return its output, or take that from the cache. Raises `ProgramError`.
+def kustomize_command() -> list[str]:
+    """Return the start of the command that builds a kustomization, which uses kubectl if kustomize is missing."""
+    return ["kustomize", "build"] if processes.which("kustomize") else ["kubectl", "kustomize"]
 
-    ``command`` returns the program's name and its arguments, given the workspace's directory.
-    """
-    arguments = command(Path("workspace"))
+
+def render(tree: Tree, command: Sequence[Argument], workspace: Workspace) -> bytes:
+    """Run a command on a workspace and return its output, or take that from the cache. Raises `ProgramError`."""
+    arguments = _resolved(command, Path("workspace"))
     name = " ".join(arguments[:2])
     program = require(tree, arguments[0])
     is_sandboxed = tree.options.sandbox is not Sandbox.OFF
-
-    def prepare(directory: Path) -> AbstractContextManager[Command]:
-        workspace.write(directory)
-        if not is_sandboxed:
-            return _unconfined([str(program.path), *command(directory)[1:]])
-        return program._replace(needs=(*program.needs, *workspace.needs)).command(command(directory)[1:], directory)
-
-    compute = partial(_run_in, name, workspace, prepare)
     try:
         if is_sandboxed and program.version and not workspace.copies:
-            invocation = repr([program.version, access.why_not_enforced(), list(arguments)]).encode()
-            result = tree.cache.rendering([invocation, *workspace.key()], compute)
+            invocation = repr([program.version, access.why_not_enforced(), arguments]).encode()
+            entry = tree.cache.entry(invocation, *workspace.key())
+            result = entry.read() or entry.write(_run_in_workspace(tree, program, command, workspace))
         else:
-            result = compute()
+            result = _run_in_workspace(tree, program, command, workspace)
         if result.has_failed:
             raise _failure(name, workspace.renamed(result.output.decode()))
     except ProgramError as failure:
@@ -190,8 +191,13 @@ def render(tree: Tree, command: Callable[[Path], Sequence[str]], workspace: Work
     return result.output
 
 
+def _resolved(command: Sequence[Argument], directory: Path) -> list[str]:
+    """Return the arguments of a command for a workspace in a directory."""
+    return [part if isinstance(part, str) else part.prefix + (directory / part.name).as_posix() for part in command]
+
+
 def _with_advice(tree: Tree, program: Executable, failure: ProgramError) -> ProgramError:
-    """Return a failure with advice if the sandbox may have caused it. No value or download can then explain it."""
+    """Add advice to a failure that the sandbox may have caused. Without ``stderr``, no caller tries other input."""
     if program.problem:
         return ProgramError(f"{failure}; {program.problem} ({_SHELL_ADVICE})", 1)
     if program.is_script and not failure.stderr:
@@ -210,12 +216,18 @@ def _unconfined(arguments: Sequence[str]) -> Iterator[Command]:
         yield Command(arguments, os.environ | dict.fromkeys(("TMPDIR", "TMP"), str(temporary)))
 
 
-def _run_in(name: str, workspace: Workspace, prepare: Callable[[Path], AbstractContextManager[Command]]) -> Rendered:
+def _run_in_workspace(tree: Tree, program: Executable, command: Sequence[Argument], workspace: Workspace) -> Rendered:
     """Return what a program prints. Raises `ProgramError` if it has crashed or could not run, which is not cached."""
     with processes.cleanup_before_termination(), executables.temporary_directory() as directory:
         try:
-            with prepare(directory) as command:
-                return Rendered(run(name, command))
+            workspace.write(directory)
+            name, *arguments = _resolved(command, directory)
+            if tree.options.sandbox is Sandbox.OFF:
+                invocation = _unconfined([str(program.path), *arguments])
+            else:
+                invocation = program._replace(needs=(*program.needs, *workspace.needs)).command(arguments, directory)
+            with invocation as prepared:
+                return Rendered(run(f"{name} {arguments[0]}", prepared))
         except (OSError, ValueError) as error:
             if isinstance(error, ProgramError) and error.stderr:
                 return Rendered(error.stderr.replace(str(directory), _WORKSPACE).encode(), has_failed=True)

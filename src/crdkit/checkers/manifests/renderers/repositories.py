@@ -1,4 +1,8 @@
-"""Decides whether the git repository that an object names is the checkout, and finds the object's path in it."""
+"""Finds the local directory for the repository URL and the path in a Flux or Argo CD object.
+
+crdkit does not clone such a repository. It compares the URL with the git remotes to decide whether it is the checkout.
+The module also lists the hidden files of the input, which Flux and Argo CD deploy like any others.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +17,7 @@ from typing import Final
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.git_repository import GitError, GitRepository, NoRepository
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.tree import Tree, once_per_tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _USUAL_BRANCHES: Final = ("", "HEAD", "main", "master", "develop", "trunk")
@@ -24,7 +28,7 @@ _OWN_BRANCHES: Final = "--format=%(if)%(HEAD)%(then)%(refname:lstrip=2)%(end) %(
 
 
 class Repository:
-    """The source at a ``url``, which may be unknown, that an object in a ``file`` names."""
+    """The repository and revision that an object in ``file`` names. ``url`` is empty if it is unknown."""
 
     def __init__(self, tree: Tree, file: Path, url: str, revision: str, *, is_git: bool = True) -> None:
         self.url = url
@@ -84,22 +88,20 @@ class Repository:
         raise NotChecked(Reason.NOT_IN_INPUT, path, "no such path, and no git remote shows whose repository it is")
 
 
+@once_per_tree
 def _git(tree: Tree, root: Path, *arguments: str, separator: str | None = None) -> list[str]:
     """Return the words in the output of a git command, or its parts between separators."""
-
-    def run() -> list[str]:
-        try:
-            output = GitRepository(root).run(*arguments)
-        except NoRepository:
-            return []
-        except GitError as error:
-            tree.options.notices.add(f"The remotes, branches and ignored files of {root} are unknown: {error}")
-            return []
-        return list(filter(None, os.fsdecode(output).split(separator)))
-
-    return tree.once((_git, root, arguments), run)
+    try:
+        output = GitRepository(root).run(*arguments)
+    except NoRepository:
+        return []
+    except GitError as error:
+        tree.options.notices.add(f"The remotes, branches and ignored files of {root} are unknown: {error}")
+        return []
+    return list(filter(None, os.fsdecode(output).split(separator)))
 
 
+@once_per_tree
 def files_in(tree: Tree, root: Path) -> list[str]:
     """Return the relative paths of the files below a directory. In a git repository, ignored files are left out."""
     tracked = _git(tree, root, *_LIST_FILES, separator="\0") if (root / ".git").exists() else []
@@ -107,28 +109,25 @@ def files_in(tree: Tree, root: Path) -> list[str]:
     return sorted(path for path in paths if files.is_file(root / path))
 
 
+@once_per_tree
 def hidden_files(tree: Tree) -> dict[Path, list[Path]]:
     """Return the files at or below each hidden path of the input, apart from those that git ignores."""
-
-    def find() -> dict[Path, list[Path]]:
-        candidates: set[Path] = set()
-        for checkout in {scope.checkout for scope in tree.listing.hidden.values()}:
-            root = files.real(checkout.root)
-            tracked = _git(tree, root, *_LIST_FILES, separator="\0") if checkout.is_repository else []
-            candidates.update(root / name for name in tracked if "/." in f"/{name}")
-            for entry, scope in tree.listing.hidden.items():
-                if scope.checkout == checkout and not tracked and not entry.is_symlink():
-                    candidates.update([entry], (entry / name for name in files_in(tree, entry)))
-        found: dict[Path, list[Path]] = {}
-        for path in sorted(candidates):
-            if files.is_file(path):
-                for entry in tree.listing.hidden.keys() & {path, *path.parents}:
-                    scope = tree.listing.hidden[entry]
-                    if scope.checkout.contains(path) and not scope.is_excluded(path):
-                        found.setdefault(entry, []).append(path)
-        return found
-
-    return tree.once(hidden_files, find)
+    candidates: set[Path] = set()
+    for checkout in {scope.checkout for scope in tree.listing.hidden.values()}:
+        root = files.real(checkout.root)
+        tracked = _git(tree, root, *_LIST_FILES, separator="\0") if checkout.is_repository else []
+        candidates.update(root / name for name in tracked if "/." in f"/{name}")
+        for entry, scope in tree.listing.hidden.items():
+            if scope.checkout == checkout and not tracked and not entry.is_symlink():
+                candidates.update([entry], (entry / name for name in files_in(tree, entry)))
+    found: dict[Path, list[Path]] = {}
+    for path in sorted(candidates):
+        if files.is_file(path):
+            for entry in tree.listing.hidden.keys() & {path, *path.parents}:
+                scope = tree.listing.hidden[entry]
+                if scope.checkout.contains(path) and not scope.is_excluded(path):
+                    found.setdefault(entry, []).append(path)
+    return found
 
 
 def all_below(tree: Tree, directory: Path) -> list[Path]:
@@ -143,7 +142,7 @@ def _name(url: str) -> list[str]:
 
 
 def roots(tree: Tree, file: Path) -> list[Path]:
-    """Return the directories that the paths in a file may be relative to. None is stated, so the outermost is first."""
+    """Return the directories above a file that may be the root of its repository, the outermost first."""
     checkout = files.real(tree.scope(file).checkout.root)
     return [parent for parent in reversed(file.parents) if parent.is_relative_to(checkout)] or [checkout]
 
@@ -153,13 +152,17 @@ def directories(tree: Tree, file: Path, pattern: str) -> list[Path]:
     pattern = os.path.normpath(pattern.lstrip("/") or ".")
     if pattern.startswith("..") or "\0" in pattern:
         return []
-    paths = chain(tree.listing.found, *hidden_files(tree).values())
-    known = tree.once(directories, lambda: {parent for path in paths for parent in path.parents})
     for root in roots(tree, file):
         names = glob.glob(pattern, root_dir=root)  # noqa: PTH207 (tolerates any pattern)
-        if found := known.intersection(files.real(root / name) for name in names):
+        if found := _input_directories(tree).intersection(files.real(root / name) for name in names):
             return sorted(found)
     return []
+
+
+@once_per_tree
+def _input_directories(tree: Tree) -> set[Path]:
+    paths = chain(tree.listing.found, *hidden_files(tree).values())
+    return {parent for path in paths for parent in path.parents}
 
 
 def _similar(root: Path, path: Path) -> str:

@@ -11,7 +11,7 @@ from typing import Final
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import cache, crossplane, documents, files, sources
-from crdkit.checkers.manifests.documents import Document, Input, NoInput, Source
+from crdkit.checkers.manifests.documents import Document, DocumentText, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind
 from crdkit.checkers.validate.crd_sources import crd_cache, json_schemas
 
@@ -90,13 +90,13 @@ def _find(kind: GroupKind, locations: Mapping[str, str], contents: Mapping[str, 
                 schema_file = item.file
     if not schemas:
         return []
-    return [Input(schema_file, Document(schema_file, json_schemas.to_crd(kind, schemas), Source(b"", 1)))]
+    return [Input(schema_file, Document(schema_file, json_schemas.to_crd(kind, schemas), DocumentText(b"", 1)))]
 
 
 def _read(location: str) -> bytes:
     """Return the content of a file or URL, which is empty if it does not exist."""
     if sources.is_remote(location):
-        return cache.of_working_directory().download(location, _download)
+        return cache.of_working_directory().download(location, missing_ok=True)
     if not os.path.isfile(location):  # noqa: PTH113 (Path.is_file raises for long names)
         return b""
     files.Checkout.around(location).check(location)
@@ -104,11 +104,3 @@ def _read(location: str) -> bytes:
         return documents.read_bytes(location)
     except OSError as error:
         raise NoInput(f"cannot read {location}: {error.strerror}") from error
-
-
-def _download(url: str) -> bytes:
-    """Return the content at a URL, which is empty if it does not exist."""
-    try:
-        return sources.download(url)
-    except sources.NotFound:
-        return b""

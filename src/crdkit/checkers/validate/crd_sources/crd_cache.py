@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import functools
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import replace
@@ -18,7 +17,7 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import InternalCRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests import cache, documents
 from crdkit.checkers.manifests.cache import Rendered
-from crdkit.checkers.manifests.documents import Document, Input, Source
+from crdkit.checkers.manifests.documents import Document, DocumentText, Input
 
 _MIN_BYTES: Final = 2048
 """The size of content below which the cache is not used.
@@ -34,27 +33,19 @@ def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], 
 
     ``name`` says where the content is from. The result is cached for as long as the content stays the same.
     """
-
-    @functools.cache
-    def validate() -> list[Input]:
-        return [_validate(item, kube) for item in crds_and_errors(parse())]
-
-    def render() -> Rendered:
-        inputs = validate()
-        stored = [document for document in documents.objects(inputs) if document.is_stored]
-        entries = [[document.file, document.source.first_line, document.value] for document in stored]
-        return Rendered(json.encode(entries), has_failed=len(stored) < len(inputs))
-
     if len(content) < _MIN_BYTES:
-        return validate()
+        return [_validate(item, kube) for item in crds_and_errors(parse())]
     key = f"{kube.release} {sorted(kube.flipped_gates)} {Path.cwd()} {name}".encode(errors="replace")
-    result = cache.of_working_directory().rendering([cache.installation(), key, content], render)
-    # The content has an invalid CRD or a syntax error. What `render` returns lists only the valid CRDs, so the full
-    # result, with the faulty documents to report, is taken from `validate`.
-    if result.has_failed:
-        return validate()
-    entries = json.decode(result.output)
-    return [Input(file, Document(file, crd, Source(b"", line), is_stored=True)) for file, line, crd in entries]
+    entry = cache.of_working_directory().entry(cache.installation(), key, content)
+    result = entry.read()
+    if result is None:
+        inputs = [_validate(item, kube) for item in crds_and_errors(parse())]
+        stored = [document for document in documents.objects(inputs) if document.is_stored]
+        if len(stored) < len(inputs):  # The faulty documents must be reported, and the cache cannot hold them.
+            return inputs
+        result = entry.write(Rendered(json.encode([[crd.file, crd.source.first_line, crd.value] for crd in stored])))
+    crds = json.decode(result.output)
+    return [Input(file, Document(file, crd, DocumentText(b"", line), is_stored=True)) for file, line, crd in crds]
 
 
 def crds_and_errors(inputs: Iterable[Input]) -> list[Input]:
@@ -82,7 +73,7 @@ def _validate(item: Input, kube: KubeVersion) -> Input:
         crd = InternalCRD.from_manifest(manifest | {"metadata": metadata}, kube)
     except InvalidCRD:
         return item
-    source = Source(b"", document.source.first_line)
+    source = DocumentText(b"", document.source.first_line)
     return Input(file, replace(document, value=crd.stored.raw, source=source, is_stored=True))
 
 

@@ -14,7 +14,7 @@ from crdkit.checkers.manifests import crossplane, documents, files, git, loading
 from crdkit.checkers.manifests.documents import Document, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, served_versions
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.renderers import MARKER_FILES
+from crdkit.checkers.manifests.stages.discovery import MARKER_FILES
 from crdkit.checkers.report.unchecked import Reason
 from crdkit.checkers.validate.crd_sources import catalog, crd_cache
 

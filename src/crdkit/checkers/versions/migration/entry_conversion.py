@@ -38,7 +38,7 @@ from crdkit.checkers.versions.migration.managed_fields import (
 from crdkit.checkers.versions.migration.merge_types import fits_merge_types, merge_types_differ
 from crdkit.checkers.versions.migration.object_fields import Field, list_fields, unmanaged_values
 from crdkit.checkers.versions.migration.ownership import Ownership, resolve_ownership
-from crdkit.checkers.versions.migration.probes import Prober, Source
+from crdkit.checkers.versions.migration.probes import Prober, SourceField
 from crdkit.checkers.versions.migration.sources import Observations, OldFields
 
 UNDETERMINED: Final = "cannot determine the field managers"
@@ -196,7 +196,7 @@ class EntryConverter:
                 return _conversion(obj, ownership)
         return _conversion(obj, self._same_paths(obj, f"{UNDETERMINED}: other clients keep changing the object"))
 
-    def _read_empty_fields(self, path: str, obj: JsonObject) -> list[Source]:
+    def _read_empty_fields(self, path: str, obj: JsonObject) -> list[SourceField]:
         """Return the fields of old entries that are empty, zero or absent in their own version, if that can be read.
 
         A Go webhook omits such values, so it is no loss if these fields have no counterpart in the new version.
@@ -213,13 +213,13 @@ class EntryConverter:
                 # served.
                 continue
             owned = sets.union_all([entry.fields for entry in entries if entry.api_version == api_version])
-            empty += [Source(api_version, field) for field in sets.paths(owned) if is_empty_at(old, field)]
+            empty += [SourceField(api_version, field) for field in sets.paths(owned) if is_empty_at(old, field)]
         return empty
 
     def _fields(self, obj: JsonObject) -> list[Field]:
         return list_fields(obj, self._types[self._api_version], self._schemas[self._api_version])
 
-    def _signature(self, obj: JsonObject, empty: Sequence[Source]) -> bytes:
+    def _signature(self, obj: JsonObject, empty: Sequence[SourceField]) -> bytes:
         """Return a hash that is equal for objects whose managedFields are assumed to convert in the same way.
 
         It covers the object's fields and their managers, and what a conversion typically branches on: the values of
@@ -237,7 +237,7 @@ class EntryConverter:
         empty_paths = [[source.api_version, *source.path] for source in empty]
         return hashlib.sha256(json.encode([fields, entries, empty_paths])).digest()
 
-    def _probe(self, path: str, obj: JsonObject, empty: Sequence[Source]) -> Ownership:
+    def _probe(self, path: str, obj: JsonObject, empty: Sequence[SourceField]) -> Ownership:
         """Change each field of an object in dry runs, and derive from the effects what each old manager owns.
 
         A field of the status is changed through the status subresource, if there is one. Containers that have content,

@@ -26,7 +26,7 @@ from crdkit.checkers.versions.migration.object_fields import (
     enclosing_item,
     is_item_or_key,
 )
-from crdkit.checkers.versions.migration.probes import Source
+from crdkit.checkers.versions.migration.probes import SourceField
 from crdkit.checkers.versions.migration.sources import Observations, OldFields, SourcesByPath, find_sources
 
 
@@ -80,7 +80,7 @@ def _owned_fields(manager: ManagerId, sources: SourcesByPath, observed: Observat
 
 def _without_counterpart(
     sources: SourcesByPath, unowned: Sequence[Field], observed: Observations, old: OldFields
-) -> list[Source]:
+) -> list[SourceField]:
     """Return the outermost old fields that are the source of no new field.
 
     The conversion drops such a field, moves it in one direction only, or omits its zero value. Dry runs cannot
@@ -88,7 +88,7 @@ def _without_counterpart(
     to be empty is left out, unless it may have become one of the ``unowned`` new fields, which have no manager.
     """
     unobserved = [field.path for field in unowned if observed.effects[field.path] is None]
-    found: set[Source] = set()
+    found: set[SourceField] = set()
     for path, path_sources in sources.items():
         # Removing an item affects all old fields inside it. Those that no field of the item explains are taken for
         # sources of the item itself. That is wrong if the dry runs for one of its fields have failed. For example,
@@ -103,7 +103,7 @@ def _without_counterpart(
     return [source for source in sorted(missing) if not any(contains(other.path, source.path) for other in missing)]
 
 
-def _is_implied(source: Source, found: set[Source]) -> bool:
+def _is_implied(source: SourceField, found: set[SourceField]) -> bool:
     """Return whether an old field needs no counterpart of its own, because a ``found`` source stands for it.
 
     That is so if the field contains a found source, or is a key of a list item that is or contains a found source.
@@ -114,7 +114,7 @@ def _is_implied(source: Source, found: set[Source]) -> bool:
     return any(other.path == path or contains(path, other.path) for other in found)
 
 
-def _may_have_moved(empty: Source, target: Field, old: OldFields) -> bool:
+def _may_have_moved(empty: SourceField, target: Field, old: OldFields) -> bool:
     """Return whether an ``empty`` old field may have become ``target``, a new field that has no manager.
 
     An empty old field without a counterpart is normally harmless, since Go omits it. But if ``paused: false`` has

@@ -37,7 +37,7 @@ _REJECTED_CONTENT: Final = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPSt
 """The responses of validation and admission, which run only if an apply has no conflict."""
 
 
-class Source(NamedTuple):
+class SourceField(NamedTuple):
     """A field in an old API version, by its path in managedFields."""
 
     api_version: str
@@ -48,13 +48,13 @@ class Source(NamedTuple):
 class Effects:
     """The owned fields of old versions that a request has affected. The record is false if there are no such fields."""
 
-    changed: frozenset[Source] = frozenset()
+    changed: frozenset[SourceField] = frozenset()
     """The fields that were in conflict, which shows that their values changed."""
-    removed: frozenset[Source] = frozenset()
+    removed: frozenset[SourceField] = frozenset()
     """The fields that their managers lost."""
 
     @property
-    def affected(self) -> frozenset[Source]:
+    def affected(self) -> frozenset[SourceField]:
         """The changed and the removed fields."""
         return self.changed | self.removed
 
@@ -62,9 +62,9 @@ class Effects:
         return bool(self.affected)
 
 
-def _owned_fields(managed: ManagedFields) -> set[Source]:
+def _owned_fields(managed: ManagedFields) -> set[SourceField]:
     """Return all fields that managedFields entries list."""
-    return {Source(entry.api_version, path) for entry in managed.values() for path in sets.paths(entry.fields)}
+    return {SourceField(entry.api_version, path) for entry in managed.values() for path in sets.paths(entry.fields)}
 
 
 def apply_configuration(obj: JsonObject, content: JsonObject) -> JsonObject:
@@ -89,7 +89,7 @@ class Prober:
         self._obj = obj
         self._owned = _owned_fields(old)
         self._by_conflict = {
-            (f"conflict with {manager}", sets.format_path(owned)): Source(entry.api_version, owned)
+            (f"conflict with {manager}", sets.format_path(owned)): SourceField(entry.api_version, owned)
             for manager, entry in old.items()
             for owned in sets.paths(entry.fields)
         }

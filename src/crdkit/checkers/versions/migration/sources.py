@@ -20,9 +20,9 @@ from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
 from crdkit.apiserver.managedfields.typed.schema import Type
 from crdkit.checkers.versions.migration.object_fields import Field, contains, declared_type, enclosing_item
-from crdkit.checkers.versions.migration.probes import Effects, Source
+from crdkit.checkers.versions.migration.probes import Effects, SourceField
 
-SourcesByPath: TypeAlias = dict[Path, set[Source]]
+SourcesByPath: TypeAlias = dict[Path, set[SourceField]]
 
 
 @record
@@ -42,12 +42,12 @@ class OldFields:
     ``types`` has the schema of each old version, and ``empty`` the fields that were read and found empty or absent.
     """
 
-    def __init__(self, entries: ManagedFields, types: Mapping[str, Type], empty: Collection[Source]) -> None:
+    def __init__(self, entries: ManagedFields, types: Mapping[str, Type], empty: Collection[SourceField]) -> None:
         self.entries = entries
         self.types = types
         self.empty = set(empty)
         """The fields that are known to have no value to lose."""
-        self.managers: dict[Source, list[ManagerId]] = {}
+        self.managers: dict[SourceField, list[ManagerId]] = {}
         """The managers of each field, apart from containers."""
         self.containers: dict[ManagerId, list[Path]] = defaultdict(list)
         """The properties of each manager that only hold other fields, as ``spec`` does."""
@@ -63,7 +63,7 @@ class OldFields:
         paths = list(sets.paths(entry.fields))
         parents = {path[:length] for path in paths for length in range(len(path))}
         for path in paths:
-            source = Source(entry.api_version, path)
+            source = SourceField(entry.api_version, path)
             type_ = declared_type(self.types[entry.api_version], path)
             is_granular = type_ is not None and (path in parents or _is_granular(type_))
             is_applied_empty = is_granular and manager.operation == APPLY and path not in parents
@@ -140,7 +140,7 @@ def _is_set_by_clients(field: Field, observed: Observations, old: OldFields) -> 
     return is_in_old_version or sets.has(observed.owned, field.path)
 
 
-def _sources_of_item(path: Path, known: SourcesByPath, observed: Observations, old: OldFields) -> set[Source]:
+def _sources_of_item(path: Path, known: SourcesByPath, observed: Observations, old: OldFields) -> set[SourceField]:
     """Return the old fields on which the existence of a list item or map entry depends.
 
     These are normally the old fields that disappear with the item, apart from the sources of its content, which are in
@@ -152,8 +152,8 @@ def _sources_of_item(path: Path, known: SourcesByPath, observed: Observations, o
     # the old item at the same path.
     if effects is None:
         own_fields = [sources for inner, sources in content.items() if enclosing_item(inner[:-1]) == path]
-        around = {Source(source.api_version, enclosing_item(source.path)) for source in set().union(*own_fields)}
-        same_path = {Source(api_version, path) for api_version in old.types}
+        around = {SourceField(source.api_version, enclosing_item(source.path)) for source in set().union(*own_fields)}
+        same_path = {SourceField(api_version, path) for api_version in old.types}
         return old.managers.keys() & (around or same_path)
     affected = old.managers.keys() & effects.affected
     apart_from_content = affected.difference(*content.values())

@@ -19,7 +19,7 @@ from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.managedfields import kinds
 from crdkit.checkers.samples.nodes import Node, size_of
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step
+from crdkit.checkers.versions.tester.problems import Problem, ProblemType, Proof, Step
 from crdkit.checkers.versions.tester.round_trips import RoundTrip
 from crdkit.checkers.versions.tester.shrinking import shrink
 
@@ -92,7 +92,7 @@ class Applies:
             Step("apply", source, labeled, "and a label"),
             Step("apply", other, converted, "and that label"),
         )
-        return Proof(Problem(Rule.METADATA_REQUIRED, METADATA, message, error), sent, steps)
+        return Proof(Problem(ProblemType.METADATA_REQUIRED, METADATA, message, error), sent, steps)
 
     def _small_object(self) -> JsonObject | None:
         """Return a small valid object with a field that its creator can own, or None if there is none."""
@@ -208,7 +208,7 @@ class Applies:
             Step("apply", source),
             Step("apply", source, second, detail),
         )
-        return Proof(Problem(Rule.APPLY_FAILS, field, message, error), smallest, steps)
+        return Proof(Problem(ProblemType.APPLY_FAILS, field, message, error), smallest, steps)
 
 
 def _is_atomic_list(node: Node) -> bool:

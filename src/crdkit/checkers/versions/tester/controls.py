@@ -20,7 +20,7 @@ from crdkit.checkers.versions.tester.conversions import REPETITIONS
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.losses import Losses, is_deprecated
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
+from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, ProblemType, Proof
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values
 from crdkit.checkers.versions.tester.union_search import UnionSearch
@@ -53,7 +53,7 @@ class Prover:
             return None
         if problem.rule in ABOUT_THE_RESULT:
             found = self._round_trip.invalid_results(obj, conversions)
-        elif problem.rule is Rule.ORDER_VARIES:
+        elif problem.rule is ProblemType.ORDER_VARIES:
             found = await find_varying_orders(self._round_trip, obj, conversions)
         else:
             found = await self.losses.find(obj, conversions)
@@ -115,7 +115,7 @@ class Prover:
             problem = found.get(problem.key, problem)
         if is_unusual:
             message = f"{problem.message}, but only with unusual values"
-            problem = problem._replace(rule=Rule.UNUSUAL_VALUE, message=message)
+            problem = problem._replace(rule=ProblemType.UNUSUAL_VALUE, message=message)
         return proof._replace(problem=problem, example=example)
 
     async def _needs_unusual_value(self, problem: Problem, example: JsonObject) -> bool:
@@ -151,7 +151,7 @@ async def find_varying_orders(round_trip: RoundTrip, obj: JsonObject, conversion
             if difference.is_reordering and difference.outcome is Outcome.CHANGED:
                 path = difference.path
                 result = f"one call returns {show(difference.before)}, and another {show(difference.after)}"
-                problems[path] = Problem(Rule.ORDER_VARIES, top.find(path).field, message, result, path)
+                problems[path] = Problem(ProblemType.ORDER_VARIES, top.find(path).field, message, result, path)
     return list(problems.values())
 
 
@@ -200,7 +200,7 @@ class _Moves:
 
         A move explains the loss of the field that moves, and the change of the field that it overwrites.
         """
-        if problem.rule not in (*DIFFERENCES, Rule.DEPRECATED_FIELD_LOST, Rule.VALUE_ADDED):
+        if problem.rule not in (*DIFFERENCES, ProblemType.DEPRECATED_FIELD_LOST, ProblemType.VALUE_ADDED):
             return None
         top = root_element(self._generator.root, example)
         for path in await self._lost_paths(example):
@@ -215,7 +215,7 @@ class _Moves:
                 message = f"changes when {format_path(source.field)} moves to {field} in {self._round_trip.name}"
             else:
                 continue
-            return problem._replace(rule=Rule.VALUE_MOVED, message=message)
+            return problem._replace(rule=ProblemType.VALUE_MOVED, message=message)
         return None
 
     async def destination(self, obj: JsonObject, path: FieldPath) -> FieldPath | None:

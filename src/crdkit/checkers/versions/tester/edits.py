@@ -20,7 +20,7 @@ from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.checkers.comparison import show
 from crdkit.checkers.versions.tester.elements import Element
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step
+from crdkit.checkers.versions.tester.problems import Problem, ProblemType, Proof, Step
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.shrinking import shrink
 
@@ -146,7 +146,9 @@ class Edits:
             return []
         (element,) = elements
         message = f"the conversion fails after an edit in {version.name}, because of the annotation that it added"
-        problem = Problem(Rule.CONVERSION_FAILS, element.field, message, conversions.failure.message, element.path)
+        problem = Problem(
+            ProblemType.CONVERSION_FAILS, element.field, message, conversions.failure.message, element.path
+        )
         return [_Result(problem, edited, values[element.path])]
 
     async def _restored(
@@ -179,7 +181,7 @@ class Edits:
         edited_in = self._round_trip.source.version.name
         message = f"an edit in {edited_in} is undone if the object was written in {self._origin.source.version.name}"
         result = f"{show(value)} comes back as {show(element.value)}"
-        return Problem(Rule.EDIT_REVERTED, element.field, message, result, element.path)
+        return Problem(ProblemType.EDIT_REVERTED, element.field, message, result, element.path)
 
 
 def _zero(element: Element) -> Json:

@@ -19,7 +19,7 @@ from crdkit.checkers.versions.tester.conversions import REPETITIONS
 from crdkit.checkers.versions.tester.elements import Element, all_elements, root_element
 from crdkit.checkers.versions.tester.field_values import undeclared_path
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, intermittent_failure
+from crdkit.checkers.versions.tester.problems import Problem, ProblemType, Proof, intermittent_failure
 from crdkit.checkers.versions.tester.repairs import MAX_ELEMENTS, Repair, RepairSearch, absent_fields, single_items
 from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip
 from crdkit.checkers.versions.tester.shrinking import shrink, shrink_values
@@ -35,7 +35,7 @@ class Diagnosis:
     def unexplained(self, obj: JsonObject, failure: Failure) -> Proof:
         """Return the proof of a failure whose cause is not known."""
         message = f"the conversion {failure.direction} fails"
-        return self._proof(Problem(Rule.CONVERSION_FAILS, ROOT, message, failure.message), obj)
+        return self._proof(Problem(ProblemType.CONVERSION_FAILS, ROOT, message, failure.message), obj)
 
     async def explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> list[Proof]:
         """Return a proof for each field that makes the conversion of ``obj`` fail as it did."""
@@ -72,7 +72,7 @@ class Diagnosis:
         """
         opaque = [element for element in self._generator.elements(proof.example) if element.node.is_opaque]
         made_up = next(filter(self._generator.is_made_up, opaque), None)
-        if made_up is None or proof.problem.rule is not Rule.CONVERSION_FAILS:
+        if made_up is None or proof.problem.rule is not ProblemType.CONVERSION_FAILS:
             return proof
         sample = f"a {proof.example['apiVersion']} sample like the example, with real content"
         advice = f"{made_up.field} is made up; if the conversion reads it, add {sample}"
@@ -252,14 +252,14 @@ class Diagnosis:
 
 def _unparsable(element: Element, failure: Failure, advice: str) -> Problem:
     message = f"the conversion fails for some values that the schema allows; {advice}"
-    return Problem(Rule.UNPARSABLE_VALUE, element.field, message, failure.message)
+    return Problem(ProblemType.UNPARSABLE_VALUE, element.field, message, failure.message)
 
 
 def _caused_by(element: Element, failure: Failure, condition: str, *, is_sole_cause: bool) -> Problem:
     cause = f"if this field {condition}" if is_sole_cause else "for a combination of this field and others"
     message = f"the conversion {failure.direction} fails {cause}"
     advice = "the field is absent" if element.value is ABSENT and not is_sole_cause else ""
-    return Problem(Rule.CONVERSION_FAILS, element.field, message, failure.message, advice=advice)
+    return Problem(ProblemType.CONVERSION_FAILS, element.field, message, failure.message, advice=advice)
 
 
 def _innermost(elements: list[Element]) -> list[Element]:

@@ -21,17 +21,17 @@ from crdkit.checkers.versions.tester.problems import (
     ABOUT_THE_RESULT,
     DIFFERENCES,
     Problem,
+    ProblemType,
     Proof,
-    Rule,
     without_trailing_wildcards,
 )
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest
 
-_LOSSES: Final = (*DIFFERENCES, Rule.ZERO_VALUE_LOST)
+_LOSSES: Final = (*DIFFERENCES, ProblemType.ZERO_VALUE_LOST)
 """The errors for a value that does not come back. They are one category, since one bug can cause all of them."""
-_GONE: Final = (Rule.VALUE_LOST, Rule.DEPRECATED_FIELD_LOST, Rule.VALUE_MOVED)
+_GONE: Final = (ProblemType.VALUE_LOST, ProblemType.DEPRECATED_FIELD_LOST, ProblemType.VALUE_MOVED)
 """The rules for a value that is no longer in its field after the round trip."""
-_LESSER_WARNINGS: Final = (Rule.AMBIGUOUS_VALUE, Rule.UNUSUAL_VALUE, Rule.VALUE_ADDED)
+_LESSER_WARNINGS: Final = (ProblemType.AMBIGUOUS_VALUE, ProblemType.UNUSUAL_VALUE, ProblemType.VALUE_ADDED)
 """The warnings that are left out if their field is also reported as lost or changed."""
 
 
@@ -44,7 +44,7 @@ class Proven(NamedTuple):
 
 
 def group_by_cause(tests: Iterable[RoundTripTest]) -> list[list[Proven]]:
-    """Return the proofs of the tests of any CRDs in groups. Crashes come first, and then the order of `Rule`."""
+    """Return the proofs of the tests of any CRDs in groups. Crashes come first, and then the order of `ProblemType`."""
     groups: list[tuple[set[Hashable], list[Proven]]] = []
     for test in tests:
         for cause_keys, members in _groups_of_test(test):
@@ -94,9 +94,9 @@ def _error_category(test: RoundTripTest, problem: Problem) -> Hashable:
     function or else the same message. Lost and changed values share one category. A zero that a default replaces has
     its own category, because its fix is different, unless the whole section around it is lost.
     """
-    if problem.rule is Rule.CONVERSION_FAILS:
+    if problem.rule is ProblemType.CONVERSION_FAILS:
         return test.round_trip.converter.locations.get(problem.result) or problem.message, problem.named_field[-1:]
-    if problem.rule is Rule.ZERO_VALUE_LOST and not _is_in_lost_section(test, problem):
+    if problem.rule is ProblemType.ZERO_VALUE_LOST and not _is_in_lost_section(test, problem):
         return problem.rule
     return _LOSSES if problem.rule in _LOSSES else problem.rule
 
@@ -112,13 +112,13 @@ def _type_name(parent: FieldPath) -> str:
 
 
 def _rank(member: Proven) -> tuple[bool, int, bool]:
-    """Return the sort key of a proof: crashes first, then the order of `Rule`, and within a rule the status last.
+    """Return the sort key of a proof: crashes first, then by `ProblemType`, and within a type the status last.
 
     A loss in the status matters less, since a controller can write the status again.
     """
     problem = member.proof.problem
     is_crash = problem.rule.severity is Severity.ERROR and bool(member.test.crash_of(problem))
-    return not is_crash, list(Rule).index(problem.rule), problem.field.is_within(STATUS)
+    return not is_crash, list(ProblemType).index(problem.rule), problem.field.is_within(STATUS)
 
 
 def _distinct_proofs(test: RoundTripTest) -> Iterator[Proof]:
@@ -126,8 +126,10 @@ def _distinct_proofs(test: RoundTripTest) -> Iterator[Proof]:
 
     A rejected result becomes the error ``result-rejected`` here if the conversion has never set the rejected field.
     """
-    losses = [proof.problem for proof in test.proofs.values() if proof.problem.rule in (*_GONE, Rule.VALUE_CHANGED)]
-    varying = {field for rule, field, _ in test.proofs if rule is Rule.ORDER_VARIES}
+    losses = [
+        proof.problem for proof in test.proofs.values() if proof.problem.rule in (*_GONE, ProblemType.VALUE_CHANGED)
+    ]
+    varying = {field for rule, field, _ in test.proofs if rule is ProblemType.ORDER_VARIES}
     for proof in test.proofs.values():
         problem = proof.problem
         if problem.is_reordering and problem.field in varying:
@@ -137,7 +139,9 @@ def _distinct_proofs(test: RoundTripTest) -> Iterator[Proof]:
             continue
         if test.never_filled(problem):
             # No original object would have helped, so it is the conversion that fails to set the field.
-            yield proof._replace(problem=test.round_trip.rejection(Rule.RESULT_REJECTED, problem.field, problem.result))
+            yield proof._replace(
+                problem=test.round_trip.rejection(ProblemType.RESULT_REJECTED, problem.field, problem.result)
+            )
         else:
             yield proof
     if intermittent := test.round_trip.converter.intermittent:
@@ -150,19 +154,19 @@ def _repeats(test: RoundTripTest, problem: Problem, loss: Problem) -> bool:
     For example, if ``spec.zone`` is pruned from the converted object and is therefore lost, only the loss is reported.
     If ``spec.tls`` is lost, a warning about an ambiguous value in ``spec.tls.port`` adds nothing.
     """
-    if loss.rule is Rule.VALUE_CHANGED:
+    if loss.rule is ProblemType.VALUE_CHANGED:
         return problem.rule in _LESSER_WARNINGS and problem.field == loss.field
-    if problem.rule is Rule.RESULT_PRUNED:
-        return loss.rule is not Rule.VALUE_MOVED and loss.field.is_within(problem.field)
-    if problem.rule is Rule.AMBIGUOUS_VALUE:
+    if problem.rule is ProblemType.RESULT_PRUNED:
+        return loss.rule is not ProblemType.VALUE_MOVED and loss.field.is_within(problem.field)
+    if problem.rule is ProblemType.AMBIGUOUS_VALUE:
         node = test.generator.root.find(problem.field)
         # An object is ambiguous only if it was empty and is omitted, which the loss of a field in it explains.
         if node and node.properties:
             return loss.field.is_within(problem.field)
     if problem.rule in _LESSER_WARNINGS:
         return problem.field.is_within(loss.field)
-    is_consequence = problem.rule in (Rule.ZERO_VALUE_LOST, Rule.INVALID_RESULT)
-    return is_consequence and loss.rule is Rule.VALUE_LOST and problem.field == loss.field
+    is_consequence = problem.rule in (ProblemType.ZERO_VALUE_LOST, ProblemType.INVALID_RESULT)
+    return is_consequence and loss.rule is ProblemType.VALUE_LOST and problem.field == loss.field
 
 
 def _warning_keys(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
@@ -174,13 +178,13 @@ def _warning_keys(test: RoundTripTest, proof: Proof) -> Iterator[Hashable]:
     """
     problem = proof.problem
     rule = problem.rule
-    if rule is Rule.UNPARSABLE_VALUE:
+    if rule is ProblemType.UNPARSABLE_VALUE:
         yield problem.message
         return
     yield rule, problem.named_field
-    if rule is Rule.VALUE_MOVED:
+    if rule is ProblemType.VALUE_MOVED:
         yield from ((rule, field) for other, field, _ in proof.others if other in _GONE)
-    elif rule is Rule.VALUE_ADDED:
+    elif rule is ProblemType.VALUE_ADDED:
         yield problem.message, problem.field[-1:], _declared_fields(test, problem, problem.field[:-1])
     else:
         yield rule
@@ -201,7 +205,7 @@ def _declared_fields(test: RoundTripTest, problem: Problem, parent: FieldPath) -
 def _is_in_lost_section(test: RoundTripTest, problem: Problem) -> bool:
     """Return whether the `_lost_section` of a problem's field also loses a value that is not zero."""
     section = _lost_section(test, problem.field)
-    return any(rule is Rule.VALUE_LOST and other.is_within(section) for rule, other, _ in test.proofs)
+    return any(rule is ProblemType.VALUE_LOST and other.is_within(section) for rule, other, _ in test.proofs)
 
 
 def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
@@ -210,8 +214,8 @@ def _lost_section(test: RoundTripTest, field: FieldPath) -> FieldPath:
     For example, that is ``spec.tls`` if both ``spec.tls.host`` and ``spec.tls.port`` are lost. Without such a section,
     the result is the field itself. A top-level field, such as ``spec``, is never returned for a field inside it.
     """
-    lost = {other for rule, other, _ in test.proofs if rule in (*_GONE, Rule.ZERO_VALUE_LOST)}
-    changed = {other for rule, other, _ in test.proofs if rule is Rule.VALUE_CHANGED}
+    lost = {other for rule, other, _ in test.proofs if rule in (*_GONE, ProblemType.ZERO_VALUE_LOST)}
+    changed = {other for rule, other, _ in test.proofs if rule is ProblemType.VALUE_CHANGED}
     while field and len(field.parent) > 1:
         inside = [other for other in test.generator.exercised if other.is_within(field.parent)]
         if not inside or not all(other in changed or any(map(other.is_within, lost)) for other in inside):

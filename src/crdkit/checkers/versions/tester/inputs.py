@@ -26,14 +26,14 @@ from crdkit.checkers.limits import LimitReached
 from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
 from crdkit.checkers.manifests.identity import display_name, group_kind
 from crdkit.checkers.manifests.lines import schema_path
-from crdkit.checkers.manifests.loading import Manifests
+from crdkit.checkers.manifests.result import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.versions.convert import converter_for, load_crd
 from crdkit.checkers.versions.tester import results
-from crdkit.checkers.versions.tester.problems import FAILURES, RULES, Rule
+from crdkit.checkers.versions.tester.problems import FAILURES, RULES, ProblemType
 from crdkit.checkers.versions.tester.results import ConversionReport, FindingRecord
 from crdkit.checkers.versions.tester.tester import ConversionTest, enforce_limits, report_together
 from crdkit.checkers.versions.webhooks import GuardedCaller
@@ -157,10 +157,10 @@ class Results:
         for target in self._targets:
             report.checked.append(target.subject)
             _add_gaps(report, target, ignored_fields)
-            if any(record.finding.rule == Rule.TIME_LIMIT.id for record in target.test.records):
+            if any(record.finding.rule == ProblemType.TIME_LIMIT.id for record in target.test.records):
                 unfinished.add_partial(target.subject, _TIME_LIMIT)
             for record in target.test.records:
-                if RULES[record.finding.rule] in (Rule.NOT_TESTED, Rule.TIME_LIMIT):
+                if RULES[record.finding.rule] in (ProblemType.NOT_TESTED, ProblemType.TIME_LIMIT):
                     unfinished.findings.append(self._finding(target, record))
                 elif not (record.finding.path and _is_ignored(record.finding.path, ignored_fields)):
                     relevant.append((target, record))

@@ -21,18 +21,18 @@ from crdkit.checkers.samples.built_in_types import has_built_in_default
 from crdkit.checkers.versions.tester.elements import Element, root_element
 from crdkit.checkers.versions.tester.field_values import undeclared_path
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import Problem, Rule
+from crdkit.checkers.versions.tester.problems import Problem, ProblemType
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, RoundTripResult
 
 _MESSAGES: Final = {
-    Rule.VALUE_LOST: "lost in {}",
-    Rule.VALUE_CHANGED: "changed in {}",
-    Rule.ZERO_VALUE_LOST: "the default replaces a zero or empty value in {}",
-    Rule.DEPRECATED_FIELD_LOST: "deprecated, and lost in {}",
-    Rule.VALUE_ADDED: "gets a value from the conversion in {}",
-    Rule.DEFAULT_ADDED: "gets a default in {}",
-    Rule.UNUSUAL_VALUE: "made-up content does not survive {}",
-    Rule.AMBIGUOUS_VALUE: "comes back from {} in a form that may or may not mean the same",
+    ProblemType.VALUE_LOST: "lost in {}",
+    ProblemType.VALUE_CHANGED: "changed in {}",
+    ProblemType.ZERO_VALUE_LOST: "the default replaces a zero or empty value in {}",
+    ProblemType.DEPRECATED_FIELD_LOST: "deprecated, and lost in {}",
+    ProblemType.VALUE_ADDED: "gets a value from the conversion in {}",
+    ProblemType.DEFAULT_ADDED: "gets a default in {}",
+    ProblemType.UNUSUAL_VALUE: "made-up content does not survive {}",
+    ProblemType.AMBIGUOUS_VALUE: "comes back from {} in a form that may or may not mean the same",
 }
 
 
@@ -80,34 +80,34 @@ class Losses:
                 # A conversion may drop made-up content that it cannot parse, but it then returns at least an empty
                 # object or list. If the whole field is gone, the conversion has forgotten it, which stays an error.
                 if undeclared_path(content) or paths.get(conversions.views[-1], content.path) not in (ABSENT, None, ""):
-                    rule = Rule.UNUSUAL_VALUE
+                    rule = ProblemType.UNUSUAL_VALUE
             if self._is_deprecated_loss(rule, difference, obj):
-                rule = Rule.DEPRECATED_FIELD_LOST
-            is_reordering = rule is Rule.VALUE_CHANGED and difference.is_reordering
+                rule = ProblemType.DEPRECATED_FIELD_LOST
+            is_reordering = rule is ProblemType.VALUE_CHANGED and difference.is_reordering
             message = ("reordered in {}" if is_reordering else _MESSAGES[rule]).format(self._round_trip.name)
             problems.append(Problem(rule, field, message, str(difference), path, is_reordering))
         return problems
 
-    def _rule(self, difference: Difference) -> Rule:
+    def _rule(self, difference: Difference) -> ProblemType:
         """Return the rule for a difference that the conversion has made."""
         if difference.outcome is Outcome.AMBIGUOUS or self._is_omitted_default(difference):
-            return Rule.AMBIGUOUS_VALUE
+            return ProblemType.AMBIGUOUS_VALUE
         if difference.outcome is Outcome.ADDED:
-            return Rule.VALUE_ADDED
+            return ProblemType.VALUE_ADDED
         # Go writes a zero for a field that the conversion has not set.
         if difference.outcome is Outcome.LOST or is_zero(difference.after):
-            return Rule.VALUE_LOST
-        return Rule.VALUE_CHANGED
+            return ProblemType.VALUE_LOST
+        return ProblemType.VALUE_CHANGED
 
-    def _rule_for_default(self, difference: Difference) -> Rule:
+    def _rule_for_default(self, difference: Difference) -> ProblemType:
         """Return the rule for an absent, empty or zero value that a schema's default has replaced."""
         if difference.before is ABSENT:
-            return Rule.DEFAULT_ADDED
+            return ProblemType.DEFAULT_ADDED
         if self._is_unset_in_kubernetes(difference) or self._is_omitted_default(difference):
-            return Rule.AMBIGUOUS_VALUE
-        return Rule.ZERO_VALUE_LOST
+            return ProblemType.AMBIGUOUS_VALUE
+        return ProblemType.ZERO_VALUE_LOST
 
-    def _is_deprecated_loss(self, rule: Rule, difference: Difference, obj: JsonObject) -> bool:
+    def _is_deprecated_loss(self, rule: ProblemType, difference: Difference, obj: JsonObject) -> bool:
         """Return whether an error is only a warning, because its field is deprecated.
 
         The field may be lost, or may get a value that the object has elsewhere, as an alias of a newer field does. Any
@@ -115,7 +115,7 @@ class Losses:
         """
         if rule.severity is not Severity.ERROR or not is_deprecated(self._round_trip.source.version, difference.field):
             return False
-        return rule is not Rule.VALUE_CHANGED or any(value == difference.after for _, value in paths.walk(obj))
+        return rule is not ProblemType.VALUE_CHANGED or any(value == difference.after for _, value in paths.walk(obj))
 
     def _is_omitted_default(self, difference: Difference) -> bool:
         """Return whether a value does not come back, but was equal to the default of its field or its section.

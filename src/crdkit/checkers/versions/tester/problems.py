@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.findings import Severity
 
 
-class Rule(enum.Enum):
+class ProblemType(enum.Enum):
     """A class of problems, with its severity, its effect on a cluster and the usual fix."""
 
     def __init__(self, severity: Severity, why: str, fix: str) -> None:
@@ -140,13 +140,23 @@ class Rule(enum.Enum):
     )
 
 
-DIFFERENCES: Final = (Rule.VALUE_LOST, Rule.VALUE_CHANGED)
+DIFFERENCES: Final = (ProblemType.VALUE_LOST, ProblemType.VALUE_CHANGED)
 """The rules for values that do not survive a round trip."""
-ABOUT_THE_RESULT: Final = (Rule.RESULT_PRUNED, Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA, Rule.INVALID_RESULT)
+ABOUT_THE_RESULT: Final = (
+    ProblemType.RESULT_PRUNED,
+    ProblemType.RESULT_REJECTED,
+    ProblemType.STRICTER_SCHEMA,
+    ProblemType.INVALID_RESULT,
+)
 """The rules whose field is in the converted object, and not in the original."""
-FAILURES: Final = (Rule.CONVERSION_FAILS, Rule.APPLY_FAILS, Rule.METADATA_REQUIRED, Rule.UNPARSABLE_VALUE)
+FAILURES: Final = (
+    ProblemType.CONVERSION_FAILS,
+    ProblemType.APPLY_FAILS,
+    ProblemType.METADATA_REQUIRED,
+    ProblemType.UNPARSABLE_VALUE,
+)
 """The rules for a conversion that returns no usable object."""
-RULES: Final = {rule.id: rule for rule in Rule}
+RULES: Final = {rule.id: rule for rule in ProblemType}
 _STEP_TEXTS: Final = {
     "store": "make {} the storage version",
     "create": "create the object in {}",
@@ -181,7 +191,7 @@ class Step:
         return f"{_STEP_TEXTS[self.action].format(self.version)} {self.detail}".rstrip()
 
 
-Key: TypeAlias = tuple[Rule, FieldPath, str]
+Key: TypeAlias = tuple[ProblemType, FieldPath, str]
 """The rule, field and message that identify a `Problem`."""
 
 
@@ -193,7 +203,7 @@ class Problem(NamedTuple):
     objects with the problem, and ``result`` has the values or the error of this object.
     """
 
-    rule: Rule
+    rule: ProblemType
     field: FieldPath
     message: str
     result: str
@@ -226,7 +236,7 @@ def without_trailing_wildcards(field: FieldPath) -> FieldPath:
 
 def intermittent_failure(error: str) -> Problem:
     """Return the problem that a request has failed with an ``error``, and has succeeded at another time."""
-    return Problem(Rule.CONVERSION_FAILS, ROOT, "the conversion fails only sometimes for the same object", error)
+    return Problem(ProblemType.CONVERSION_FAILS, ROOT, "the conversion fails only sometimes for the same object", error)
 
 
 class Proof(NamedTuple):

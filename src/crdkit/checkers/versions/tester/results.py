@@ -16,7 +16,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import escaping, formats
 from crdkit.checkers.report.findings import Severity, field_text, format_details
-from crdkit.checkers.versions.tester.problems import Rule, Step
+from crdkit.checkers.versions.tester.problems import ProblemType, Step
 
 
 @record
@@ -166,7 +166,7 @@ def _affected_fields(group: list[FindingRecord]) -> str:
     names the fields of the whole group, because each of them may be a bug, and a text report shortens ``also``.
     """
     first = group[0]
-    if first.finding.rule == Rule.INVALID_UNION.id and len(group) > 1:
+    if first.finding.rule == ProblemType.INVALID_UNION.id and len(group) > 1:
         return f"; affected in all unions: {', '.join(sorted({_short_name(member.section) for member in group}))}"
     parent = first.section[:-1]
     sections = {member.section for member in group if member.crd == first.crd and member.section[:-1] == parent}

@@ -27,7 +27,7 @@ from crdkit.checkers.versions.tester.controls import Prover, find_varying_orders
 from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.failures import Diagnosis
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
-from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
+from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, ProblemType, Proof
 from crdkit.checkers.versions.tester.round_trips import Failure, RoundTrip, RoundTripResult
 from crdkit.checkers.versions.tester.union_search import UnionSearch
 
@@ -165,7 +165,7 @@ class RoundTripTest:
         applies = Applies(self.round_trip, self.generator)
         for node in self._track(self.generator.paths):
             # A pruned field fails every apply and has been reported, so a failure without a field is then left out.
-            is_known = any(rule is Rule.RESULT_PRUNED for rule, _, _ in self.proofs)
+            is_known = any(rule is ProblemType.RESULT_PRUNED for rule, _, _ in self.proofs)
             if node.properties and not self.generator.is_excluded(node):
                 for proof in await applies.test(node):
                     if proof.problem.field or not is_known:
@@ -180,7 +180,7 @@ class RoundTripTest:
         section around it, already has a problem that explains why the new value does not come back.
         """
         edits = Edits(self.round_trip, self.generator, origin.round_trip, origin.generator)
-        explaining = (*DIFFERENCES, Rule.ZERO_VALUE_LOST, Rule.DEFAULT_ADDED, Rule.EDIT_REVERTED)
+        explaining = (*DIFFERENCES, ProblemType.ZERO_VALUE_LOST, ProblemType.DEFAULT_ADDED, ProblemType.EDIT_REVERTED)
         for style in _EDITED_STYLES:
             obj = origin.generator.random(style)
             if not origin.round_trip.accepts(obj):
@@ -213,7 +213,7 @@ class RoundTripTest:
 
         No input can then give a valid result, so the conversion is at fault and not the stricter schema.
         """
-        is_rejection = problem.rule in (Rule.STRICTER_SCHEMA, Rule.INVALID_RESULT)
+        is_rejection = problem.rule in (ProblemType.STRICTER_SCHEMA, ProblemType.INVALID_RESULT)
         is_converted = bool(problem.field) and not problem.field.is_within(METADATA)
         return is_rejection and is_converted and problem.field not in self._filled
 
@@ -315,7 +315,7 @@ class RoundTripTest:
             del self.proofs[problem.key]
             self.proofs.setdefault(proof.problem.key, proof)
             # The object has turned out to be meaningless, so its remaining problems prove nothing.
-            if proof.problem.rule is Rule.INVALID_UNION:
+            if proof.problem.rule is ProblemType.INVALID_UNION:
                 for unproven in new[index + 1 :]:
                     del self.proofs[unproven.key]
                 return False
@@ -338,7 +338,7 @@ class RoundTripTest:
         if problem.rule in ABOUT_THE_RESULT:
             return False
         for rule, field, _ in self.proofs:
-            if rule is Rule.ORDER_VARIES and problem.field.is_within(field):
+            if rule is ProblemType.ORDER_VARIES and problem.field.is_within(field):
                 if problem.field == field:
                     return problem.is_reordering
                 items = paths.get(obj, problem.path[: len(field)])
@@ -360,7 +360,7 @@ class RoundTripTest:
         proofs = await self._diagnosis.explain(obj, failure, is_generated=is_generated)
         if is_first:
             del self.proofs[unexplained.problem.key]
-        unparsable = {field for rule, field, _ in self.proofs if rule is Rule.UNPARSABLE_VALUE}
+        unparsable = {field for rule, field, _ in self.proofs if rule is ProblemType.UNPARSABLE_VALUE}
         for proof in proofs:
-            if proof.problem.rule is not Rule.UNPARSABLE_VALUE or proof.problem.field not in unparsable:
+            if proof.problem.rule is not ProblemType.UNPARSABLE_VALUE or proof.problem.field not in unparsable:
                 self.proofs.setdefault(proof.problem.key, proof)

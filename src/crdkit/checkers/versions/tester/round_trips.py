@@ -27,7 +27,7 @@ from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter
 from crdkit.checkers.versions.tester.elements import Element, root_element
-from crdkit.checkers.versions.tester.problems import Problem, Rule, Step
+from crdkit.checkers.versions.tester.problems import Problem, ProblemType, Step
 from crdkit.checkers.versions.tester.unions import Unions
 
 _TYPES: Final[dict[str, type | tuple[type, ...]]] = {
@@ -153,7 +153,11 @@ class RoundTrip:
             # ``creationTimestamp: null`` into the ``metadata`` of a template, for example.
             if element.node.properties and not path.is_within(METADATA):
                 yield Problem(
-                    Rule.RESULT_PRUNED, element.field, message, f".{path}: field not declared in schema", element.path
+                    ProblemType.RESULT_PRUNED,
+                    element.field,
+                    message,
+                    f".{path}: field not declared in schema",
+                    element.path,
                 )
 
     def first_result(self, conversions: RoundTripResult) -> Element:
@@ -177,11 +181,11 @@ class RoundTrip:
             rule = _rule_for_rejection(element, original, arbitrary)
             yield self.rejection(rule, element.field, str(error))._replace(path=element.path)
 
-    def rejection(self, rule: Rule, field: FieldPath, error: str) -> Problem:
+    def rejection(self, rule: ProblemType, field: FieldPath, error: str) -> Problem:
         """Return the problem that a ``field`` of the `first_result` is invalid."""
         source = self.versions[0].name
         target = self.versions[self._first_served()].name
-        if rule is Rule.STRICTER_SCHEMA:
+        if rule is ProblemType.STRICTER_SCHEMA:
             return Problem(rule, field, f"{target} rejects some objects that {source} allows", error)
         return Problem(rule, field, f"the conversion from {source} returns an object that {target} rejects", error)
 
@@ -189,13 +193,13 @@ class RoundTrip:
         """Return the position of the first served version after the start of the round trip."""
         return next(index for index, version in enumerate(self.versions) if index and version.served)
 
-    def steps(self, rule: Rule) -> tuple[Step, ...]:
+    def steps(self, rule: ProblemType) -> tuple[Step, ...]:
         """Return the requests with which a client runs into a problem that this round trip has found."""
         source = self.versions[0].name
         steps = [*self.storage_steps(), Step("create", source)]
-        if rule is Rule.RESULT_PRUNED and self.versions[1].served:
+        if rule is ProblemType.RESULT_PRUNED and self.versions[1].served:
             return *steps, Step("label", self.versions[1].name), Step("apply", source)
-        if rule in (Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA, Rule.INVALID_RESULT):
+        if rule in (ProblemType.RESULT_REJECTED, ProblemType.STRICTER_SCHEMA, ProblemType.INVALID_RESULT):
             return *steps, Step("copy", self.versions[self._first_served()].name)
         return *steps, *self.visit_steps(), Step("get", source)
 
@@ -216,7 +220,7 @@ class RoundTrip:
         return [Step("store", self.other.version.name)]
 
 
-def _rule_for_rejection(element: Element, original: Element, arbitrary: list[Json]) -> Rule:
+def _rule_for_rejection(element: Element, original: Element, arbitrary: list[Json]) -> ProblemType:
     """Return the rule for an ``element`` of a converted object that its version rejects, by what is to blame.
 
     ``arbitrary`` has the values of the ``original`` object, apart from the values of enums.
@@ -229,21 +233,21 @@ def _rule_for_rejection(element: Element, original: Element, arbitrary: list[Jso
     - Otherwise the test cannot say what is to blame (``invalid-result``).
     """
     if element.path.is_within(METADATA):  # A schema can constrain only the name, which no conversion may change.
-        return Rule.STRICTER_SCHEMA
+        return ProblemType.STRICTER_SCHEMA
     value = element.value
     if value is not ABSENT:
         if not isinstance(value, _TYPES.get(element.node.schema.type, object)):
-            return Rule.RESULT_REJECTED
+            return ProblemType.RESULT_REJECTED
         if value and value in arbitrary:
             same_field = original.node.find(element.path)
             is_same_schema = same_field is not None and same_field.schema == element.node.schema
-            return Rule.INVALID_RESULT if is_same_schema else Rule.STRICTER_SCHEMA
+            return ProblemType.INVALID_RESULT if is_same_schema else ProblemType.STRICTER_SCHEMA
         if value and not isinstance(value, dict | list):
-            return Rule.RESULT_REJECTED
+            return ProblemType.RESULT_REJECTED
     # The schemas are known to differ only if the original is valid with the same value in the same place.
     if (
         paths.get(original.value, element.path.parent) is not ABSENT
         and paths.get(original.value, element.path) == value
     ):
-        return Rule.STRICTER_SCHEMA
-    return Rule.INVALID_RESULT
+        return ProblemType.STRICTER_SCHEMA
+    return ProblemType.INVALID_RESULT

@@ -29,7 +29,7 @@ from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import TimedConverter, Unreachable
 from crdkit.checkers.versions.tester.grouping import Proven, group_by_cause
-from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
+from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, ProblemType, Proof
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport, FindingRecord
 from crdkit.checkers.versions.tester.round_trip_test import RoundTripTest, count_steps
 from crdkit.checkers.versions.tester.round_trips import RoundTrip, write_errors
@@ -99,7 +99,7 @@ def report_together(tests: Sequence[ConversionTest], deadline: float) -> list[Co
     except limits.LimitReached:
         singles = ([Proven(test, proof, ROOT)] for test in round_trips for proof in test.proofs.values())
         groups = list(islice(singles, _MAX_UNGROUPED))
-        gaps.append(_gap(Rule.NOT_TESTED, "there are too many findings to report"))
+        gaps.append(_gap(ProblemType.NOT_TESTED, "there are too many findings to report"))
     reports = []
     for test in tests:
         own = set(test.round_trip_tests.values())
@@ -184,18 +184,22 @@ class ConversionTest:
         try:
             await self._run_tests(converter, seed, deadline, progress)
             silent = [test.round_trip.name for test in tests if not test.converted]
-            self._gaps = [_gap(Rule.NOT_TESTED, f"no object came back from {abbreviate(silent)}")] if silent else []
+            self._gaps = (
+                [_gap(ProblemType.NOT_TESTED, f"no object came back from {abbreviate(silent)}")] if silent else []
+            )
         except limits.OutOfTime:
             if any(test.round_trip.converter.has_hung for test in tests):
-                self._gaps = [_gap(Rule.NOT_TESTED, "the conversion function did not return within the time limit")]
+                self._gaps = [
+                    _gap(ProblemType.NOT_TESTED, "the conversion function did not return within the time limit")
+                ]
         except limits.OutOfMemory as limit:
-            self._gaps = [_gap(Rule.NOT_TESTED, f"{limit} ended the test")]
+            self._gaps = [_gap(ProblemType.NOT_TESTED, f"{limit} ended the test")]
         except Unreachable as error:
             message = "the webhook stopped responding"
             if not any(test.converted or test.proofs for test in tests):
                 message = "the webhook cannot be reached"
                 self.unreachable = str(error)
-            self._gaps = [_gap(Rule.NOT_TESTED, message, str(error))]
+            self._gaps = [_gap(ProblemType.NOT_TESTED, message, str(error))]
 
     async def _run_tests(self, converter: Converter, seed: int, deadline: float, progress: Progress) -> None:
         tests = self.round_trip_tests
@@ -232,10 +236,10 @@ class ConversionTest:
         if self._gaps is not None:
             return self._gaps
         if not object_count:
-            return [_gap(Rule.NOT_TESTED, "no object came back within the time limit")]
+            return [_gap(ProblemType.NOT_TESTED, "no object came back within the time limit")]
         if self._has_tried_all_round_trips:
-            return [_gap(Rule.TIME_LIMIT, "the time limit ended the test", severity=Severity.WARNING)]
-        return [_gap(Rule.TIME_LIMIT, "the time limit ended the test before all random objects were tried")]
+            return [_gap(ProblemType.TIME_LIMIT, "the time limit ended the test", severity=Severity.WARNING)]
+        return [_gap(ProblemType.TIME_LIMIT, "the time limit ended the test before all random objects were tried")]
 
     def _coverage(self) -> tuple[list[str], list[str], list[str]]:
         """Return the lists ``exercised``, ``not_exercised`` and ``equivalent`` of the `ConversionReport`.
@@ -266,7 +270,7 @@ class ConversionTest:
         return exercised, list(self.not_exercised), equivalent
 
 
-def _gap(rule: Rule, message: str, result: str = "", severity: Severity = Severity.ERROR) -> FindingRecord:
+def _gap(rule: ProblemType, message: str, result: str = "", severity: Severity = Severity.ERROR) -> FindingRecord:
     """Return a finding which says that the test is incomplete. It has no field and no example."""
     return FindingRecord(ConversionFinding(rule.id, severity, "", "", message, {}, (), result))
 
@@ -309,7 +313,7 @@ def _baseline_keys(test: RoundTripTest, problem: Problem) -> Iterator[str]:
     loss of one enum value does not hide the loss of a second value, or of all values.
     """
     field = problem.named_field
-    if problem.rule is Rule.INVALID_RESULT:
+    if problem.rule is ProblemType.INVALID_RESULT:
         # This warning needs combinations of empty values, and each seed finds it in other fields.
         field = ROOT
     versions = "/".join(sorted({version.name for version in test.round_trip.versions}))
@@ -322,7 +326,7 @@ def _baseline_keys(test: RoundTripTest, problem: Problem) -> Iterator[str]:
         if field not in test.returned:
             yield f"{place}: loses every value"
         yield from (f"{place}: loses {value}" for value in test.lost_enum_values(problem))
-    elif problem.rule is Rule.CONVERSION_FAILS:
+    elif problem.rule is ProblemType.CONVERSION_FAILS:
         yield f"{place}: {problem.message}"
     else:
         yield f"{place}: {problem.rule.id}"

@@ -24,7 +24,7 @@ from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.tester.elements import Element, all_elements, root_element
 from crdkit.checkers.versions.tester.losses import description_of
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
-from crdkit.checkers.versions.tester.problems import DIFFERENCES, Problem, Rule
+from crdkit.checkers.versions.tester.problems import DIFFERENCES, Problem, ProblemType
 from crdkit.checkers.versions.tester.round_trips import RoundTrip
 from crdkit.checkers.versions.tester.unions import Union
 
@@ -281,7 +281,7 @@ class UnionSearch:
             if await self._displaces(example, rival, member, problem):
                 self._join(member.field.parent, [str(member.path[-1]), str(rival.path[-1])])
                 message = f"lost in {self._round_trip.name} if {rival.field} is set too"
-                return problem._replace(rule=Rule.INVALID_UNION, field=member.field, message=message)
+                return problem._replace(rule=ProblemType.INVALID_UNION, field=member.field, message=message)
         return None
 
     def _join(self, field: FieldPath, names: list[str]) -> None:
@@ -317,7 +317,7 @@ class UnionSearch:
                 content = self._contents_of(parent.node.properties[member])[0]
                 if await self._comes_back(paths.replace(example, parent.path / member, content), problem.path):
                     message = f"lost in {self._round_trip.name} if none of {', '.join(members)} is set"
-                    return problem._replace(rule=Rule.INVALID_UNION, message=message)
+                    return problem._replace(rule=ProblemType.INVALID_UNION, message=message)
         return None
 
     async def _comes_back(self, obj: JsonObject, path: FieldPath) -> bool:
@@ -351,7 +351,7 @@ class UnionSearch:
             return False
         # A changed value counts only beside a flag, which may stand for a value, as Shipwright's
         # serviceAccount.generate does for serviceAccount.name.
-        if problem.rule is Rule.VALUE_CHANGED and rival.value is not True:
+        if problem.rule is ProblemType.VALUE_CHANGED and rival.value is not True:
             return False
         if not await self._comes_back(paths.replace(example, rival.path, ABSENT), problem.path):
             return False

@@ -19,7 +19,7 @@ STRICT = {"goTemplateOptions": ["missingkey=error"]}
 
 
 def render(value: Any, **spec: Any) -> Any:
-    tree = Tree([], ReadOptions(), lambda _: (), NO_PROGRESS, Path())
+    tree = Tree([], ReadOptions(), None, NO_PROGRESS, Path())
     (result,) = Templates(tree, spec).render(value, [PARAMETERS])
     return result
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -92,7 +93,7 @@ def test_chart_sees_the_version_and_the_apis_of_the_cluster() -> None:
     write({"crd.yaml": make_crd()})
     options = ReadOptions(kube=KubeVersion.parse("1.33"))
     manifests = loading.load(
-        ["."], options, custom_apis=lambda groups: [f"{it}/v1/A" for it in groups - {"absent.example"}]
+        ["."], options, crds=SimpleNamespace(apis=lambda groups: [f"{it}/v1/A" for it in groups - {"absent.example"}])
     )
     assert manifests.inputs[-1].document.value["metadata"]["name"] == "v33-true-true-true-true-false"
 

@@ -1,5 +1,7 @@
-"""Generates the Applications of each Argo CD ApplicationSet.
+"""Generates the Applications of an Argo CD ApplicationSet, by rendering its template with each set of parameters.
 
+A generator that needs a cluster cannot run here. The paths in the template are then only checked for existence, with a
+wildcard for each unknown action (``{{ ... }}``).
 See https://argo-cd.readthedocs.io/en/stable/operator-manual/applicationset/.
 """
 
@@ -11,8 +13,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from typing_extensions import override
-
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import Json, JsonObject
@@ -22,13 +22,15 @@ from crdkit.apimachinery.patch import merge_patch
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind
-from crdkit.checkers.manifests.origin import Origin, Tool
+from crdkit.checkers.manifests.origin import Origin
 from crdkit.checkers.manifests.renderers import repositories
 from crdkit.checkers.manifests.renderers.argo import generators
 from crdkit.checkers.manifests.renderers.argo.templates import Templates
-from crdkit.checkers.manifests.renderers.base import Build, Deployer, Stage, failure
+from crdkit.checkers.manifests.renderers.build import Build, ReadyBuild, failure
+from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
+KIND: Final = GroupKind("argoproj.io", "ApplicationSet")
 _METADATA_FIELDS: Final = ("name", "labels", "annotations", "finalizers")
 _NO_MATCH: Final = "the git generator matches nothing"
 _ACTION: Final = re.compile(r"\{\{[^{}]*+\}\}")
@@ -36,95 +38,84 @@ _NAME_OR_LABEL: Final = re.compile(r"\{\{ *\.?(?:name|nameNormalized|metadata\.l
 """A parameter of the cluster generator whose value has no slash."""
 
 
-class ApplicationSets(Deployer):
-    """Generates Applications, which are then built like those that are written out."""
+def plan(tree: Tree, owner: Document, origin: Origin) -> Iterable[Build]:
+    """Yield a build with an ApplicationSet's Applications, and a failed build for each invalid or repeated name."""
+    applications: list[JsonObject] = []
+    try:
+        for generator in items_at(owner.value, "spec", "generators"):
+            applications += _generate(tree, owner, generator)
+    except DocumentError as error:
+        yield failure(owner, str(error), SPEC / "template")
+        return
+    valid = []
+    name_field = SPEC / "template" / "metadata" / "name"
+    counts = Counter(string_at(application, "metadata", "name") for application in applications)
+    for name, count in counts.items():
+        if problems := names.dns1123_subdomain(name):
+            yield failure(owner, f'the Application name "{name}" is invalid: {problems[0]}', name_field)
+        elif count > 1:
+            yield failure(owner, f'{count} Applications are named "{name}"', name_field)
+        else:
+            valid.append(name)
+    place = owner.list_path / "spec" / "template"
+    inputs = [
+        Input(owner.file, replace(owner, value=application, list_path=place, duplicates=(), assumptions=()))
+        for application in applications
+        if application["metadata"].get("name") in valid
+    ]
+    yield ReadyBuild(file=origin.ancestors[-1], origin=origin, inputs=inputs)
 
-    kind = GroupKind("argoproj.io", "ApplicationSet")
-    tool = Tool.UNKNOWN
-    stage = Stage.ARGO_CD
 
-    @override
-    def prepare(self, owner: Document, origin: Origin) -> Iterable[Build]:
-        applications: list[JsonObject] = []
-        try:
-            for generator in items_at(owner.value, "spec", "generators"):
-                applications += self._generate(owner, generator)
-        except DocumentError as error:
-            yield failure(owner, str(error), SPEC / "template")
-            return
-        valid = []
-        counts = Counter(string_at(application, "metadata", "name") for application in applications)
-        for name, count in counts.items():
-            if problems := names.dns1123_subdomain(name):
-                yield failure(
-                    owner,
-                    f'the Application name "{name}" is invalid: {problems[0]}',
-                    SPEC / "template" / "metadata" / "name",
-                )
-            elif count > 1:
-                yield failure(
-                    owner, f'{count} Applications are named "{name}"', SPEC / "template" / "metadata" / "name"
-                )
-            else:
-                valid.append(name)
-        place = owner.list_path / "spec" / "template"
-        inputs = [
-            Input(owner.file, replace(owner, value=application, list_path=place, duplicates=(), assumptions=()))
-            for application in applications
-            if application["metadata"].get("name") in valid
-        ]
-        yield Build(file=origin.ancestors[-1], origin=origin, trace=lambda _: inputs)
+def _generate(tree: Tree, owner: Document, generator: Json) -> list[JsonObject]:
+    """Return the Applications of one generator. If it cannot run, only their paths are looked up."""
+    templates = Templates(tree, owner.value["spec"])
+    template = _template(owner.value["spec"], generator)
+    run = generators.Generators(tree, files.locate(owner.file), templates)
+    parameter_sets: list[JsonObject] = [{}]
+    try:
+        parameter_sets = run.parameters(generator)
+        for pattern, has_matched in run.matched_patterns.items():
+            if not has_matched and "{{" not in pattern and "<no value>" not in pattern:
+                tree.coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, pattern, _NO_MATCH))
+        if not run.unsupported:
+            return list(_applications(owner, templates, template, parameter_sets))
+        cause = run.unsupported
+    except NotChecked as error:
+        cause = run.unsupported or error.record
+    except (NoInput, DocumentError):
+        if not run.unsupported:
+            raise
+        cause = run.unsupported  # The failure may be due to the parameters that are missing.
+    tree.coverage.mark(owner, cause)
+    for source in (value_at(template, "spec", "source"), *items_at(template, "spec", "sources")):
+        paths = {_with_known_parameters(source, parameters) for parameters in parameter_sets or [{}]}
+        for path in sorted(paths):
+            if pattern := _glob_pattern(path):
+                _mark_uncertain(tree, owner, source, pattern, cause)
+            if pattern := _glob_pattern(_predictable_part(path)):
+                _require_path(tree, owner, source, pattern)
+    return []
 
-    def _generate(self, owner: Document, generator: Json) -> list[JsonObject]:
-        """Return the Applications of one generator. If it cannot run, only their paths are looked up."""
-        templates = Templates(self.tree, owner.value["spec"])
-        template = _template(owner.value["spec"], generator)
-        run = generators.Generators(self.tree, files.locate(owner.file), templates)
-        parameter_sets: list[JsonObject] = [{}]
-        try:
-            parameter_sets = run.parameters(generator)
-            for pattern, has_matched in run.matched_patterns.items():
-                if not has_matched and "{{" not in pattern and "<no value>" not in pattern:
-                    self.tree.coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, pattern, _NO_MATCH))
-            if not run.unsupported:
-                return list(_applications(owner, templates, template, parameter_sets))
-            cause = run.unsupported
-        except NotChecked as error:
-            cause = run.unsupported or error.record
-        except (NoInput, DocumentError):
-            if not run.unsupported:
-                raise
-            cause = run.unsupported  # The failure may be due to the parameters that are missing.
-        self.tree.coverage.mark(owner, cause)
-        for source in (value_at(template, "spec", "source"), *items_at(template, "spec", "sources")):
-            paths = {_with_known_parameters(source, parameters) for parameters in parameter_sets or [{}]}
-            for path in sorted(paths):
-                if pattern := _glob_pattern(path):
-                    self._mark_uncertain(owner, source, pattern, cause)
-                if pattern := _glob_pattern(_predictable_part(path)):
-                    self._require_path(owner, source, pattern)
-        return []
 
-    def _mark_uncertain(self, owner: Document, source: JsonObject, pattern: str, cause: Unchecked) -> None:
-        """Record that the directories that match a path are deployed with unknown settings."""
-        coverage = self.tree.coverage
-        for directory in repositories.directories(self.tree, files.locate(owner.file), pattern):
-            if source.get("plugin") is not None:
-                coverage.uncertain[directory] = cause
-            elif isinstance(source.get("helm"), dict):
-                coverage.uncertain[directory] = cause._replace(reason=Reason.NEEDS_CLUSTER)
+def _mark_uncertain(tree: Tree, owner: Document, source: JsonObject, pattern: str, cause: Unchecked) -> None:
+    """Record that the directories that match a path are deployed with unknown settings."""
+    for directory in repositories.directories(tree, files.locate(owner.file), pattern):
+        if source.get("plugin") is not None:
+            tree.coverage.uncertain[directory] = cause
+        elif isinstance(source.get("helm"), dict):
+            tree.coverage.uncertain[directory] = cause._replace(reason=Reason.NEEDS_CLUSTER)
 
-    def _require_path(self, owner: Document, source: JsonObject, pattern: str) -> None:
-        """Warn if a path matches nothing."""
-        coverage = self.tree.coverage
-        file = files.locate(owner.file)
-        url = string_at(source, "repoURL")
-        try:
-            repositories.Repository(self.tree, file, url, string_at(source, "targetRevision")).find(pattern)
-        except NotChecked as error:
-            coverage.mark(owner, error.record)
-        except NoInput as error:
-            coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, message=str(error)))
+
+def _require_path(tree: Tree, owner: Document, source: JsonObject, pattern: str) -> None:
+    """Warn if a path matches nothing."""
+    file = files.locate(owner.file)
+    url = string_at(source, "repoURL")
+    try:
+        repositories.Repository(tree, file, url, string_at(source, "targetRevision")).find(pattern)
+    except NotChecked as error:
+        tree.coverage.mark(owner, error.record)
+    except NoInput as error:
+        tree.coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, message=str(error)))
 
 
 def _with_known_parameters(source: Json, parameters: JsonObject) -> str:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -53,12 +53,7 @@ class Generators:
         A generator that needs a cluster or a service sets `unsupported`, and gives one set with only its ``values``.
         Raises `NoInput` or `DocumentError` if Argo CD would fail, or `NotChecked`.
         """
-        generators: dict[str, Callable[[JsonObject], list[JsonObject]]] = {
-            "list": self._list,
-            "git": self._git,
-            "matrix": self._matrix,
-            "merge": self._merge,
-        }
+        generators = {"list": self._list, "git": self._git, "matrix": self._matrix, "merge": self._merge}
         name = type_of(generator)
         if name not in generators:
             self.unsupported = Unchecked(Reason.UNSUPPORTED, f"the {name or 'empty'} generator")
@@ -84,19 +79,19 @@ class Generators:
         return [*elements, *(_parse(text.encode(), "elementsYaml") if text.strip() else ())]
 
     def _git(self, spec: JsonObject) -> list[JsonObject]:
+        """Return a set of parameters for each matching directory, or for each mapping in the matching files."""
         repository = Repository(self._tree, self._file, string_at(spec, "repoURL"), string_at(spec, "revision"))
         root = repository.root()
         if repository.other_revision:
             raise NotChecked(*repository.other_revision)
-        paths = self._tree.once((repositories.files_in, root), lambda: repositories.files_in(self._tree, root))
+        paths = repositories.files_in(self._tree, root)
         if entries := items_at(spec, "directories"):
             directories = sorted({parent.as_posix() for path in paths for parent in Path(path).parents[:-1]})
             visible = [path for path in directories if "/." not in f"/{path}"]
-            selected = self._selected(visible, entries, globs.matches_path)
+            selected = self._selected(visible, entries, are_files=False)
             found = [self._path_parameters(spec, directory, "") for directory in selected]
         else:
-            matches = _matches_glob if installation.has_new_file_globbing(self._tree) else _matches_pathspec
-            selected = self._selected(paths, items_at(spec, "files"), matches)
+            selected = self._selected(paths, items_at(spec, "files"), are_files=True)
             found = [parameters for path in selected for parameters in self._file_parameters(spec, root, path)]
         values = strings(spec.get("values"))
         if not values:
@@ -104,15 +99,16 @@ class Generators:
         rendered = self._templates.render(values, found)
         return [parameters | self._styled({"values": texts}) for parameters, texts in zip(found, rendered, strict=True)]
 
-    def _selected(
-        self, paths: Sequence[str], entries: Sequence[Json], matches: Callable[[str, str], bool]
-    ) -> list[str]:
+    def _selected(self, paths: Sequence[str], entries: Sequence[Json], *, are_files: bool) -> list[str]:
         """Return the paths that an entry includes, and that none excludes."""
         included: set[str] = set()
         excluded: set[str] = set()
         for entry in entries:
             pattern = string_at(entry, "path")
-            matching = [path for path in paths if matches(pattern, path)]
+            if are_files:
+                matching = _matching_files(self._tree, pattern, paths)
+            else:
+                matching = [path for path in paths if globs.matches_path(pattern, path)]
             if value_at(entry, "exclude") is True:
                 excluded.update(matching)
             else:
@@ -128,7 +124,7 @@ class Generators:
             yield self._styled(content) | self._path_parameters(spec, *posixpath.split(path))
 
     def _styled(self, parameters: JsonObject) -> JsonObject:
-        """Return nested parameters as the template style needs them."""
+        """Return nested parameters as they are for Go templates, and with dotted names for the older templates."""
         return parameters if self._templates.is_go else flattened(parameters)
 
     def _path_parameters(self, spec: JsonObject, directory: str, file_name: str) -> JsonObject:
@@ -146,6 +142,7 @@ class Generators:
         return {name: directory} | flattened({name: parts}) | segments
 
     def _matrix(self, spec: JsonObject) -> list[JsonObject]:
+        """Return every combination of two generators' parameters. The second can use those of the first."""
         children = items_at(spec, "generators")
         if len(children) != 2:
             raise NoInput("a matrix generator needs exactly two generators")
@@ -173,6 +170,7 @@ class Generators:
         return outer
 
     def _merge(self, spec: JsonObject) -> list[JsonObject]:
+        """Return the first generator's sets, each overridden by the later sets that have the same merge keys."""
         children = items_at(spec, "generators")
         keys = [str(key) for key in items_at(spec, "mergeKeys")]
         if len(children) < 2 or not keys:
@@ -236,11 +234,10 @@ def _parse(content: bytes, name: str) -> list[JsonObject]:
     return mappings
 
 
-def _matches_pathspec(pattern: str, path: str) -> bool:
-    """Match as ``git ls-files`` does: ``*`` also matches slashes, and a directory stands for all that is below it."""
+def _matching_files(tree: Tree, pattern: str, paths: Sequence[str]) -> list[str]:
+    """Return the paths that a pattern of the git file generator matches."""
     pattern = posixpath.normpath(pattern)
-    return path.startswith(f"{pattern}/") or globs.matches_text(pattern, path, braces=False)
-
-
-def _matches_glob(pattern: str, path: str) -> bool:
-    return globs.matches_path(posixpath.normpath(pattern).lstrip("/"), path, double_star=True)
+    if installation.has_new_file_globbing(tree):
+        return [path for path in paths if globs.matches_path(pattern.lstrip("/"), path, double_star=True)]
+    # As in "git ls-files", * also matches slashes, and a directory stands for all that is below it.
+    return [path for path in paths if path.startswith(f"{pattern}/") or globs.matches_text(pattern, path, braces=False)]

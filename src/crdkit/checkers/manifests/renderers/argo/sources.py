@@ -1,4 +1,4 @@
-"""Reads the settings of one source of an Argo CD Application.
+"""Turns the settings of an Argo CD Application's source into a Helm release or into edits of a kustomization.
 
 See https://argo-cd.readthedocs.io/en/stable/user-guide/helm/ and .../kustomize/.
 """
@@ -33,8 +33,8 @@ _COMMIT: Final = "abcdef0"
 """Stands for the variables of the build environment that describe the commit."""
 
 
-class Source:
-    """The source ``spec`` at a field ``path`` of an Application."""
+class ApplicationSource:
+    """One source of an Application. ``spec`` is its content, and ``path`` its field, such as ``spec.sources[1]``."""
 
     def __init__(self, tree: Tree, application: Document, path: FieldPath, spec: JsonObject) -> None:
         self.application = application
@@ -156,6 +156,7 @@ class Source:
         return name, self._tree.raw_content(path)
 
     def _value_files(self, name: str, chart: Chart, root: Path) -> list[Document]:
+        """Return the values for one entry of ``valueFiles``, which is a URL, a path or a glob pattern."""
         if name.startswith(("https://", "http://")) and self._tree.options.allow_remote:
             try:
                 text = sources.download(name)

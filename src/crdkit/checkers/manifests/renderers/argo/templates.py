@@ -1,5 +1,6 @@
-"""Renders the two styles of template in an ApplicationSet. Helm runs those that are Go templates.
+"""Renders the templates in an ApplicationSet, which are either plain ``{{name}}`` placeholders or Go templates.
 
+Helm has nearly the same template functions as Argo CD. So Go templates are put into a small chart, which Helm renders.
 See https://argo-cd.readthedocs.io/en/stable/operator-manual/applicationset/GoTemplate/.
 """
 
@@ -7,7 +8,7 @@ from __future__ import annotations
 
 import base64
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
@@ -78,6 +79,7 @@ class Templates:
         return [_with_texts(value, dict(zip(texts, rendered, strict=True))) for rendered in results]
 
     def _run_helm(self, texts: Sequence[str], parameter_sets: Sequence[JsonObject]) -> list[list[str]]:
+        """Return the rendered texts for each set of parameters, from a single run of Helm."""
         template.require_helm(self._tree)
         package = {
             "Chart.yaml": _METADATA,
@@ -87,7 +89,7 @@ class Templates:
         }
         helpers = {_HELPERS}
         for number, text in enumerate(texts):
-            package[f"templates/_{number}"] = self._for_helm(text, helpers.add).encode()
+            package[f"templates/_{number}"] = self._for_helm(text, helpers).encode()
         package["templates/_helpers"] = b"".join(sorted(helpers))
         try:
             outputs = template.Command(package=package).run(self._tree)
@@ -99,26 +101,26 @@ class Templates:
             raise DocumentError("a template defines another with a reserved name", 1) from error
         return results
 
-    def _for_helm(self, text: str, add_helper: Callable[[bytes], None]) -> str:
-        """Rewrite the few things in a template's actions that mean something else in Helm."""
+    def _for_helm(self, text: str, helpers: set[bytes]) -> str:
+        """Rewrite a template so that Helm runs it as Argo CD would. Add the definitions it needs to ``helpers``."""
         parts = []
         position = 0
         while (start := text.find("{{", position)) >= 0:
             parts.append(text[position : start + 2])
             position = start + 2
             for token in _ACTION_OR_TOKEN.finditer(text, position):
-                parts += [text[position : token.start()], self._token_for_helm(token, add_helper)]
+                parts += [text[position : token.start()], self._token_for_helm(token, helpers)]
                 position = token.end()
                 if token["end"]:
                     break
         return "".join(parts) + text[position:]
 
-    def _token_for_helm(self, token: re.Match[str], add_helper: Callable[[bytes], None]) -> str:
+    def _token_for_helm(self, token: re.Match[str], helpers: set[bytes]) -> str:
         if token["fields"]:
             return self._field_access(token["start"] or "", token["fields"].split(".")[1:])
         if token["slugify"] is not None:
             name, helper = _slugify(int(token["length"] or _MAX_SLUG), by_words=token["by_words"] != "false")
-            add_helper(helper)
+            helpers.add(helper)
             return f'include "{name}"'
         if token["function"] == "normalize":
             return 'include "normalize"'

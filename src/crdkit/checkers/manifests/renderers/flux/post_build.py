@@ -38,7 +38,10 @@ class PostBuild:
         self._lacks_optional_source = False
 
     def values(self, siblings: Inventory) -> dict[str, str]:
-        """Return the variables. ``siblings`` are the objects that are being built at the same time."""
+        """Return the value of each variable. ``siblings`` are the objects of the current round of builds.
+
+        The value is `UNKNOWN` if only the cluster has it. The name `OTHERS` stands for all that are not listed.
+        """
         found: dict[str, str] = {}
         for reference in items_at(self._spec, "substituteFrom"):
             named = self._sources(reference, siblings)

@@ -1,6 +1,7 @@
-"""Varies the inputs of a chart that crdkit has made up or does not know. `failures` says what follows from that.
+"""Makes variants of a Helm command, each with another guess for an input that crdkit does not know.
 
-These are variables, the state of the cluster, required values, and what the chart's missing dependencies may supply.
+Such inputs are variables without a value, the state of the cluster, values that a chart expects from its user, and
+dependencies that were not downloaded. If Helm fails on a command but accepts a variant, the error is not certain.
 """
 
 from __future__ import annotations
@@ -44,7 +45,7 @@ class Alternative(NamedTuple):
     cause: Unchecked
     command: Command
     is_usable: bool = True
-    """Whether its objects are worth checking."""
+    """Whether its objects are realistic enough to validate, in place of those of the failed command."""
     may_break: bool = False
     """Whether the change itself may cause a failure elsewhere, which then proves nothing."""
 
@@ -223,6 +224,7 @@ def _with_values(package: Package, is_wanted: Callable[[FieldPath], bool], *, fi
 
 
 def _with_paths(fields: Collection[FieldPath], values: Json, *, fills_leaves: bool) -> Json:
+    """Return values with a mapping on the way to each field. With ``fills_leaves``, a missing field is set too."""
     for field in sorted(fields, key=len, reverse=True):
         if not isinstance(paths.get(values, field.parent), dict):
             values = paths.replace(values, field.parent, {})

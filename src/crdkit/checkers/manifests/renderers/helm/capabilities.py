@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from functools import cache
-from typing import Final
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import all_kinds
@@ -13,15 +11,13 @@ from crdkit.checkers.manifests.identity import builtin_groups, defined_kind, ser
 from crdkit.checkers.manifests.renderers.helm.charts import Chart
 from crdkit.checkers.manifests.tree import Tree
 
-_API_NAME: Final = re.compile(rb'"([a-z0-9-]++(?>\.[a-z0-9-]++)++/v[0-9][\w/]*+)')
-
 
 def apis(tree: Tree, chart: Chart, *, is_deployed: bool) -> tuple[list[str], list[str]]:
     """Return the APIs that the cluster is known to serve, and the others that a chart looks for and that may exist.
 
     Each is ``group/version`` or ``group/version/Kind``. A chart that ``is_deployed`` shares its cluster with others.
     """
-    quoted = tree.once((apis, chart.directory), lambda: {name.decode() for name in _API_NAME.findall(chart.templates)})
+    quoted = chart.quoted_apis
     groups = {_group(api) for api in quoted} - builtin_groups()
     custom = set(_custom_apis(tree, groups, is_deployed=is_deployed)) if groups else set()
     known = custom | {api.rpartition("/")[0] for api in custom} | _built_in_apis(tree.options.kube)
@@ -33,7 +29,8 @@ def apis(tree: Tree, chart: Chart, *, is_deployed: bool) -> tuple[list[str], lis
 
 def _custom_apis(tree: Tree, groups: set[str], *, is_deployed: bool) -> Iterator[str]:
     """Yield the custom APIs that have a CRD. Only a chart that is deployed sees the CRDs of other charts."""
-    yield from tree.custom_apis(groups)
+    if tree.crds is not None:
+        yield from tree.crds.apis(groups)
     if tree.options.installed_crds is not None:  # A copy of a chart's CRD in another file is not installed before it.
         return
     for crd in tree.built.of_kind("CustomResourceDefinition"):

@@ -8,10 +8,10 @@ import posixpath
 import re
 import tarfile
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import TYPE_CHECKING, Final, TypeAlias
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
@@ -19,13 +19,17 @@ from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import DocumentError, NoInput
 from crdkit.checkers.manifests.renderers.helm import downloads
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.tree import Tree, once_per_tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
+
+if TYPE_CHECKING:
+    from pathspec import GitIgnoreSpec
 
 Package: TypeAlias = dict[str, bytes]
 """The files of a chart and its dependencies, by their paths."""
 CHART: Final = "Chart.yaml"
 VALUES: Final = "values.yaml"
+_API_NAME: Final = re.compile(rb'"([a-z0-9-]++(?>\.[a-z0-9-]++)++/v[0-9][\w/]*+)')
 _MAX_CHARTS: Final = 200
 _REPOSITORY: Final = re.compile(r"(?:https?|oci)://|(?:@|alias:)\w[\w.-]*+\Z")
 """A URL or the name of a repository. Helm would take anything else for a local path, or pass it to a plugin."""
@@ -117,6 +121,7 @@ class Chart:
         return chart if is_library else None
 
     def _dependency(self, entry: JsonObject, locked_versions: dict[str, str]) -> Chart:
+        """Return the local or downloaded chart for an entry of ``dependencies``. Raises `NotChecked` if unavailable."""
         name = string_at(entry, "name")
         repository = string_at(entry, "repository")
         version = string_at(entry, "version")
@@ -170,9 +175,13 @@ class Chart:
                     package[name] = content
         return package
 
+    def is_ignored(self, path: str) -> bool:
+        """Return whether a path of the chart is in ``.helmignore``, or in ``.git``, which may have credentials."""
+        name = path.encode(errors="replace").decode()
+        return self._helmignore.match_file(name) or files.is_in_git_directory(Path(path))
+
     @cached_property
-    def is_ignored(self) -> Callable[[str], bool]:
-        """The function that returns whether ``helm package`` leaves out a path of the chart."""
+    def _helmignore(self) -> GitIgnoreSpec:
         import re2  # noqa: PLC0415 (most runs have no charts)
         from pathspec import GitIgnoreSpec  # noqa: PLC0415
 
@@ -182,15 +191,9 @@ class Chart:
         # Helm gets the file too, and applies the patterns whose meaning differs from git's.
         patterns = [line.strip() for line in text.splitlines() if set(line).isdisjoint("!\\[")]
         try:
-            spec = GitIgnoreSpec.from_lines([*patterns, *_ALWAYS_IGNORED])
+            return GitIgnoreSpec.from_lines([*patterns, *_ALWAYS_IGNORED])
         except (ValueError, re2.error) as error:
             raise NoInput(f"cannot use .helmignore: {error}") from error
-
-        def is_ignored(path: str) -> bool:
-            # The templates must not read the credentials in .git.
-            return files.is_in_git_directory(Path(path)) or spec.match_file(path.encode(errors="replace").decode())
-
-        return is_ignored
 
     def own_files(self, prefix: str) -> Iterator[tuple[str, bytes]]:
         """Yield the files that ``helm package`` would take, with only the available dependencies declared."""
@@ -230,7 +233,12 @@ class Chart:
         """The text of all templates in `package`."""
         return b"\n".join(content for name, content in self.package.items() if is_template(name))
 
-    @property
+    @cached_property
+    def quoted_apis(self) -> set[str]:
+        """The strings in the templates that look like ``group/version`` or ``group/version/Kind``."""
+        return {name.decode() for name in _API_NAME.findall(self.templates)}
+
+    @cached_property
     def has_crds(self) -> bool:
         """Whether the chart may install CRDs."""
         has_directory = any("/crds/" in f"/{name}" for name in self.package)
@@ -270,7 +278,10 @@ def local(tree: Tree, directory: Path, checkout: files.Checkout) -> Chart:
     if not (checkout.contains(directory) and files.is_file(directory / CHART)):
         raise NotChecked(Reason.NOT_IN_INPUT, f"{directory.name}/{CHART}")
     directory = files.real(directory)
-    return tree.once((Chart, directory), lambda: Chart(tree, directory, checkout))
+    known: dict[Path, Chart] = tree.memo.setdefault(Chart, {})
+    if directory not in known:
+        known[directory] = Chart(tree, directory, checkout)
+    return known[directory]
 
 
 def remote(tree: Tree, repository: str, name: str, version: str, *, is_insecure: bool = False) -> Chart:
@@ -278,24 +289,26 @@ def remote(tree: Tree, repository: str, name: str, version: str, *, is_insecure:
 
     Raises `DocumentError` if the repository lacks it, and `NotChecked` if it cannot be fetched for another reason.
     """
-    reference = downloads.Reference(repository, name, version, is_insecure)
+    reference = downloads.ChartReference(repository, name, version, is_insecure)
     if "${" in reference.place + version:
         raise NotChecked(Reason.NEEDS_VARIABLE, f"{reference.place} {version}")
     if not _REPOSITORY.match(repository):
         raise NotChecked(Reason.UNSUPPORTED, f"{reference.place.lstrip('/')} is not in a Helm or OCI repository")
     if not tree.options.allow_remote:
         raise NotChecked(Reason.NEEDS_REMOTE, reference.place)
-
-    def fetch() -> Path | Exception:
-        try:
-            return downloads.fetch(tree, reference)
-        except (DocumentError, NotChecked) as error:
-            return error
-
-    result = tree.once(reference, fetch)
+    result = _fetch(tree, reference)
     if isinstance(result, Exception):
         raise result
     return local(tree, result, files.Checkout(result, is_repository=True))
+
+
+@once_per_tree
+def _fetch(tree: Tree, reference: downloads.ChartReference) -> Path | Exception:
+    """Return the directory of a downloaded chart, or the exception, so that a failed download is not repeated."""
+    try:
+        return downloads.fetch(tree, reference)
+    except (DocumentError, NotChecked) as error:
+        return error
 
 
 def _is_chart_named(name: str, entry: str) -> bool:

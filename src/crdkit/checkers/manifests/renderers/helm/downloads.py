@@ -1,6 +1,6 @@
-"""Has Helm fetch charts from Helm and OCI repositories into the cache.
+"""Downloads charts from Helm and OCI repositories into the cache, by running ``helm pull``.
 
-crdkit reads no password. It calls a repository of ``helm repo add`` by its name, so that Helm applies the login.
+crdkit reads no password. If the user has added a repository to Helm, it is passed by name, so that Helm logs in.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ def is_exact(version: str) -> bool:
     return _EXACT.fullmatch(version) is not None
 
 
-class Reference(NamedTuple):
+class ChartReference(NamedTuple):
     """A chart in a repository. ``version`` may be a range, or in OCI a digest."""
 
     repository: str
@@ -52,7 +52,7 @@ class Reference(NamedTuple):
         return f"{self.repository.rstrip('/')}/{self.name}"
 
 
-def fetch(tree: Tree, reference: Reference) -> Path:
+def fetch(tree: Tree, reference: ChartReference) -> Path:
     """Return the directory of a chart in the cache, after running ``helm pull``.
 
     A version can be pushed again, so an earlier copy is used only for a digest, or for the base revision. Raises
@@ -81,9 +81,9 @@ def fetch(tree: Tree, reference: Reference) -> Path:
 
 
 class _Download:
-    """Runs the commands of Helm's that fetch one chart. They evaluate no template, and have the user's logins."""
+    """The Helm commands that fetch one chart. They run outside the sandbox, but evaluate no template."""
 
-    def __init__(self, tree: Tree, reference: Reference, temporary: Path) -> None:
+    def __init__(self, tree: Tree, reference: ChartReference, temporary: Path) -> None:
         self._tree = tree
         self._reference = reference
         self._temporary = temporary
@@ -140,7 +140,9 @@ class _Download:
         repository = self._reference.repository
         if not repository.startswith("http"):
             return repository.removeprefix("@").removeprefix("alias:")
-        known = self._tree.once(_Download, lambda: json.decode(self._helm("repo", "list", "--output=json")))
+        if _Download not in self._tree.memo:
+            self._tree.memo[_Download] = json.decode(self._helm("repo", "list", "--output=json"))
+        known = self._tree.memo[_Download]
         return next((entry["name"] for entry in known if entry["url"].rstrip("/") == repository.rstrip("/")), "")
 
     def _update(self, name: str) -> None:

@@ -33,7 +33,11 @@ class Explanation(NamedTuple):
 
 
 def explain(failure: ProgramError, candidates: Iterable[Alternative], tree: Tree) -> Explanation | None:
-    """Return the first usable alternative that Helm accepts, or else the one that removes the last problem."""
+    """Return the unknown input that may have caused a failure, or None if the failure is certain.
+
+    That is the input of the first usable alternative that Helm accepts. Failing that, it is the input of the
+    alternative at which each problem of the failure has disappeared at least once.
+    """
     remaining = problems(failure)
     explanation = None
     for alternative in candidates:

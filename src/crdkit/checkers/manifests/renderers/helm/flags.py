@@ -1,4 +1,4 @@
-"""Separates the files from the other flags of ``--helm-option``, since Helm can read only its workspace."""
+"""Parses the flags of ``--helm-option``. The files that they name must be copied, since Helm runs in a sandbox."""
 
 from __future__ import annotations
 

@@ -1,6 +1,7 @@
 """Lets the templates of a chart see the CRDs that an earlier release, or its ``crds`` directory, has installed.
 
-Some charts render a CRD only if the cluster lacks it. Such a CRD leaves the release with the first upgrade.
+Some charts render a CRD only if the cluster lacks it, so an upgrade deletes it. ``helm template`` has no cluster,
+and would hide that. So the calls of ``lookup`` are rewritten to read a table of CRDs that is added to the chart.
 """
 
 from __future__ import annotations
@@ -82,6 +83,7 @@ def redirect_lookups(template: bytes) -> bytes:
 
 
 def _redirect_in_action(action: re.Match[bytes]) -> bytes:
+    """Rewrite each ``lookup A B`` in one action to ``list A B | include "crdkit.lookup" | fromJson``."""
     is_in_call = [False]  # One item for each level of parentheses.
 
     def rewrite(match: re.Match[bytes]) -> bytes:

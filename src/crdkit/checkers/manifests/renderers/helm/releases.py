@@ -1,33 +1,47 @@
-"""Prepares the build of a chart that a Flux HelmRelease or an Argo CD Application deploys."""
+"""Plans the build of a chart for a Flux HelmRelease or an Argo CD Application, and locates its objects and errors.
+
+Helm values are read as documents with line numbers, so that a finding can point to the value that has caused it.
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests import documents, files, helm_values
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput, Source
+from crdkit.checkers.manifests.documents import Document, DocumentError, DocumentText, Input, NoInput
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.origin import Origin, Substitution
-from crdkit.checkers.manifests.renderers.base import Build, at_line
+from crdkit.checkers.manifests.renderers.build import Build, at_line
 from crdkit.checkers.manifests.renderers.helm import template
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES
-from crdkit.checkers.manifests.renderers.helm.rendering import Release, Rendering
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.renderers.helm.rendering import ChartBuild, Release, preload
+from crdkit.checkers.manifests.tree import Tree, once_per_tree
 
 _SCHEMA_PATH: Final = re.compile(r"at '([^']*+)': (?:additional properties '([^']*+)'|(?!'|validation failed))")
 _SHARED_FLAGS: Final = ("--api-versions=", "--skip-schema-validation")
 """The values of ``--helm-option`` that describe the cluster or the check, and so apply to releases too."""
 
 
-def prepare(
+@record(kw_only=True)
+class ReleaseBuild(ChartBuild):
+    """The build of a chart for a HelmRelease or an Application, with what is needed to locate its findings."""
+
+    manifest: Document
+    """The HelmRelease or the Application, with its variables substituted."""
+    namespace: str
+    default_values: Sequence[Document]
+    given_values: Sequence[Document]
+
+
+def plan(
     tree: Tree, owner: Document, origin: Origin, release: Release, namespace: str, parameters: Sequence[Document] = ()
 ) -> Build:
     """Return the build of a release in a namespace. ``parameters`` are the values that are passed as flags.
@@ -39,36 +53,46 @@ def prepare(
     shared = [flag for flag in tree.options.helm_option if flag.startswith(_SHARED_FLAGS)]
     flags = [f"--namespace={namespace or 'default'}", *shared, *release.flags]
     unknown = release.unknown | (owner.unresolved or frozenset())
-    rendering = Rendering(tree, replace(release, flags=flags, unknown=unknown))
+    preload(tree, chart)
     given = [*release.values, *parameters]
     if owner.template:  # Its inline values come from those of the chart that has rendered it.
         given += owner.values
     defaults_file = chart.directory / VALUES
     defaults = tree.objects(defaults_file) if defaults_file in tree.listing.found else []
-
-    def trace(rendered: Sequence[Document]) -> Iterator[Input]:
-        line = owner.line(METADATA / "name")
-        for document in rendered:
-            tree.coverage.used.add(chart.source(document.template))
-            placed = in_namespace(at_line(owner.file, line, document), namespace)
-            # Under an assumption, the values that are missing may override the defaults.
-            placed.values = given if placed.assumptions else [*defaults, *given]
-            if origin.substitution is not Substitution.NEVER:
-                placed.unresolved = None
-            yield Input(owner.file, placed)
-
     value_files = [files.locate(document.file) for document in release.values if document.file != owner.file]
-    return Build(
+    return ReleaseBuild(
         file=origin.ancestors[-1],
         sources=[chart.file, defaults_file, *value_files],
-        templates=chart.files,
         origin=origin,
-        run=rendering.run,
-        trace=trace,
-        locate=partial(_locate, owner, [*defaults, *given]),
-        has_crds=chart.has_crds,
-        depends_on_version=True,
+        release=replace(release, flags=flags, unknown=unknown),
+        manifest=owner,
+        namespace=namespace,
+        default_values=defaults,
+        given_values=given,
     )
+
+
+def locate_objects(tree: Tree, build: ReleaseBuild, rendered: Sequence[Document]) -> Iterator[Input]:
+    """Yield the objects of a release at the line of its name, and record their templates as used."""
+    line = build.manifest.line(METADATA / "name")
+    for document in rendered:
+        tree.coverage.used.add(build.release.chart.source(document.template))
+        placed = in_namespace(at_line(build.manifest.file, line, document), build.namespace)
+        # Under an assumption, the values that are missing may override the defaults.
+        placed.values = build.given_values if placed.assumptions else [*build.default_values, *build.given_values]
+        if build.origin.substitution is not Substitution.NEVER:
+            placed.unresolved = None
+        yield Input(placed.file, placed)
+
+
+def locate_error(build: ReleaseBuild, error: DocumentError) -> Input:
+    """Attribute a failure to the value that the chart's schema rejects, or else to the release."""
+    place = None
+    if match := _SCHEMA_PATH.search(str(error)):
+        keys = [*match[1].split("/")[1:], *filter(None, [match[2]])]
+        place = helm_values.at([*build.default_values, *build.given_values], keys) if keys else None
+    file, line = place or (build.manifest.file, build.manifest.line(METADATA / "name"))
+    return Input(file, DocumentError(f"{display_name(build.manifest.value)}: {error}", line))
 
 
 def read_values(tree: Tree, path: Path, checkout: files.Checkout) -> list[Document]:
@@ -77,8 +101,12 @@ def read_values(tree: Tree, path: Path, checkout: files.Checkout) -> list[Docume
         raise NoInput(f"the value file {path.name} is outside the checkout")
     if not files.is_file(path):
         raise NoInput(f"the value file {tree.name(path)} does not exist")
-    file = files.locate(path)
-    return tree.once((read_values, file), lambda: parse_values(tree.content(file), tree.name(file), 1))
+    return _parse_value_file(tree, files.locate(path))
+
+
+@once_per_tree
+def _parse_value_file(tree: Tree, file: Path) -> list[Document]:
+    return parse_values(tree.content(file), tree.name(file), 1)
 
 
 def parse_values(text: bytes, file: str, line: int) -> list[Document]:
@@ -92,7 +120,7 @@ def parse_values(text: bytes, file: str, line: int) -> list[Document]:
         if not isinstance(value, dict | None):
             raise NoInput(f"the values in {file} are not a mapping")
         if value:
-            result.append(Document(file, value, Source(part, first_line)))
+            result.append(Document(file, value, DocumentText(part, first_line)))
     return result
 
 
@@ -107,7 +135,7 @@ def parse_embedded(document: Document, path: FieldPath, text: str) -> list[Docum
     is_block = own_line.partition(b":")[2].strip().startswith(b"|")
     if is_block and all(part.strip().encode() in document.source.data for part in text.splitlines()):
         return values
-    return [replace(value, source=Source(b"", line)) for value in values]
+    return [replace(value, source=DocumentText(b"", line)) for value in values]
 
 
 def embedded(document: Document, path: FieldPath, value: JsonObject) -> Document:
@@ -121,13 +149,3 @@ def in_namespace(document: Document, namespace: str) -> Document:
     if not isinstance(metadata, dict) or metadata.get("namespace") or not namespace:
         return document
     return replace(document, value=document.value | {"metadata": metadata | {"namespace": namespace}})
-
-
-def _locate(owner: Document, values: Sequence[Document], error: DocumentError) -> Input:
-    """Attribute a failure to the value that the chart's schema rejects, or else to the release."""
-    place = None
-    if match := _SCHEMA_PATH.search(str(error)):
-        keys = [*match[1].split("/")[1:], *filter(None, [match[2]])]
-        place = helm_values.at(values, keys) if keys else None
-    file, line = place or (owner.file, owner.line(METADATA / "name"))
-    return Input(file, DocumentError(f"{display_name(owner.value)}: {error}", line))

@@ -1,9 +1,13 @@
-"""Renders one release of a chart."""
+"""Renders one release of a chart, which can take several runs of ``helm template``.
+
+The first run has the known inputs. If it fails, runs with other guesses for the unknown inputs (`alternatives`) show
+whether the failure is certain. Further runs add the objects that depend on optional APIs, and those of an upgrade.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from itertools import chain
 from typing import Final
@@ -15,7 +19,7 @@ from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, object_key
 from crdkit.checkers.manifests.origin import Assumption, Tool
 from crdkit.checkers.manifests.renderers import programs
-from crdkit.checkers.manifests.renderers.base import CertainFailure, Output
+from crdkit.checkers.manifests.renderers.build import Build, CertainFailure, Output
 from crdkit.checkers.manifests.renderers.helm import (
     alternatives,
     capabilities,
@@ -27,6 +31,7 @@ from crdkit.checkers.manifests.renderers.helm import (
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative, MissingDependencies
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.flags import namespace_in
+from crdkit.checkers.manifests.renderers.helm.post_renderers import PostRenderers, post_render
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.renderers.programs import ProgramError
 from crdkit.checkers.manifests.tree import Tree
@@ -60,14 +65,27 @@ class Release:
     """Whether the chart's values.yaml applies."""
     version_metadata: str = ""
     """What Flux puts after a ``+`` in the chart's version."""
-    post_render: Callable[[list[Document]], list[Document]] = list
+    post_renderers: PostRenderers | None = None
 
 
-class Rendering:
-    """A release in the emulated cluster. Raises `NoInput` or `DocumentError` if the chart is unusable.
+@record(kw_only=True)
+class ChartBuild(Build):
+    """A build that runs Helm. Call `preload` for its chart when planning it."""
 
-    The objects are those of the chart and the values as they are known. Only if Helm rejects these, they are those of
-    the first alternative that it accepts, and each then has an assumption that says so.
+    release: Release
+
+
+def preload(tree: Tree, chart: Chart) -> None:
+    """Read a chart and find Helm before any process is forked. Raises `NoInput` or `DocumentError` for a bad chart."""
+    schemas.prepared(tree, chart)
+    programs.find(tree, "helm")
+
+
+class HelmRun:
+    """The runs of Helm for one release.
+
+    If Helm rejects the known inputs, the objects are those of the first alternative that it accepts. Each object then
+    has an assumption that says so, which turns its errors into warnings.
     """
 
     def __init__(self, tree: Tree, release: Release) -> None:
@@ -83,9 +101,8 @@ class Rendering:
         self._missing = MissingDependencies(release.chart) if release.chart.missing else None
         self._unknown_input = release.missing_input or next(iter(release.chart.substituted), None)
         """Set if Helm lacks an input for which nothing can be tried."""
-        programs.find(tree, "helm")  # Before the builds are divided among processes.
 
-    def run(self) -> Output:
+    def output(self) -> Output:
         """Return the objects. Raises `DocumentError` if the release would fail, or `NotChecked` if it may."""
         release = self._release
         command = self._command()
@@ -212,7 +229,10 @@ class Rendering:
         raise NotChecked(*cause._replace(message="; ".join([*self._earlier_failures, cause.message])))
 
     def _assume(self, cause: Unchecked, *, uses_placeholders: bool = False) -> None:
-        """Record that rendering goes on after a failure. The errors of variables are recognized by their fields."""
+        """Record a failure that ``cause`` may explain, and make the objects' errors depend on it.
+
+        An unknown variable needs no such assumption, since validation skips the fields that contain it.
+        """
         self._unchecked.append(cause)
         self._earlier_failures.append(cause.message)
         if cause.reason is not Reason.NEEDS_VARIABLE or uses_placeholders:
@@ -234,11 +254,14 @@ class Rendering:
             yield Alternative(cause, alternatives.without_requirements(command))
 
     def _approximate_objects(self, objects: list[Document]) -> list[Document]:
-        """Return the objects that are worth validating despite their placeholders. Other commands cannot use them."""
+        """Return the objects of a chart that was rendered with empty stand-ins for a missing dependency.
+
+        Only validation can use such objects, and not even that can use such a CRD.
+        """
         if not self._tree.options.follow_releases:
             return []
         try:
-            objects = self._release.post_render(objects)
+            objects = self._post_render(objects)
         except DocumentError:  # A patch may name an object whose name is empty. The chart is marked already.
             return []
         return [document for document in objects if not defined_kind(document.value).kind]
@@ -260,13 +283,19 @@ class Rendering:
             objects = self._compared(objects, alternative)
         if release.tool in (Tool.HELM, Tool.HELM_CONTROLLER):
             template.check_size(command, objects)
-        objects = release.post_render(objects)
+        objects = self._post_render(objects)
         if self._tree.options.is_update and release.tool is not Tool.ARGO_CD:
             objects = self._with_upgrade(command, objects)
         return objects
 
+    def _post_render(self, objects: list[Document]) -> list[Document]:
+        settings = self._release.post_renderers
+        if settings is None:
+            return objects
+        return post_render(self._tree, settings, self._chart, objects, has_all_values=not self._release.missing_input)
+
     def _compared(self, objects: list[Document], alternative: Alternative) -> list[Document]:
-        """Return the objects, each with its form under an alternative if that differs."""
+        """Return the objects, each with an assumption that holds its form under an alternative, if that differs."""
         others = alternative.command.try_run(self._tree)
         if isinstance(others, ProgramError):
             return objects
@@ -330,13 +359,13 @@ class Rendering:
         return result if isinstance(result, list) else None
 
     def _with_upgrade(self, command: Command, installed: list[Document]) -> list[Document]:
-        """Return the objects of an upgrade, and as creates those that only an install has."""
+        """Return the objects of an upgrade. Those that an install renders differently come first, with ``is_kept``."""
         objects = installed
         if (result := self._upgraded(command, installed)) is not None:
             known = {object_key(document.value): document.assumptions for document in installed}
             upgraded = [
                 replace(document, assumptions=known.get(object_key(document.value), ()))
-                for document in self._release.post_render(result)
+                for document in self._post_render(result)
             ]
             values = {object_key(document.value): document.value for document in upgraded}
             only_installed = [item for item in installed if values.get(object_key(item.value)) != item.value]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-from functools import partial
 from typing import Final
 from urllib.parse import unquote, urldefrag, urljoin, urlsplit
 
@@ -13,10 +12,9 @@ from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.patch.json_patch import split_pointer
-from crdkit.checkers.manifests import sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.renderers.helm.charts import Chart, Package
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.tree import Tree, once_per_tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 SCHEMA: Final = "values.schema.json"
@@ -35,12 +33,9 @@ def is_schema(name: str) -> bool:
     return name.rpartition("/")[2] == SCHEMA
 
 
+@once_per_tree
 def prepared(tree: Tree, chart: Chart) -> tuple[Package, list[Unchecked]]:
     """Return the package of a chart with self-contained schemas, and why parts of them are not used."""
-    return tree.once((prepared, chart.directory), partial(_prepare, tree, chart))
-
-
-def _prepare(tree: Tree, chart: Chart) -> tuple[Package, list[Unchecked]]:
     package = dict(chart.package)
     unchecked = []
     for name, content in chart.package.items():
@@ -88,6 +83,7 @@ class _Bundler:
         return schema
 
     def _visit(self, value: Json, base: str, *, is_remote: bool) -> Json:
+        """Return a part of a schema with its remote references replaced. ``base`` is the URL that it comes from."""
         if isinstance(value, list):
             return [self._visit(item, base, is_remote=is_remote) for item in value]
         if not isinstance(value, dict):
@@ -117,7 +113,7 @@ class _Bundler:
         return {"$ref": f"#/{_BUNDLE}/{self._numbers[target]}"}
 
     def _resolve(self, url: str, fragment: str) -> Json:
-        part = self._tree.once((_download, url), partial(_download, self._tree, url))
+        part = _download(self._tree, url)
         if isinstance(part, Unchecked):
             self.unavailable.append(part)
             return {}
@@ -132,12 +128,13 @@ class _Bundler:
         return part
 
 
+@once_per_tree
 def _download(tree: Tree, url: str) -> Json:
     """Return the schema at a URL, or an `Unchecked`."""
     if not tree.options.allow_remote:
         return Unchecked(Reason.NEEDS_REMOTE, f"the schema {url}")
     try:
-        return json.decode(tree.cache.download(url, sources.download))
+        return json.decode(tree.cache.download(url))
     except (NoInput, json.JsonError) as error:
         return Unchecked(Reason.DOWNLOAD_FAILED, "a part of the chart's schema", str(error))
 

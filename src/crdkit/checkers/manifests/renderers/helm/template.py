@@ -1,4 +1,4 @@
-"""Runs ``helm template`` once."""
+"""Runs ``helm template`` on a chart in memory, and finds the template that each rendered object comes from."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ import re
 import zlib
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field, replace
-from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
@@ -19,7 +18,7 @@ from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, Package, is_template
-from crdkit.checkers.manifests.renderers.programs import ProgramError, Workspace
+from crdkit.checkers.manifests.renderers.programs import ProgramError, Workspace, WorkspacePath
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.manifests.variables import StandIns
 from crdkit.checkers.report.unchecked import NotChecked, Reason
@@ -94,19 +93,17 @@ class Command:
             raise ProgramError(f"Helm {OLDEST[0]}.{OLDEST[1]} or later is needed to render charts", 1)
         hide = self.stand_ins.hide
         inputs = {f"chart/{name}": content for name, content in self.package.items()}
-        file_flags = []
+        arguments: list[programs.Argument] = ["helm", "template"]
         for number, values in enumerate(self.values):
             inputs[f"values-{number}.json"] = hide(json.encode(values).decode()).encode()
-            file_flags.append(("--values=", f"values-{number}.json"))
+            arguments.append(WorkspacePath(f"values-{number}.json", prefix="--values="))
         for number, (key, content) in enumerate(self.file_parameters.items()):
             inputs[f"parameter-{number}"] = content
-            file_flags.append((f"--set-file={key}=", f"parameter-{number}"))
-
-        def arguments(root: Path) -> list[str]:
-            flags = [f"{flag}{(root / name).as_posix()}" for flag, name in file_flags]
-            name = [hide(self.name)] if self.name else []
-            return ["helm", "template", *flags, *map(hide, self.flags), "--", *name, str(root / "chart")]
-
+            arguments.append(WorkspacePath(f"parameter-{number}", prefix=f"--set-file={key}="))
+        arguments += [*map(hide, self.flags), "--"]
+        if self.name:
+            arguments.append(hide(self.name))
+        arguments.append(WorkspacePath("chart"))
         output = programs.render(tree, arguments, Workspace(files=inputs))
         templates = _templates_by_line(output, self.package)
         return [

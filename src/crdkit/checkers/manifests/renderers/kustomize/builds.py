@@ -1,4 +1,4 @@
-"""Runs kustomize on a kustomization or on rendered objects, and traces the output back to its source files."""
+"""Plans and runs the build of a kustomization, and attributes each rendered object to its source file."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json, yaml
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.checkers.manifests import files
@@ -20,13 +20,13 @@ from crdkit.checkers.manifests.identity import GroupKind, group_kind, object_key
 from crdkit.checkers.manifests.options import Sandbox
 from crdkit.checkers.manifests.origin import Origin, Tool
 from crdkit.checkers.manifests.renderers import programs
-from crdkit.checkers.manifests.renderers.base import Build, Output, at_line, failed_build
+from crdkit.checkers.manifests.renderers.build import Build, FailedBuild, Output, ReadyBuild, at_line, failed_build
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES
 from crdkit.checkers.manifests.renderers.kustomize import helm_charts
-from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES, Sources
+from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES, KustomizationInputs
 from crdkit.checkers.manifests.renderers.kustomize.workspace import ENABLE_HELM, ROOT, Layout
-from crdkit.checkers.manifests.renderers.programs import Workspace
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.renderers.programs import Workspace, WorkspacePath
+from crdkit.checkers.manifests.tree import Tree, once_per_tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 from crdkit.checkers.sandbox import executables, processes
 from crdkit.checkers.sandbox.executables import Executable
@@ -41,7 +41,15 @@ _ANNOTATIONS_PATH: Final = re.compile(rb"metadata[./]annotations")
 _ORIGIN: Final = "config.kubernetes.io/origin"
 
 
-def prepare(tree: Tree, sources: Sources, origin: Origin, flags: Sequence[str] = ()) -> Build:
+@record(kw_only=True)
+class KustomizeBuild(Build):
+    """A build that runs kustomize with some ``flags`` on the files of a ``layout``."""
+
+    layout: Layout
+    flags: Sequence[str]
+
+
+def plan(tree: Tree, sources: KustomizationInputs, origin: Origin, flags: Sequence[str] = ()) -> Build:
     """Return the build of a kustomization. ``flags`` are for kustomize.
 
     Without ``--allow-remote``, the local parts of a kustomization are built, unless a remote part could change them.
@@ -49,56 +57,45 @@ def prepare(tree: Tree, sources: Sources, origin: Origin, flags: Sequence[str] =
     file = sources.files[0] if sources.files else sources.file
     if sources.problems:
         return failed_build(file, sources.files, sources.problems[0])
-    build = Build(file=file, sources=sources.files, origin=origin, trace=partial(_trace, tree, sources, file))
     if sources.remote_changes and not tree.options.allow_remote:
-        return replace(
-            build,
-            run=partial(_not_built, Unchecked(Reason.NEEDS_REMOTE, sources.remote_changes[0], "nothing was built")),
-        )
+        cause = Unchecked(Reason.NEEDS_REMOTE, sources.remote_changes[0], "nothing was built")
+        return FailedBuild(file=file, sources=sources.files, origin=origin, cause=cause)
     try:
         layout = Layout(tree, sources, inflates_charts=origin.tool is not Tool.KUSTOMIZE_CONTROLLER)
     except (NoInput, DocumentError) as error:
         return failed_build(file, sources.files, str(error))
-    build = replace(
-        build,
-        sources=[*sources.files, *(chart.directory / name for chart in layout.charts for name in (CHART, VALUES))],
-        templates=[path for chart in layout.charts for path in chart.files],
-        unchecked=[*layout.omitted, *layout.unchecked],
-    )
-    if sources.is_plain and not processes.which(_program()[0]) and not (sources.remote and tree.options.allow_remote):
-        return replace(build, trace=lambda _: [item for path in sources.resources for item in tree.read(path)])
-    return replace(build, run=_Run(tree, sources, layout, flags).output, locate=partial(_locate, tree, sources, file))
+    used = [*sources.files, *(chart.directory / name for chart in layout.charts for name in (CHART, VALUES))]
+    unchecked = [*layout.omitted, *layout.unchecked]
+    program = programs.kustomize_command()[0]
+    if sources.is_plain and not processes.which(program) and not (sources.remote and tree.options.allow_remote):
+        inputs = [item for path in sources.resources for item in tree.read(path)]
+        return ReadyBuild(file=file, sources=used, origin=origin, unchecked=unchecked, inputs=inputs)
+    for name in ("kustomize", program):  # A forked process would lose the notices about a program.
+        programs.find(tree, name)
+    if layout.uses_helm:
+        programs.find(tree, _HELM)
+    return KustomizeBuild(file=file, sources=used, origin=origin, unchecked=unchecked, layout=layout, flags=flags)
 
 
-def _locate(tree: Tree, sources: Sources, file: Path, error: DocumentError) -> Input:
+def locate_error(tree: Tree, build: KustomizeBuild, error: DocumentError) -> Input:
     """Attribute a failure to the kustomization, or if that was generated, to the resource that kustomize names."""
+    sources = build.layout.sources
     directory = sources.file.parent
-    if file != sources.file:
+    if build.file != sources.file:
         for path in sources.resources:
             if path.is_relative_to(directory) and f"'./{path.relative_to(directory)}'" in str(error):
                 return Input(tree.name(path), error)
-    return Input(tree.name(file), error)
+    return Input(tree.name(build.file), error)
 
 
-def _not_built(cause: Unchecked) -> Output:
-    raise NotChecked(*cause)
-
-
-def _program() -> list[str]:
-    return ["kustomize", "build"] if processes.which("kustomize") else ["kubectl", "kustomize"]
-
-
-class _Run:
+class KustomizeRun:
     """The run of kustomize for one kustomization."""
 
-    def __init__(self, tree: Tree, sources: Sources, layout: Layout, flags: Sequence[str]) -> None:
+    def __init__(self, tree: Tree, build: KustomizeBuild) -> None:
         self._tree = tree
-        self._sources = sources
-        self._layout = layout
-        self._flags = [*tree.options.kustomize_option, *flags]
-        for name in ("kustomize", _program()[0]):  # Before the builds are divided among processes.
-            programs.find(tree, name)
-        self._helm = programs.find(tree, _HELM) if self._layout.uses_helm else None
+        self._sources = build.layout.sources
+        self._layout = build.layout
+        self._flags = [*tree.options.kustomize_option, *build.flags]
 
     def output(self) -> Output:
         """Return the objects, each with the file that it was taken from. Raises `DocumentError` or `NotChecked`."""
@@ -130,12 +127,18 @@ class _Run:
         if not self._layout.uses_helm:
             return workspace
         options = self._tree.options
-        helm = programs.require(self._tree, _HELM) if self._layout.charts else self._helm or Executable(Path(_HELM))
+        if self._layout.charts:
+            programs.require(self._tree, _HELM)
+        helm = programs.find(self._tree, _HELM) or Executable(Path(_HELM))
         may_download = options.allow_remote and options.sandbox is Sandbox.OFF
         script = helm_charts.script(helm, options.kube, apis, may_download=may_download)
         return replace(workspace, scripts={_HELM: script}, needs=[executables.SHELL, helm.path, *helm.needs])
 
     def _objects(self, apis: Sequence[str]) -> list[Document]:
+        """Run kustomize through a wrapper that makes it annotate each object with its source file.
+
+        If a patch could see that annotation, the objects come from a second run without the wrapper.
+        """
         sources = self._sources
         workspace = self._workspace(apis)
         directory = self._layout.place(sources.file.parent)
@@ -153,25 +156,12 @@ class _Run:
         return [replace(document, file=origins.get(object_key(document.value), "")) for document in exact]
 
     def _render(self, workspace: Workspace, directory: str) -> list[Document]:
-        def command(root: Path) -> list[str]:
-            helm_flags = [ENABLE_HELM, f"--helm-command={root / _HELM}"] if self._layout.uses_helm else []
-            return [*_program(), str(root / directory), *helm_flags, *self._flags]
-
-        output = programs.render(self._tree, command, workspace)
-        return [replace(document, file="") for document in programs.parse(self._tree, " ".join(_program()), output)]
-
-
-def transform(tree: Tree, objects: Sequence[Document], content: JsonObject) -> list[Document]:
-    """Return objects after the patches and other changes in a kustomization. Raises `DocumentError`."""
-    stream = b"".join(b"---\n# \n%b\n" % json.encode(document.value) for document in objects)
-    kustomization = json.encode(content | {"resources": ["objects.yaml"]})
-    workspace = Workspace(files={"post-renderer/objects.yaml": stream, f"post-renderer/{FILE_NAMES[0]}": kustomization})
-    output = programs.render(tree, lambda root: [*_program(), str(root / "post-renderer")], workspace)
-    originals = {object_key(document.value): document for document in objects}
-    return [
-        replace(originals.get(object_key(document.value), document), value=document.value)
-        for document in programs.parse(tree, " ".join(_program()), output)
-    ]
+        program = programs.kustomize_command()
+        command: list[programs.Argument] = [*program, WorkspacePath(directory)]
+        if self._layout.uses_helm:
+            command += [ENABLE_HELM, WorkspacePath(_HELM, prefix="--helm-command=")]
+        output = programs.render(self._tree, [*command, *self._flags], workspace)
+        return [replace(document, file="") for document in programs.parse(self._tree, " ".join(program), output)]
 
 
 def _wrapper(content: JsonObject, directory: str) -> JsonObject:
@@ -182,7 +172,7 @@ def _wrapper(content: JsonObject, directory: str) -> JsonObject:
 
 
 def _with_origin(document: Document, root: Path) -> Document:
-    """Move the path in an object's origin annotation to its ``file``. ``root`` is the workspace's original."""
+    """Move the path in an object's origin annotation to its ``file``. ``root`` is the directory that was copied."""
     try:
         origin = yaml.read(string_at(document.value, "metadata", "annotations", _ORIGIN).encode()).value
     except yaml.YamlError:
@@ -199,29 +189,33 @@ def _with_origin(document: Document, root: Path) -> Document:
     return replace(document, file=string_at(origin, "repo") or str(local))
 
 
-def _trace(tree: Tree, sources: Sources, fallback: Path, rendered: Sequence[Document]) -> Iterator[Input]:
-    """Attribute each rendered object to its place in a source file, or else to the start of ``fallback``."""
+def locate_objects(tree: Tree, build: KustomizeBuild, rendered: Sequence[Document]) -> Iterator[Input]:
+    """Attribute each rendered object to its place in a source file, or else to the start of the kustomization."""
+    sources = build.layout.sources
     known = {str(path): path for path in sources.files}
-    groups: dict[tuple[str, GroupKind], list[Document]] = {}
     for document in rendered:
-        groups.setdefault((document.file, group_kind(document.value)), []).append(document)
-    originals: dict[int, Document | None] = {}
-    for (file, kind), group in groups.items():
-        if file and file not in known:
-            continue
-        paths = [known[file]] if file else sources.resources
-        written = [document for document in tree.objects(*paths) if group_kind(document.value) == kind]
-        originals |= {id(document): _original(document, written) for document in group}
-    for document in rendered:
-        if original := originals.get(id(document)):
+        paths = [] if document.file else sources.resources  # Without an origin annotation, it may be in any file.
+        if document.file in known:
+            paths = [known[document.file]]
+        kind = group_kind(document.value)
+        written = [candidate for path in paths for candidate in _objects_of_kind(tree, path, kind)]
+        if original := _original(document, written):
             yield Input(original.file, replace(original, value=document.value))
         else:
-            file = tree.name(known.get(document.file, fallback))
+            file = tree.name(known.get(document.file, build.file))
             yield Input(file, at_line(file, 1, document))
 
 
+@once_per_tree
+def _objects_of_kind(tree: Tree, path: Path, kind: GroupKind) -> list[Document]:
+    return [document for document in tree.objects(path) if group_kind(document.value) == kind]
+
+
 def _original(document: Document, written: Sequence[Document]) -> Document | None:
-    """Return the written object with the longest name that a rendered one has within its own, if only one has it."""
+    """Return the manifest that a rendered object was made from, or None if that is ambiguous.
+
+    kustomize may add a prefix and a suffix, so the longest name that is part of the rendered name wins.
+    """
     if len(written) == 1:
         return written[0]
     key = object_key(document.value)

@@ -12,8 +12,8 @@ import re
 import shutil
 import tempfile
 import weakref
-from collections.abc import Callable, Collection
-from functools import cached_property, partial
+from collections.abc import Collection
+from functools import cached_property
 from pathlib import Path
 from typing import Final, NamedTuple
 from urllib.parse import parse_qsl
@@ -21,7 +21,7 @@ from urllib.parse import parse_qsl
 from crdkit.checkers.manifests import documents, files, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.git_repository import Entry, GitError, GitRepository
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.tree import Tree, once_per_tree
 
 _HOST: Final = re.compile(
     r"""(?P<url>(?:https?|ssh)://(?>[^/@]*+@)?+[\w\[][^/]*+/)
@@ -64,13 +64,14 @@ def parse_base(reference: str) -> Base:
     return Base(prefix + match[1], ref, match[2].lstrip("/"), parameters.get("submodules", "").lower() not in _FALSE)
 
 
-def of(tree: Tree) -> Remotes:
+@once_per_tree
+def of_run(tree: Tree) -> Remotes:
     """Return the downloads of one run."""
-    return tree.once(Remotes, partial(Remotes, tree.checkouts))
+    return Remotes(tree.checkouts)
 
 
 class Remotes:
-    """The downloads of one run. Each is made once, and has a name in ``directory`` that depends on its URL alone."""
+    """The files and repositories that one run has downloaded into a temporary ``directory``."""
 
     def __init__(self, checkouts: Collection[files.Checkout]) -> None:
         self._checkouts = checkouts
@@ -95,7 +96,7 @@ class Remotes:
         """Return the copy of a file. Raises `NoInput`."""
         if not url.lower().startswith(("https://", "http://")):
             raise NoInput(f"cannot read {url}: only a file with an HTTP address can be downloaded")
-        return self._once(url, url, lambda path: path.write_bytes(sources.download(url)))
+        return self._download(url)
 
     def file_or_base(self, url: str) -> Path:
         """Return the copy of a file if a URL has objects, and otherwise of a base. Raises `NoInput`."""
@@ -117,7 +118,7 @@ class Remotes:
         """Return the copy of a directory in a git repository. Raises `NoInput`."""
         try:
             base = parse_base(reference)
-            root = self._once(base._replace(directory=""), base.url, partial(self._clone, base, 0))
+            root = self._download(base._replace(directory=""))
             directory = root / base.directory
             if not (files.Checkout(root, is_repository=True).contains(directory) and os.path.isdir(directory)):  # noqa: PTH112
                 raise NoInput(f"the repository has no directory {base.directory}")  # noqa: TRY301
@@ -143,13 +144,18 @@ class Remotes:
             if url := urls.get(str(entry.path)):
                 self._clone(_submodule(base, entry, url), depth + 1, files.new_path(directory, entry.path))
 
-    def _once(self, key: object, url: str, download: Callable[[Path], object]) -> Path:
-        path = self.directory / hashlib.sha256(ascii(key).encode()).hexdigest()[:24]
+    def _download(self, remote: str | Base) -> Path:
+        """Return the copy of a file or a repository. Each is tried only once in a run. Raises `NoInput`."""
+        url = remote.url if isinstance(remote, Base) else remote
+        path = self.directory / hashlib.sha256(ascii(remote).encode()).hexdigest()[:24]
         if path not in self.urls and path not in self._failures:
             if len(self.urls) + len(self._failures) >= _MAX_DOWNLOADS:
                 raise NoInput(f"the kustomizations need more than {_MAX_DOWNLOADS} downloads")
             try:
-                download(path)
+                if isinstance(remote, Base):
+                    self._clone(remote, 0, path)
+                else:
+                    path.write_bytes(sources.download(url))
                 self.urls[path] = url
             except (NoInput, GitError, OSError) as error:
                 self._failures[path] = " ".join(str(error).replace(str(path), url).split())

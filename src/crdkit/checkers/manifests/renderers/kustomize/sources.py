@@ -1,11 +1,14 @@
-"""Finds everything that a kustomization refers to, directly or through other kustomizations."""
+"""Finds every file and URL that a kustomization refers to, directly or through other kustomizations.
+
+kustomize later runs on a copy of exactly these files. A reference that leads out of the checkout is rejected here.
+"""
 
 from __future__ import annotations
 
 import os
 import re
 from collections.abc import Callable
-from functools import cached_property, partial
+from functools import cached_property
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -15,8 +18,9 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import DocumentError, NoInput
 from crdkit.checkers.manifests.files import Checkout
+from crdkit.checkers.manifests.renderers.ignore_rules import NOTHING_IGNORED, IgnoreRules
 from crdkit.checkers.manifests.renderers.kustomize import remotes
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.tree import Tree, once_per_tree
 
 FILE_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 RESOURCE_FIELDS: Final = ("resources", "bases")
@@ -64,8 +68,8 @@ class _Entry(NamedTuple):
     reference: str
     is_listed: bool
     """Whether it is in a kustomization, and so must exist. In a plugin's settings, it may be no path at all."""
-    user: Path | None
-    """The directory of the kustomization that takes the objects at the reference as the settings of plugins."""
+    plugin_base: Path | None
+    """If the reference leads to the settings of plugins, the directory of the kustomization that uses them."""
 
     @property
     def name(self) -> str:
@@ -86,7 +90,8 @@ class _Target(NamedTuple):
     problem: str
 
 
-def _target(checkout: Checkout, directory: Path, name: str) -> _Target:
+@once_per_tree
+def _target(_tree: Tree, checkout: Checkout, directory: Path, name: str) -> _Target:
     named = files.absolute(directory / name)
     try:
         checkout.check(named)
@@ -105,19 +110,15 @@ def _target(checkout: Checkout, directory: Path, name: str) -> _Target:
     )
 
 
-class Sources:
+class KustomizationInputs:
     """The inputs of the kustomization ``file``, including the remote ones with ``--allow-remote``.
 
-    ``content`` takes the place of the file, which then need not exist. Files that are ``is_ignored`` count as
+    ``content`` takes the place of the file, which then need not exist. Files that the ``rules`` ignore count as
     missing. A file that is overlooked here is missing from the workspace, and so cannot be read.
     """
 
     def __init__(
-        self,
-        tree: Tree,
-        file: Path,
-        content: JsonObject | None = None,
-        is_ignored: Callable[[Path], bool] = lambda _: False,
+        self, tree: Tree, file: Path, content: JsonObject | None = None, rules: IgnoreRules = NOTHING_IGNORED
     ) -> None:
         self.file = file
         self.is_edited = content is not None
@@ -145,20 +146,22 @@ class Sources:
         self.has_built_plugins = False
         """Whether the settings of a plugin are the output of another kustomization, and so may name any file."""
         self.checkout = tree.scope(file).checkout
-        self.remotes = remotes.of(tree)
+        self.remotes = remotes.of_run(tree)
         self._tree = tree
-        self._is_ignored = is_ignored
+        self._rules = rules
         self._seen: set[tuple[Path, str, Path | None]] = set()
         self._pending: list[tuple[Path, Json, Path | None]] = [(file.parent, self.kustomizations[file], None)]
-        """Each value with the directory of its references, and the directory that uses its output as plugins."""
+        """The kustomizations and plugin settings to search, each as its directory, content and ``plugin_base``."""
         own = self._locate(file.parent, file.name)
         if own.exists and own.problem:
             self.problems.append(own.problem)
         self._check_link(file.parent, own)
-        for directory, value, user in self._pending:  # The list grows meanwhile.
+        for directory, value, plugin_base in self._pending:  # The list grows meanwhile.
             is_listed = string_at(value, "kind") in _KINDS
             for field, reference in _references(value):
-                self._add(_Entry(directory, field, reference, is_listed, directory if field in PLUGIN_FIELDS else user))
+                self._add(
+                    _Entry(directory, field, reference, is_listed, directory if field in PLUGIN_FIELDS else plugin_base)
+                )
 
     @cached_property
     def files(self) -> list[Path]:
@@ -214,6 +217,7 @@ class Sources:
             self._add_file(entry, copy, place)
 
     def _add_local(self, entry: _Entry) -> None:
+        """Add the file or directory that an entry names, or record that it is missing or must not be read."""
         name = entry.name
         target = self._locate(entry.directory, name.replace("\0", "?"))
         exists = self._exists(target)
@@ -237,11 +241,10 @@ class Sources:
             self._add_file(entry, target.path, target.named)
 
     def _locate(self, directory: Path, name: str) -> _Target:
-        locate = partial(_target, self.checkout_of(directory), directory, name)
-        return self._tree.once((_Target, directory, name), locate)
+        return _target(self._tree, self.checkout_of(directory), directory, name)
 
     def _exists(self, target: _Target) -> bool:
-        return target.exists and bool(self.remotes.containing(target.path) or not self._is_ignored(target.path))
+        return target.exists and bool(self.remotes.containing(target.path) or not self._rules.ignores(target.path))
 
     def _add_problem(self, directory: Path, name: str, target: _Target) -> None:
         download = self.remotes.containing(directory)
@@ -253,6 +256,7 @@ class Sources:
             self.outside.append(f"security; the link '{name}' leads to a file that is not below its kustomization")
 
     def _add_directory(self, entry: _Entry, directory: Path) -> None:
+        """Add a directory, and queue its kustomization if the entry's field takes one."""
         self.directories.add(directory)
         if entry.field not in _DIRECTORY_FIELDS:
             return
@@ -262,28 +266,29 @@ class Sources:
         for target in found:
             if target.problem:
                 self._add_problem(directory, target.named.name, target)
-            elif self._is_new(entry, target.path, target.named):
+            elif self._register(entry, target.path, target.named):
                 self._check_link(directory, target)
                 content = self.kustomizations.setdefault(target.path, read(self._tree, target.path))
-                self._pending.append((directory, content, entry.user))
+                self._pending.append((directory, content, entry.plugin_base))
                 self.has_built_plugins |= entry.field in PLUGIN_FIELDS
 
     def _add_file(self, entry: _Entry, path: Path, place: Path) -> None:
-        if not self._is_new(entry, path, place):
+        """Add the file at ``path``, which kustomize will look for at ``place``."""
+        if not self._register(entry, path, place):
             return
         if entry.field not in _BASE_FIELDS:
             self.settings.append(path)
         elif not self.remotes.containing(path):
             self.resources.append(path)
-        if entry.user and entry.field in _DIRECTORY_FIELDS:
-            self.plugin_files[place] = entry.user
-            self._add_plugins(entry.user, self._tree.read(path))
+        if entry.plugin_base and entry.field in _DIRECTORY_FIELDS:
+            self.plugin_files[place] = entry.plugin_base
+            self._add_plugins(entry.plugin_base, self._tree.read(path))
 
-    def _is_new(self, entry: _Entry, path: Path, place: Path) -> bool:
+    def _register(self, entry: _Entry, path: Path, place: Path) -> bool:
         """Put a file at its place, and return whether it is regular and has not been used in this way before."""
-        if (place, entry.field, entry.user) in self._seen:
+        if (place, entry.field, entry.plugin_base) in self._seen:
             return False
-        self._seen.add((place, entry.field, entry.user))
+        self._seen.add((place, entry.field, entry.plugin_base))
         if not path.is_file():
             self.problems.append(f"{self._tree.name(path)} is not a regular file")
             return False

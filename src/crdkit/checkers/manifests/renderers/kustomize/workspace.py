@@ -1,4 +1,7 @@
-"""Lays out the copy of a kustomization's inputs that kustomize runs on."""
+"""Lays out the workspace of a kustomization, which is the temporary copy of its inputs that kustomize runs on.
+
+kustomize has no network there. So URLs and charts in the copy are replaced with local paths, or else removed.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,7 @@ from crdkit.checkers.manifests.renderers.kustomize import helm_charts
 from crdkit.checkers.manifests.renderers.kustomize.sources import (
     PLUGIN_FIELDS,
     RESOURCE_FIELDS,
-    Sources,
+    KustomizationInputs,
     is_inline,
     is_remote,
     rewritten,
@@ -48,14 +51,14 @@ class Layout:
     nothing. So are those of generators, if Helm is enabled. Raises `NoInput` or `DocumentError` if one is wrong.
     """
 
-    def __init__(self, tree: Tree, sources: Sources, *, inflates_charts: bool) -> None:
+    def __init__(self, tree: Tree, sources: KustomizationInputs, *, inflates_charts: bool) -> None:
         self.omitted: list[Unchecked] = []
         """What is left out of the build, which can make it fail."""
         self.unchecked: list[Unchecked] = []
         """What the charts that are built lack."""
         self.charts: list[charts.Chart] = []
         self._tree = tree
-        self._sources = sources
+        self.sources = sources
         self._generated: dict[Path, bytes] = {}
         paths = [sources.file.parent, *sources.places, *sources.directories]
         local = [path for path in paths if not sources.remotes.containing(path)]
@@ -80,7 +83,7 @@ class Layout:
 
     def place(self, path: Path) -> str:
         """Return the path of a file or directory in the workspace."""
-        if download := self._sources.remotes.containing(path):
+        if download := self.sources.remotes.containing(path):
             return (_REMOTE / path.relative_to(download.parent)).as_posix()
         return (ROOT / path.relative_to(self.root)).as_posix()
 
@@ -96,7 +99,7 @@ class Layout:
 
     def workspace(self) -> Workspace:
         """Read the files. Raises `NoInput` if one is unreadable, and `DocumentError` if they are too large."""
-        sources = self._sources
+        sources = self.sources
         if sum(path.stat().st_size for path in sources.places.values()) > _MAX_BYTES:
             raise DocumentError(f"the files of the kustomization are larger than {_MAX_BYTES} bytes", 1)
         contents = {place: self._tree.raw_content(path) for place, path in sources.places.items()}
@@ -110,7 +113,7 @@ class Layout:
 
     def _copies(self) -> dict[str, Path]:
         """Return all regular files of the checkout and of remote bases, if the inputs of a plugin cannot be known."""
-        sources = self._sources
+        sources = self.sources
         options = self._tree.options
         may_run_plugins = options.sandbox is Sandbox.OFF and options.names_programs
         if not (sources.has_built_plugins or may_run_plugins):
@@ -131,7 +134,7 @@ class Layout:
                 text = self._plugins(directory, documents.parse(reference.encode(), ""))
                 return reference if text is None else text.decode()
             key, name = split_key(field, reference)
-            target = self._sources.redirections.get((directory, name))
+            target = self.sources.redirections.get((directory, name))
             if target is None:
                 return reference
             if field == "files" and not key:
@@ -166,6 +169,7 @@ class Layout:
         return result
 
     def _with_charts(self, directory: Path, content: JsonObject) -> JsonObject:
+        """Add the charts of a kustomization's ``helmCharts``, and return it with only those that are available."""
         home = files.absolute(directory / (string_at(content, "helmGlobals", "chartHome") or "charts"))
         entries = []
         for entry in map(helm_charts.checked, content["helmCharts"]):
@@ -180,7 +184,7 @@ class Layout:
         name = string_at(entry, "chartHome") or "charts"
         home = files.absolute(directory / name)
         new_home = home
-        checkout = self._sources.checkout_of(directory)
+        checkout = self.sources.checkout_of(directory)
         if Path(name).is_absolute() or not (home.is_relative_to(files.real(checkout.root)) and checkout.contains(home)):
             new_home = directory / _CHART_HOME
             entry["chartHome"] = _CHART_HOME
@@ -197,7 +201,7 @@ class Layout:
             if repository and not files.is_file(local / charts.CHART):
                 chart = charts.remote(self._tree, repository, name, version)
             else:
-                checkout = self._sources.checkout_of(directory)
+                checkout = self.sources.checkout_of(directory)
                 checkout.check(local)
                 chart = charts.local(self._tree, local, checkout)
         except NotChecked as error:
