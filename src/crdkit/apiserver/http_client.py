@@ -84,10 +84,10 @@ class Exchange:
         self._chunks: list[bytes] = []
         self._error: ConnectionError | None = None
 
-    async def start_tls(self, context: ssl.SSLContext | None = None, server_name: str | None = None) -> None:
+    async def start_tls(self, context: ssl.SSLContext | None = None) -> None:
         """Encrypt the connection. Without a ``context``, the certificate is not verified, like that of a pod."""
         tcp_transport = self._writer.transport
-        await self._writer.start_tls(context or unverified_tls_context(), server_hostname=server_name)
+        await self._writer.start_tls(context or unverified_tls_context())
         # A full reader must pause TCP. Newer Pythons pause TLS instead, which loses its buffer if the server closes.
         self._reader._transport = tcp_transport  # type: ignore[attr-defined]  # noqa: SLF001
 
@@ -270,14 +270,13 @@ def close_transport(transport: asyncio.WriteTransport) -> None:
 async def open_exchange(
     connection: Awaitable[tuple[asyncio.StreamReader, asyncio.StreamWriter]],
     tls: ssl.SSLContext | None,
-    server_name: str | None = None,
 ) -> Exchange:
     """Return an exchange on a new connection, which is encrypted if there is a ``tls`` context. Raises `OSError`."""
     reader, writer = await connection
     exchange = Exchange(reader, writer)
     if tls is not None:
         try:
-            await exchange.start_tls(tls, server_name)
+            await exchange.start_tls(tls)
         except BaseException:
             writer.transport.abort()
             raise

@@ -25,7 +25,7 @@ class Issue:
     message: str
 
 
-class Source:
+class ExpressionText:
     """The text of a CEL expression, with methods to show compile errors at their line and column."""
 
     __slots__ = ("_starts", "text")

@@ -23,7 +23,8 @@ from crdkit.explore.explorer import Explorer, Jobs
 from crdkit.explore.report import text
 from crdkit.explore.runs.setup import Setup, Timing, previous_pods
 from crdkit.explore.scenario import ExploreError, Release, Scenario, load, previous_setup
-from crdkit.explore.traces.histories import CHECKS, normalized_id
+from crdkit.explore.traces import CHECKS
+from crdkit.explore.traces.histories import normalized_id
 from crdkit.explore.traces.trace import Exploration, StepOutline
 from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.verdict import encoded_scalars

@@ -10,6 +10,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apimachinery.scheme.kinds import BuiltinKind, find_kind
 from crdkit.apiserver.trace.entries import Category
 from crdkit.simulation.objects import (
@@ -24,7 +25,6 @@ from crdkit.simulation.objects import (
     SERVICE,
     STATEFUL_SET,
     VOLUME,
-    annotations_of,
     condition_of,
     controller_of,
 )

@@ -15,6 +15,7 @@ from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.conditions import find_condition, is_true
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apimachinery.scheme.kinds import find_kind
 from crdkit.apiserver.controllers.events import reference
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
@@ -60,16 +61,6 @@ def namespace_of(obj: JsonObject) -> str:
 def uid_of(obj: JsonObject) -> str:
     """Return an object's UID."""
     return str(obj["metadata"]["uid"])
-
-
-def labels_of(obj: JsonObject) -> dict[str, str]:
-    """Return the labels of an object or template."""
-    return obj.get("metadata", {}).get("labels") or {}
-
-
-def annotations_of(obj: JsonObject) -> dict[str, str]:
-    """Return the annotations of an object or template."""
-    return obj.get("metadata", {}).get("annotations") or {}
 
 
 def is_deleted(obj: JsonObject) -> bool:

@@ -11,11 +11,12 @@ from typing import Final
 
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import labels_of
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
 from crdkit.apiserver.resources.core.pod.compute import is_sidecar, pod_requests
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.apiserver.resources.core.volumes.common import storage_class_name
-from crdkit.simulation.objects import integer, is_deleted, labels_of, name_of, namespace_of, selects, uid_of
+from crdkit.simulation.objects import integer, is_deleted, name_of, namespace_of, selects, uid_of
 
 REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
 SELECTED_NODE: Final = "volume.kubernetes.io/selected-node"

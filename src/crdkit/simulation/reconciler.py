@@ -36,7 +36,7 @@ from crdkit.simulation.objects import (
     uid_of,
     with_metadata,
 )
-from crdkit.simulation.recorder import INVALID_ANNOTATION, NOT_SIMULATED, MissingRule, Recorder, Source
+from crdkit.simulation.recorder import INVALID_ANNOTATION, NOT_SIMULATED, EventSource, MissingRule, Recorder
 
 MAX_BYTES_PER_KIND: Final = 32 * 1024 * 1024
 """The simulation creates no more objects of a kind once they take this much storage."""
@@ -173,7 +173,7 @@ class Reconciler(Controller):
 
     def notify(self, obj: JsonObject, reason: str, message: str) -> None:
         """Report a Normal Event about an object."""
-        self._recorder.record(obj, "Normal", reason, message, Source(self.component, self.user(obj)))
+        self._recorder.record(obj, "Normal", reason, message, EventSource(self.component, self.user(obj)))
 
     def warn(self, obj: JsonObject, reason: str, message: str, category: Category = Category.BLOCKED) -> None:
         """Report a Warning Event about an object. One that a real cluster lacks is also a note of some category."""
@@ -181,7 +181,7 @@ class Reconciler(Controller):
             self.note(
                 obj, category, f"{message}; {MissingRule.remedy}" if isinstance(message, MissingRule) else message
             )
-        self._recorder.record(obj, "Warning", reason, message, Source(self.component, self.user(obj)))
+        self._recorder.record(obj, "Warning", reason, message, EventSource(self.component, self.user(obj)))
 
     def note(self, obj: JsonObject, category: Category, message: str) -> None:
         """Add a decision about an object to the trace, without an Event. For a pod, it is about its workload."""

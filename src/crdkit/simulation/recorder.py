@@ -42,7 +42,7 @@ class MissingRule(str):
     remedy = "a rule in --simulation-rules (in pytest, apiserver.simulation) or --exec can supply it"
 
 
-class Source(NamedTuple):
+class EventSource(NamedTuple):
     """The ``component`` that reports an Event, as a ``user``. A kubelet also names its ``host``."""
 
     component: str
@@ -83,7 +83,7 @@ class Recorder(Controller):
             self.registry.trace.add(Note(category, message[:_MAX_NOTE_LENGTH], subject_of(obj)))
 
     def record(
-        self, obj: JsonObject, kind: str, reason: str, message: str, source: Source, field_path: str = ""
+        self, obj: JsonObject, kind: str, reason: str, message: str, source: EventSource, field_path: str = ""
     ) -> None:
         """Report an Event of the type ``kind``, Normal or Warning, about an object or its part at ``field_path``."""
         identity = f"{uid_of(obj)} {reason} {field_path} {message}".encode(errors="replace")

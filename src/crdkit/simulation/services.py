@@ -9,8 +9,9 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import labels_of
 from crdkit.simulation.informers import Informers
-from crdkit.simulation.objects import ENDPOINT_SLICE, POD, labels_of, name_of, namespace_of
+from crdkit.simulation.objects import ENDPOINT_SLICE, POD, name_of, namespace_of
 
 SERVICE_NAME_LABEL: Final = "kubernetes.io/service-name"
 

@@ -10,21 +10,21 @@ import importlib
 from typing import TYPE_CHECKING, Any, Final
 
 from crdkit.options.declarations import ServerOptions
-from crdkit.testing.errors import (
-    Cause,
-    Denied,
-    ManifestError,
-    NotReady,
-    Rejected,
-    SimulationWarning,
-    UnusedFaultWarning,
-    WaitTimeout,
-    WrongCluster,
-)
 
 if TYPE_CHECKING:
     from crdkit.testing.backend import Response
     from crdkit.testing.client import Match
+    from crdkit.testing.errors import (
+        Cause,
+        Denied,
+        ManifestError,
+        NotReady,
+        Rejected,
+        SimulationWarning,
+        UnusedFaultWarning,
+        WaitTimeout,
+        WrongCluster,
+    )
     from crdkit.testing.faults import Fault, Faults
     from crdkit.testing.recording import RecordedRequest
     from crdkit.testing.server import AsyncMethods, Server, User
@@ -61,18 +61,27 @@ __all__ = [
 _MODULES: Final = {
     "AdmissionRequest": "crdkit.testing.webhooks",
     "AsyncMethods": "crdkit.testing.server",
+    "Cause": "crdkit.testing.errors",
+    "Denied": "crdkit.testing.errors",
     "ExecRequest": "crdkit.testing.simulation",
     "Fault": "crdkit.testing.faults",
     "Faults": "crdkit.testing.faults",
+    "ManifestError": "crdkit.testing.errors",
     "Match": "crdkit.testing.client",
+    "NotReady": "crdkit.testing.errors",
     "PodMatch": "crdkit.testing.simulation",
     "RecordedRequest": "crdkit.testing.recording",
+    "Rejected": "crdkit.testing.errors",
     "Response": "crdkit.testing.backend",
     "Server": "crdkit.testing.server",
     "Simulation": "crdkit.testing.simulation",
+    "SimulationWarning": "crdkit.testing.errors",
+    "UnusedFaultWarning": "crdkit.testing.errors",
     "User": "crdkit.testing.server",
+    "WaitTimeout": "crdkit.testing.errors",
     "WebhookEndpoint": "crdkit.testing.webhooks",
     "Webhooks": "crdkit.testing.webhooks",
+    "WrongCluster": "crdkit.testing.errors",
 }
 
 

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any, Final
 import pytest
 
 from crdkit.options.declarations import OPTIONS, EntryPoint, Option, ServerOptions, options_of
-from crdkit.testing.errors import NotReady, Rejected, SimulationWarning, UnusedFaultWarning
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -192,6 +191,7 @@ def apiserver(apiserver_session: Server, request: pytest.FixtureRequest) -> Serv
 def _warn_of_omissions(server: Server, item: pytest.Item) -> None:
     """Warn about the faults and rules of a test that had no effect, and about what it may have waited for in vain."""
     from crdkit.apiserver.trace.entries import Category
+    from crdkit.testing.errors import SimulationWarning, UnusedFaultWarning
 
     for fault in server.faults.unused():
         warnings.warn(f"no request met the injected {fault}", UnusedFaultWarning, stacklevel=1)
@@ -204,6 +204,7 @@ def _warn_of_omissions(server: Server, item: pytest.Item) -> None:
 
 def _warn_of_setup(server: Server) -> None:
     """Warn about the rules that all tests share and none has used, and about programs that started badly."""
+    from crdkit.testing.errors import SimulationWarning
     from crdkit.testing.server import backend_of
 
     backend = backend_of(server)
@@ -332,6 +333,8 @@ def _session_server(config: pytest.Config) -> Server:
 
 def _install(server: Server, paths: list[Path]) -> str:
     """Apply the manifests that every test starts with. Return a message if their programs cannot become ready."""
+    from crdkit.testing.errors import NotReady, Rejected
+
     if paths:
         try:
             server.apply(paths)

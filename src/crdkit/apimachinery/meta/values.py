@@ -96,6 +96,16 @@ def mapping_at(value: Json, *path: str) -> JsonObject:
     return found if isinstance(found, dict) else {}
 
 
+def labels_of(obj: JsonObject) -> dict[str, str]:
+    """Return the labels of an object or template. They are empty if it has no metadata."""
+    return (obj.get("metadata") or {}).get("labels") or {}
+
+
+def annotations_of(obj: JsonObject) -> dict[str, str]:
+    """Return the annotations of an object or template. They are empty if it has no metadata."""
+    return (obj.get("metadata") or {}).get("annotations") or {}
+
+
 def mapped(value: Json, change: Callable[[Json], Json]) -> Json:
     """Return a copy of a value in which a function has replaced each key, scalar and null."""
     if isinstance(value, dict):

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Final, Generic, TypeVar
 
 from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.status import GroupResource
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -86,9 +87,7 @@ class _Phase(Generic[P]):
         """
         if self._generation == configurations.generation:
             return
-        bindings: dict[str, list[Binding]] = {}
-        for binding in self._bindings.refresh(configurations, kube):
-            bindings.setdefault(binding.spec["policyName"], []).append(binding)
+        bindings = grouped(self._bindings.refresh(configurations, kube), lambda binding: binding.spec["policyName"])
         policies = self._policies.refresh(configurations, kube)
         self._bound = {policy: bindings[policy.name] for policy in policies if policy.name in bindings}
         self._hooks = [webhook for group in self._webhooks.refresh(configurations, kube) for webhook in group]

@@ -8,6 +8,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.gocompat.lru import LRUCache
 from crdkit.apimachinery.meta.status import GroupResource, not_found
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import labels_of
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
 from crdkit.apiserver.admission.attributes import DELETE, Attributes
 from crdkit.apiserver.storage.cache import Cache
@@ -43,14 +44,14 @@ class Namespaces:
         Raises `StatusError` (404).
         """
         if attributes.is_namespace_resource and not attributes.subresource and attributes.operation != DELETE:
-            return _labels(attributes.obj or {})
+            return labels_of(attributes.obj or {})
         return self.stored_labels(attributes.namespace)
 
     def stored_labels(self, name: str) -> dict[str, str]:
         """Return the labels of a stored Namespace, which the caller must not modify. Raises `StatusError` (404)."""
         entry = self._entry(name)
         if (labels := self._labels.get(entry.value)) is None:
-            labels = _labels(json.decode(entry.value))
+            labels = labels_of(json.decode(entry.value))
             self._labels.put(entry.value, labels, 4 * len(entry.value))
         return labels
 
@@ -75,8 +76,3 @@ class Namespaces:
         if entry is None:
             raise not_found(_NAMESPACES, name)
         return entry
-
-
-def _labels(obj: JsonObject) -> dict[str, str]:
-    labels: dict[str, str] = (obj.get("metadata") or {}).get("labels") or {}
-    return labels

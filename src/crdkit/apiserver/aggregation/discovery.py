@@ -9,6 +9,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.gocompat.json_scanner import JsonError
 from crdkit.apimachinery.meta.offload import run_by_size, run_in_thread
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import value_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.decode_errors import DecodeError
 from crdkit.apimachinery.scheme.decoding import decode
@@ -126,11 +127,7 @@ async def _openapi_urls(client: ExtensionClient, api: RemoteAPI) -> dict[str, st
         return {}  # As on a cluster, an API works without OpenAPI.
     urls = {}
     for key in (f"apis/{api.group}", f"apis/{api.api_version}"):
-        url = _member(_member(_member(index, "paths"), key), "serverRelativeURL")
+        url = value_at(value_at(value_at(index, "paths"), key), "serverRelativeURL")
         if isinstance(url, str) and len(url) <= _MAX_URL_LENGTH and url.partition("?")[0] == f"/openapi/v3/{key}":
             urls[key] = url
     return urls
-
-
-def _member(value: Json, name: str) -> Json:
-    return value.get(name) if isinstance(value, dict) else None

@@ -72,10 +72,12 @@ class Router:
             raise self.not_found(info.path)
         segments = info.path.strip("/").split("/")[3 if info.group else 2 :]
         if segments[0] in PATH_VERBS:  # the deprecated /watch/... form
-            exists = info.verb == "watch" in kind.verbs and not info.subresource and _verbs_at(kind, info, segments[1:])
+            is_watch = info.verb == "watch" and not info.subresource
+            exists = is_watch and "watch" in kind.verbs and bool(_verbs_at(kind, info, segments[1:]))
             allowed = request.method == "GET"
         else:
-            exists = verbs = _verbs_at(kind, info, segments)
+            verbs = _verbs_at(kind, info, segments)
+            exists = bool(verbs)
             allowed = info.verb in verbs and (request.method != "HEAD" or info.subresource == "proxy")
         if not exists:
             raise self.not_found(info.path)

@@ -14,6 +14,7 @@ from weakref import WeakKeyDictionary
 
 from crdkit.apiextensions.crd.model import CRD, CRDVersion
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.offload import run_in_thread
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -159,9 +160,7 @@ class OpenAPIHandler:
         for crd in sorted(crds, key=lambda crd: crd.name):
             for version in crd.served_versions if crd.established else ():
                 versions.setdefault(f"apis/{version.api_version}", []).append(version)
-        kinds: dict[str, list[BuiltinKind]] = {}
-        for kind in self._kinds:
-            kinds.setdefault(f"apis/{kind.api_version}" if kind.group else f"api/{kind.version}", []).append(kind)
+        kinds = grouped(self._kinds, lambda kind: f"apis/{kind.api_version}" if kind.group else f"api/{kind.version}")
         sources = {
             key: DocumentSource(self._etag(map(self._digest, members)), versions=members)
             for key, members in versions.items()

@@ -9,6 +9,7 @@ from typing import Final
 from urllib.parse import urlencode
 
 from crdkit.apimachinery.meta.status import PlainTextError, StatusError, failure
+from crdkit.apimachinery.scheme.kinds import STREAMING_SUBRESOURCES
 from crdkit.apiserver.aggregation.client import DEADLINE_EXCEEDED, DISCOVERY_SECONDS, ExtensionClient, ExtensionError
 from crdkit.apiserver.aggregation.remote_apis import RemoteAPI, Target
 from crdkit.apiserver.auth.front_proxy import identity_headers
@@ -19,7 +20,6 @@ from crdkit.apiserver.proxy.forwarding import Forwarder, Header, quote_path
 from crdkit.apiserver.webhooks.network_errors import describe_read_error
 
 _UNAVAILABLE: Final = "service unavailable\n"
-_STREAMING_SUBRESOURCES: Final = ("attach", "exec", "log", "portforward", "proxy")
 _SAFE_METHODS: Final = ("GET", "HEAD", "OPTIONS")
 _WRITE_METHODS: Final = ("POST", "PUT", "PATCH", "DELETE")
 
@@ -69,9 +69,7 @@ async def _send(
 
 def _is_long_running(request: HttpRequest, response: HttpResponse) -> bool:
     info = request.info
-    return (
-        response.upgrade is not None or info.verb in ("watch", "proxy") or info.subresource in _STREAMING_SUBRESOURCES
-    )
+    return response.upgrade is not None or info.verb in ("watch", "proxy") or info.subresource in STREAMING_SUBRESOURCES
 
 
 def _has_body(request: HttpRequest) -> bool:

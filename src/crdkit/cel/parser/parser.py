@@ -17,7 +17,7 @@ from crdkit.cel.parser.builder import Builder, Macros
 from crdkit.cel.parser.lexer import TokenStream, tokenize
 from crdkit.cel.parser.recovery import END, Abort, Kinds, RecoveringParser
 from crdkit.cel.parser.tokens import EXPRESSION, PRIMARY, SYMBOLS, Kind
-from crdkit.cel.source import BEFORE_START, NO_LOCATION, Issue, Source
+from crdkit.cel.source import BEFORE_START, NO_LOCATION, ExpressionText, Issue
 
 MAX_SIZE: Final = 100_000
 """The maximum length of an expression in code points."""
@@ -46,7 +46,7 @@ T = TypeVar("T")
 class Parsed:
     """The source of an expression and its syntax tree."""
 
-    source: Source
+    source: ExpressionText
     root: Node
 
 
@@ -58,7 +58,7 @@ def parse(expression: str, macros: Macros, *, quoted_field_names: bool = True) -
     nesting.raise_recursion_limit()  # each level of nesting takes several frames in every stage
     if len(expression) > MAX_SIZE:
         message = f"expression code point size exceeds limit: size: {len(expression)}, limit {MAX_SIZE}"
-        raise CompileError(Source("").report([Issue(NO_LOCATION, message)]))
+        raise CompileError(ExpressionText("").report([Issue(NO_LOCATION, message)]))
     stream, builder = tokenize(expression), Builder(macros, max_nodes=2 * len(expression) + 5000)
     parser = _Parser(stream, builder, quoted_field_names=quoted_field_names)
     try:
@@ -68,8 +68,8 @@ def parse(expression: str, macros: Macros, *, quoted_field_names: bool = True) -
     except TooComplex as error:
         root, issues = _UNPARSED, [Issue(NO_LOCATION, str(error))]
     if issues := [*stream.issues(), *parser.issues, *issues]:
-        raise CompileError(Source(expression).report(issues))
-    return Parsed(Source(expression), root)
+        raise CompileError(ExpressionText(expression).report(issues))
+    return Parsed(ExpressionText(expression), root)
 
 
 class _Parser(RecoveringParser):

@@ -11,10 +11,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.identity import defined_kind
 from crdkit.checkers.validate.overlays import Contents
-from crdkit.checkers.validate.plan import Role, Stage, Step, grouped, in_order
+from crdkit.checkers.validate.plan import Role, Stage, Step, in_order
 
 _MIN_BATCH: Final = 200
 """The number of objects that is worth starting a process and a cluster for.

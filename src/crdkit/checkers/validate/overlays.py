@@ -18,6 +18,7 @@ from itertools import chain
 from pathlib import PurePath
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document
@@ -25,7 +26,7 @@ from crdkit.checkers.manifests.files import relative_path
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, display_name
 from crdkit.checkers.manifests.origin import NO_OVERLAY, Overlay, Tool
 from crdkit.checkers.validate import updates, workloads
-from crdkit.checkers.validate.plan import Role, Stage, Step, grouped
+from crdkit.checkers.validate.plan import Role, Stage, Step
 
 _PERMISSIVE_KINDS: Final = ("CustomResourceDefinition", "PriorityClass", "RuntimeClass")
 """The kinds that every cluster borrows from other overlays, since their absence would cause false results.

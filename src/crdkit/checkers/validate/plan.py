@@ -7,9 +7,9 @@ that affect others, such as CRDs, Namespaces and policies: every stage but the l
 from __future__ import annotations
 
 import enum
-from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, FieldPath
@@ -54,8 +54,6 @@ class Stage(enum.IntEnum):
     DRY_RUN = enum.auto()
 
 
-_Item = TypeVar("_Item")
-_Key = TypeVar("_Key", bound=Hashable)
 _ADMISSION: Final = "admissionregistration.k8s.io"
 _NAMESPACE: Final = GroupKind("", "Namespace")
 _STAGES: Final = {
@@ -241,14 +239,6 @@ def is_test_file(document: JsonObject) -> bool:
 def in_order(steps: Iterable[Step]) -> list[Step]:
     """Sort steps by stage, with the objects that already exist first."""
     return sorted(steps, key=lambda step: (step.stage, step.is_input, step.subject.number))
-
-
-def grouped(items: Iterable[_Item], key: Callable[[_Item], _Key]) -> dict[_Key, list[_Item]]:
-    """Return the items by their keys, both in their original order."""
-    groups: dict[_Key, list[_Item]] = {}
-    for item in items:
-        groups.setdefault(key(item), []).append(item)
-    return groups
 
 
 def _values(items: Sequence[Input]) -> Iterator[JsonObject]:

@@ -15,6 +15,7 @@ from crdkit.checkers.report import formats
 from crdkit.checkers.report.baseline import Baseline
 from crdkit.checkers.report.findings import FailOn, Finding, Severity
 from crdkit.cli import inputs, options, reporting
+from crdkit.explore.traces import CHECKS
 
 if TYPE_CHECKING:
     from crdkit.explore.report.report import ExplorationReport
@@ -23,7 +24,6 @@ if TYPE_CHECKING:
 
 # ruff: noqa: PLC0415 (the package is imported late, to keep --help fast)
 
-_CHECKS: Final = ("reference", "edits", "drift", "neighbors", "names", "faults", "upgrade")
 _REPORTING: Final = ("fail_on", "html", "write_scenarios", "save", "output", "baseline", "write_baseline")
 _NOT_REPLAYED: Final = (*_REPORTING, "only", "alternative", "time_limit")
 _WITH_LOAD: Final = (*_REPORTING, "load", "ignore", "no_exemption")
@@ -43,7 +43,7 @@ _INTERRUPTED: Final = 128 + signal.SIGINT
     "--only",
     multiple=True,
     metavar="CHECK",
-    help=f"Run only this check ({', '.join(_CHECKS)}). To repeat a single history (such as one edit), give "
+    help=f"Run only this check ({', '.join(CHECKS)}). To repeat a single history (such as one edit), give "
     "its name from a report. Repeatable.",
 )
 @click.option(

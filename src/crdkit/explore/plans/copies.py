@@ -13,11 +13,12 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.checkers.comparison import compare, show
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.traces.keys import is_custom, key_of
-from crdkit.simulation.objects import annotations_of, labels_of, name_of, with_metadata
+from crdkit.simulation.objects import name_of, with_metadata
 
 OTHER_NAMESPACE: Final = "other-team"
 _REFERENCE_ENDINGS: Final = ("name", "ref", "secret", "configmap")

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import count
 from typing import Final
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import METADATA
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey, group_kind
@@ -16,7 +17,6 @@ from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import ExistingObject, Neighbor, PlannedHistory, Renaming
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import name_of, with_labels
-from crdkit.testing.traces.facts import grouped
 
 _NAMES: Final = {
     "plain": ("", "other"),
@@ -80,7 +80,7 @@ def renamings(samples: Samples) -> Iterator[Renaming]:
     """Yield the histories of the check ``names``, for the first sample of each kind."""
     if not samples.can_be_repeated:
         return
-    firsts = [of_kind[0] for of_kind in grouped((group_kind(obj), obj) for obj in samples.custom)]
+    firsts = [of_kind[0] for of_kind in grouped(samples.custom, group_kind).values()]
     for label, (description, name) in _NAMES.items():
         for sample, name_in_id in zip(firsts, samples.names_in_ids(firsts), strict=True):
             copy = copies.with_name(samples, sample, name)

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from itertools import zip_longest
 
 from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.identity import ObjectKey, group_kind, needs_operator, object_key
@@ -16,7 +17,6 @@ from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import requests_in
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import name_of, with_metadata
-from crdkit.testing.traces.facts import grouped
 
 
 class Samples:
@@ -118,7 +118,7 @@ def children(reference: Reference, step: int) -> list[ObjectKey]:
     The first object of each kind comes first, then the second of each, so that a short exploration covers every kind.
     """
     created = sorted(reference.states[step].created_by(reference.traces[0].steps[1 : step + 1]))
-    by_kind = grouped((key.group_kind, key) for key in created)
+    by_kind = grouped(created, lambda key: key.group_kind).values()
     return [key for row in zip_longest(*by_kind) for key in row if key]
 
 

@@ -16,7 +16,7 @@ from crdkit.checkers.report.baseline import Baseline, Entry, identity_of
 from crdkit.checkers.report.findings import Finding, Severity, Subject, field_text
 from crdkit.explore.traces.histories import selects
 from crdkit.explore.traces.trace import IN_ALTERNATIVE, Exploration
-from crdkit.explore.verdicts.differences import FROM_LOG, Rule
+from crdkit.explore.verdicts.differences import FROM_LOG, DifferenceRule
 from crdkit.explore.verdicts.evaluator import Result
 from crdkit.explore.verdicts.verdict import Observation
 
@@ -25,11 +25,11 @@ _SHOWN_BY_ONE_RUN: Final = frozenset(
     rule.value
     for rule in (
         *FROM_LOG,
-        Rule.REJECTED_WRITE,
-        Rule.FAILED_REQUEST,
-        Rule.ENDLESS_WRITES,
-        Rule.TERMINATING,
-        Rule.LEFTOVER,
+        DifferenceRule.REJECTED_WRITE,
+        DifferenceRule.FAILED_REQUEST,
+        DifferenceRule.ENDLESS_WRITES,
+        DifferenceRule.TERMINATING,
+        DifferenceRule.LEFTOVER,
     )
 )
 """The rules that need no comparison, so that a reference can have them as findings of its own."""
@@ -62,7 +62,7 @@ def entries(results: Sequence[Result], exploration: Exploration) -> list[Finding
         entry_of(observation, exploration)
         for result in results
         for observation in (*result.confirmed, *result.unconfirmed)
-        if not (result.is_shared and observation.difference.rule is Rule.CRASH)
+        if not (result.is_shared and observation.difference.rule is DifferenceRule.CRASH)
     ]
     found += [_gap(result, exploration) for result in results if result.incomplete and not result.is_accepted]
     return list(dict.fromkeys(found))

@@ -10,16 +10,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.explore.traces.histories import Edit, History, Renaming
 from crdkit.explore.traces.output import logged_errors
 from crdkit.explore.traces.trace import Phase, StepTrace
-from crdkit.explore.verdicts.differences import CONVENTIONS, FROM_LOG, Difference, Error, Rule
+from crdkit.explore.verdicts.differences import CONVENTIONS, FROM_LOG, Difference, DifferenceRule, Error
 from crdkit.explore.verdicts.verdict import Observation
-from crdkit.testing.traces.facts import grouped
 
 _BY_SIMPLICITY: Final = ("reference", "edits", "drift", "neighbors", "names", "upgrade", "faults")
 """The checks, beginning with the one whose histories are the easiest to understand and to repeat by hand."""
-_ONE_REMEDY: Final = (*CONVENTIONS, Rule.LEFTOVER, Rule.OVERLAPPING_SELECTOR)
+_ONE_REMEDY: Final = (*CONVENTIONS, DifferenceRule.LEFTOVER, DifferenceRule.OVERLAPPING_SELECTOR)
 """The rules that make a single finding for all objects, since one fix, such as setting owners, usually covers all."""
 
 
@@ -52,8 +52,8 @@ def group(by_history: Iterable[Sequence[Observation]]) -> list[list[Occurrence]]
     for occurrence in occurrences:
         key = _key(occurrence)
         history = occurrence.history
-        if (Rule.CRASH, None) in groups and key == (Rule.CRASH, history.topic):
-            key = (Rule.CRASH, None)  # The operator also exits without any history.
+        if (DifferenceRule.CRASH, None) in groups and key == (DifferenceRule.CRASH, history.topic):
+            key = (DifferenceRule.CRASH, None)  # The operator also exits without any history.
         if key not in groups and isinstance(history, Renaming) and not history.is_plain:
             key = (history.topic, occurrence.lead.difference.error)  # One rule for the name fixes all of these.
         groups.setdefault(key, []).append(occurrence)
@@ -67,7 +67,7 @@ def is_of_failed_guess(observation: Observation) -> bool:
     nothing, and is a poor standard of comparison.
     """
     trace = observation.trace
-    is_comparison = not observation.difference.error and observation.difference.rule is not Rule.PANIC
+    is_comparison = not observation.difference.error and observation.difference.rule is not DifferenceRule.PANIC
     is_guess = isinstance(trace.history, Edit) and trace.history.is_guess
     if not (is_guess and is_comparison and observation.step.phase is Phase.EDIT) or observation.is_in_fresh_create:
         return False
@@ -89,7 +89,7 @@ def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
     make one together. In a fresh install without a crash, each observation stands alone.
     """
     ordered = sorted(observations, key=lambda observation: (observation.step.title, observation.difference.rank))
-    for members in grouped((observation.step.title, observation) for observation in ordered):
+    for members in grouped(ordered, lambda observation: observation.step.title).values():
         has_crash = any(observation.difference.error is Error.CRASH for observation in members)
         if members[0].is_in_fresh_install and not has_crash:  # No edit or fault is their common cause.
             yield from map(Occurrence, members)
@@ -100,7 +100,7 @@ def _occurrences(observations: Sequence[Observation]) -> Iterable[Occurrence]:
             yield Occurrence(errors[0], warnings)
             yield from map(Occurrence, errors[1:])
             continue
-        by_remedy = grouped((frozenset(_ONE_REMEDY) & {warning.difference.rule}, warning) for warning in warnings)
+        by_remedy = grouped(warnings, lambda warning: frozenset(_ONE_REMEDY) & {warning.difference.rule}).values()
         yield from (Occurrence(lead, others) for lead, *others in by_remedy)
 
 
@@ -154,7 +154,7 @@ def _likelihood(occurrence: Occurrence) -> tuple[object, ...]:
         is_of_failed_guess(lead),
         not lead.is_in_fresh_install,
         not is_logged_in_fresh_install,
-        difference.rule is not Rule.PANIC,
+        difference.rule is not DifferenceRule.PANIC,
         difference.rule in CONVENTIONS,
         difference.is_record,
         occurrence.history.check == "names",

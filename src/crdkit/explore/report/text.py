@@ -17,12 +17,12 @@ from crdkit.explore.report.advice import advice_for
 from crdkit.explore.report.groups import Occurrence
 from crdkit.explore.report.report import UNCHECKED, ExplorationReport, FindingGroup
 from crdkit.explore.report.titles import title_of
+from crdkit.explore.traces import CHECKS
 from crdkit.explore.traces.fields import TIME, sorted_fields, without_times
-from crdkit.explore.traces.histories import CHECKS
 from crdkit.explore.traces.keys import JOB, describe, is_custom, key_of
 from crdkit.explore.traces.output import describe_line, logged_errors, summarize
 from crdkit.explore.traces.trace import Exploration, Phase
-from crdkit.explore.verdicts.differences import CONVENTIONS, Rule
+from crdkit.explore.verdicts.differences import CONVENTIONS, DifferenceRule
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.reference import Reference
 
@@ -271,7 +271,7 @@ def _rejections(report: ExplorationReport, check: str) -> str:
     count = 0
     for result in report.with_status(Status.PASSED):
         rules = {difference.rule for verdict in result.verdicts for _, difference in verdict.exempted}
-        if result.history.check == check and Rule.STEP_REJECTED in rules:
+        if result.history.check == check and DifferenceRule.STEP_REJECTED in rules:
             count += 1
     return f" ({count} passed because the change was rejected)" if count else ""
 

@@ -15,7 +15,7 @@ from crdkit.explore.traces.keys import describe, fits, has_name, is_custom, key_
 from crdkit.explore.traces.output import describe_line, logged_errors, summarize
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import StepTrace, Trace, requests_in
-from crdkit.explore.verdicts.differences import FROM_LOG, Rule
+from crdkit.explore.verdicts.differences import FROM_LOG, DifferenceRule
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import State
 from crdkit.explore.verdicts.verdict import Observation
@@ -119,7 +119,7 @@ def last_words(observation: Observation, references: Sequence[Trace], own: Colle
 def absent_write(observation: Observation) -> str:
     """Say that the operator has changed nothing in the object of a difference in its step, or return "" if it has."""
     key = observation.difference.key
-    if key is None or observation.difference.rule is Rule.FAILED_REQUEST:
+    if key is None or observation.difference.rule is DifferenceRule.FAILED_REQUEST:
         return ""
     writes = [request for request in observation.step.requests if request.is_write and request.may_concern(key)]
     if notable(writes):

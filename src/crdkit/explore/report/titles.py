@@ -9,42 +9,42 @@ from crdkit.apimachinery.meta.paths import format_path
 from crdkit.explore.report.groups import is_of_failed_guess
 from crdkit.explore.traces import histories, keys
 from crdkit.explore.traces.trace import Phase
-from crdkit.explore.verdicts.differences import Error, Rule
+from crdkit.explore.verdicts.differences import DifferenceRule, Error
 from crdkit.explore.verdicts.evaluator import Result
 from crdkit.explore.verdicts.verdict import Observation
 
 _OUTCOMES: Final = {
-    Rule.CRASH: "the operator crashes",
-    Rule.WEBHOOK_FAILED: "a webhook crashes or cannot be reached",
-    Rule.PANIC: "the operator logs a panic",
-    Rule.STEP_FAILED: "a step of the scenario does not succeed",
-    Rule.STEP_REJECTED: "the server rejects a step of the scenario",
-    Rule.REJECTED_WRITE: "the server rejects a write to {subjects}",
-    Rule.UNUSABLE: "a client cannot read or update {subjects}",
-    Rule.CREATED_DURING_DELETION: "the operator keeps creating {subjects} again",
-    Rule.NOT_ORPHANED: "{subject} is deleted too",
-    Rule.TAKEN_OVER: "the operator overwrites or deletes the user's {subjects}",
-    Rule.NOT_RESTORED: "the operator does not create {subjects} again",
-    Rule.NOT_REPAIRED: "the operator keeps the change in {subjects}",
-    Rule.ADDITION_REMOVED: "the operator removes the addition from {subjects}",
-    Rule.RECREATED: "{subject} is deleted and created again",
-    Rule.TERMINATING: "the deletion of {subjects} does not end",
-    Rule.MISSING: "{subject} does not exist, unlike in a fresh install",
-    Rule.EXTRA: "{subject} exists, unlike in a fresh install",
-    Rule.REGENERATED: "{subject} has a new random value in {fields}",
-    Rule.INCONSISTENT: "{subject} has another random value than its source in {fields}",
-    Rule.DIFFERENT: "{subject} differs from a fresh install in {fields}",
-    Rule.LEFTOVER: "the deletion of the custom resource leaves {subjects}",
-    Rule.OVERLAPPING_SELECTOR: "the pods of another custom resource are selected by {subjects}",
-    Rule.STALE_PODS: "the pods of {subjects} keep running with their earlier configuration",
-    Rule.ENDLESS_WRITES: "the operator never stops writing {subjects}",
-    Rule.RESTARTED: "the pods of {subjects} are restarted",
-    Rule.FAILED_REQUEST: "a request for {subjects} does not succeed",
-    Rule.NOT_READY: "{subject} has fewer ready pods than in a fresh install",
-    Rule.EXCEPTION: "the operator logs a stack trace",
-    Rule.REPEATED_ERROR: "the operator keeps logging an error",
-    Rule.UNFINISHED: "a kopf handler does not finish for {subjects}",
-    Rule.WAIT: "a wait of the scenario times out",
+    DifferenceRule.CRASH: "the operator crashes",
+    DifferenceRule.WEBHOOK_FAILED: "a webhook crashes or cannot be reached",
+    DifferenceRule.PANIC: "the operator logs a panic",
+    DifferenceRule.STEP_FAILED: "a step of the scenario does not succeed",
+    DifferenceRule.STEP_REJECTED: "the server rejects a step of the scenario",
+    DifferenceRule.REJECTED_WRITE: "the server rejects a write to {subjects}",
+    DifferenceRule.UNUSABLE: "a client cannot read or update {subjects}",
+    DifferenceRule.CREATED_DURING_DELETION: "the operator keeps creating {subjects} again",
+    DifferenceRule.NOT_ORPHANED: "{subject} is deleted too",
+    DifferenceRule.TAKEN_OVER: "the operator overwrites or deletes the user's {subjects}",
+    DifferenceRule.NOT_RESTORED: "the operator does not create {subjects} again",
+    DifferenceRule.NOT_REPAIRED: "the operator keeps the change in {subjects}",
+    DifferenceRule.ADDITION_REMOVED: "the operator removes the addition from {subjects}",
+    DifferenceRule.RECREATED: "{subject} is deleted and created again",
+    DifferenceRule.TERMINATING: "the deletion of {subjects} does not end",
+    DifferenceRule.MISSING: "{subject} does not exist, unlike in a fresh install",
+    DifferenceRule.EXTRA: "{subject} exists, unlike in a fresh install",
+    DifferenceRule.REGENERATED: "{subject} has a new random value in {fields}",
+    DifferenceRule.INCONSISTENT: "{subject} has another random value than its source in {fields}",
+    DifferenceRule.DIFFERENT: "{subject} differs from a fresh install in {fields}",
+    DifferenceRule.LEFTOVER: "the deletion of the custom resource leaves {subjects}",
+    DifferenceRule.OVERLAPPING_SELECTOR: "the pods of another custom resource are selected by {subjects}",
+    DifferenceRule.STALE_PODS: "the pods of {subjects} keep running with their earlier configuration",
+    DifferenceRule.ENDLESS_WRITES: "the operator never stops writing {subjects}",
+    DifferenceRule.RESTARTED: "the pods of {subjects} are restarted",
+    DifferenceRule.FAILED_REQUEST: "a request for {subjects} does not succeed",
+    DifferenceRule.NOT_READY: "{subject} has fewer ready pods than in a fresh install",
+    DifferenceRule.EXCEPTION: "the operator logs a stack trace",
+    DifferenceRule.REPEATED_ERROR: "the operator keeps logging an error",
+    DifferenceRule.UNFINISHED: "a kopf handler does not finish for {subjects}",
+    DifferenceRule.WAIT: "a wait of the scenario times out",
 }
 _FAULTS: Final = {
     "kill": "After a restart of the operator",
@@ -139,9 +139,9 @@ def _input(observation: Observation) -> str:
 def _outcome(observation: Observation) -> str:
     """Return the end of a title, which says what has followed, with the placeholders of `_OUTCOMES`."""
     difference = observation.difference
-    if difference.rule is Rule.EXTRA and difference.key and keys.is_pattern(difference.key):
+    if difference.rule is DifferenceRule.EXTRA and difference.key and keys.is_pattern(difference.key):
         return "there are more of {subject} than in a fresh install"
-    if difference.rule is Rule.MISSING and isinstance(observation.trace.history, histories.Renaming):
+    if difference.rule is DifferenceRule.MISSING and isinstance(observation.trace.history, histories.Renaming):
         return "{subject} has no counterpart"
     if difference.error is Error.DELETED_DATA:
         return "{subject} is deleted with its data"

@@ -18,6 +18,7 @@ from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.checkers.manifests.identity import ObjectKey, group_kind
 from crdkit.explore.runs.attempt import Attempt, Supervisor, failure_of, wait_for_any
 from crdkit.explore.runs.operator import Crashed
@@ -30,7 +31,7 @@ from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX, is_pattern
 from crdkit.explore.traces.output import is_panic, is_webhook_failure
 from crdkit.explore.traces.trace import Line, Phase
-from crdkit.simulation.objects import annotations_of, labels_of, with_metadata
+from crdkit.simulation.objects import with_metadata
 from crdkit.testing import Rejected
 
 _LOG_DELAY_SECONDS: Final = 0.25

@@ -10,3 +10,8 @@ operator's log, `secrets` decodes Secrets, and `ignore` matches the user's ``--i
 
 Nothing here starts a program, or decides whether the operator is right.
 """
+
+from typing import Final
+
+CHECKS: Final = ("reference", "upgrade", "edits", "drift", "neighbors", "names", "faults")
+"""The groups of histories. They stand here so that ``--help`` can list them without importing a module."""

@@ -22,7 +22,6 @@ from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.traces.keys import describe, fits, is_custom, key_of, kind_name, place_of
 from crdkit.explore.traces.requests import Target
 
-CHECKS: Final = ("reference", "upgrade", "edits", "drift", "neighbors", "names", "faults")
 FAULT_TYPES: Final = {
     "kill": "The operator is killed and restarted just after {request}.",
     "error": "The server responds with 500 to {request}.",

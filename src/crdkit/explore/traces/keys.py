@@ -6,9 +6,10 @@ from fnmatch import fnmatchcase
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apiserver.resources.apiregistration.automanaged import AUTOMANAGED
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, builtin_groups, group_kind
-from crdkit.simulation.objects import LEADER_ANNOTATION, annotations_of, controller_of, labels_of
+from crdkit.simulation.objects import LEADER_ANNOTATION, controller_of
 
 CLAIM: Final = GroupKind("", "PersistentVolumeClaim")
 CONFIG_MAP: Final = GroupKind("", "ConfigMap")

@@ -22,7 +22,7 @@ Terms:
 - The *masks* are the names and fields that vary between reference runs, such as a generated password.
 - A *state* is the objects after one step, with placeholders for UIDs and random names, so that two runs can be equal.
 - A *difference* is one thing that a step has and a working fresh install lacks, such as "Service default/web:
-  spec.ports[http].port: 80, but 8080 in a fresh install". Its *rule* is its sort, here `Rule.DIFFERENT`.
+  spec.ports[http].port: 80, but 8080 in a fresh install". Its *rule* is its sort, here `DifferenceRule.DIFFERENT`.
 - The *place* of a difference is its rule, object and field, without the values. Its *symptom* is the place without any
   names: "the port of some Service differs".
 - An *exemption* is a named rule by which a difference is no finding, such as ``random-value``.

@@ -15,7 +15,7 @@ from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.output import is_panic, is_webhook_failure, root_cause, signature_of, summarize
 from crdkit.explore.traces.requests import Request, Target, rejections
 from crdkit.explore.traces.trace import Failure, Line, StepTrace
-from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.differences import Difference, DifferenceRule
 from crdkit.explore.verdicts.state import State
 from crdkit.simulation.objects import is_deleted
 
@@ -30,12 +30,12 @@ _EXIT_TO_RETRY: Final = (0, 1, 255)
 def failure_difference(failure: Failure) -> Difference:
     """Return the difference that a step has if it could not be completed."""
     if failure.is_crash:
-        return Difference(Rule.CRASH, None, failure.message)
+        return Difference(DifferenceRule.CRASH, None, failure.message)
     if is_webhook_failure(failure):
-        return Difference(Rule.WEBHOOK_FAILED, None, failure.message)
+        return Difference(DifferenceRule.WEBHOOK_FAILED, None, failure.message)
     if failure.code:
-        return Difference(Rule.STEP_REJECTED, None, failure.message)
-    return Difference(Rule.STEP_FAILED, None, failure.message)
+        return Difference(DifferenceRule.STEP_REJECTED, None, failure.message)
+    return Difference(DifferenceRule.STEP_FAILED, None, failure.message)
 
 
 def crashes_after_fault(step: StepTrace, *, may_exit_to_retry: bool) -> list[Difference]:
@@ -45,7 +45,9 @@ def crashes_after_fault(step: StepTrace, *, may_exit_to_retry: bool) -> list[Dif
     by the kubelet, is a valid way to handle a failed request.
     """
     statuses = [status for status in step.exits if not (may_exit_to_retry and status in _EXIT_TO_RETRY)]
-    return [Difference(Rule.CRASH, None, f"the operator exited with status {status}") for status in statuses[:1]]
+    return [
+        Difference(DifferenceRule.CRASH, None, f"the operator exited with status {status}") for status in statuses[:1]
+    ]
 
 
 def endless_writes(
@@ -70,7 +72,9 @@ def endless_writes(
     changed = {request.key for request in recent if request.changed}
     for key, target in sorted(moments, key=lambda write: (write[0] not in changed, write)):
         if len(moments[key, target]) > rate * _HOT_LOOP_SECONDS or key == restless_key(step):
-            return [Difference(Rule.ENDLESS_WRITES, _stable(key, state), f'the operator keeps sending "{target}"')]
+            return [
+                Difference(DifferenceRule.ENDLESS_WRITES, _stable(key, state), f'the operator keeps sending "{target}"')
+            ]
     return []
 
 
@@ -146,7 +150,11 @@ def request_difference(request: Request, state: State) -> Difference:
     Its signature is the first field in the API server's ``... is invalid: FIELD: ...``, so that writes which are
     rejected for different fields make different findings.
     """
-    rule = Rule.REJECTED_WRITE if request.is_write and request.is_invalid_or_forbidden else Rule.FAILED_REQUEST
+    rule = (
+        DifferenceRule.REJECTED_WRITE
+        if request.is_write and request.is_invalid_or_forbidden
+        else DifferenceRule.FAILED_REQUEST
+    )
     invalid_field = request.message.partition(" is invalid: ")[2].lstrip("[").partition(":")[0]
     detail = f'"{request.target}" gets {request.code}: {_message(request)}'
     return Difference(rule, _stable(request.key, state), detail, signature=signature_of(invalid_field))
@@ -170,7 +178,7 @@ def terminating_objects(state: State) -> Iterator[Difference]:
     for key, obj in found.items():
         if key.group_kind != keys.NAMESPACE or key.name not in namespaces:
             finalizers = ", ".join(obj["metadata"].get("finalizers", ())) or "none"
-            yield Difference(Rule.TERMINATING, key, f"is still terminating (finalizers: {finalizers})")
+            yield Difference(DifferenceRule.TERMINATING, key, f"is still terminating (finalizers: {finalizers})")
 
 
 def unfinished_handlers(state: State, previous: State) -> Iterator[Difference]:
@@ -181,12 +189,16 @@ def unfinished_handlers(state: State, previous: State) -> Iterator[Difference]:
     earlier = previous.unfinished_handlers()
     for (key, handler), record in state.unfinished_handlers().items():
         if earlier.get((key, handler)) != record:
-            yield Difference(Rule.UNFINISHED, key, f"the kopf handler {handler} has not finished", signature=handler)
+            yield Difference(
+                DifferenceRule.UNFINISHED, key, f"the kopf handler {handler} has not finished", signature=handler
+            )
 
 
 def unmet_waits(step: StepTrace) -> list[Difference]:
     """Return the ``wait`` steps of the scenario whose conditions do not hold."""
-    return [Difference(Rule.WAIT, None, f"the wait for {condition} has timed out") for condition in step.unmet]
+    return [
+        Difference(DifferenceRule.WAIT, None, f"the wait for {condition} has timed out") for condition in step.unmet
+    ]
 
 
 def stack_traces(steps: Iterable[StepTrace], ignore: Ignore) -> list[Difference]:
@@ -206,12 +218,12 @@ def _stack_trace_difference(line: Line) -> Difference:
         name, separator, message = line.exception.partition(": ")
         detail = f"{name}{place}{separator}{message}"
         return Difference(
-            Rule.EXCEPTION, None, detail, signature=signature_of(name + place), log_pattern=line.exception
+            DifferenceRule.EXCEPTION, None, detail, signature=signature_of(name + place), log_pattern=line.exception
         )
     summary = summarize(line.text)
     detail = f"a panic{place}: {summary}"
     signature = line.origin or signature_of(detail)
-    return Difference(Rule.PANIC, None, detail, signature=signature, log_pattern=f"*{root_cause(summary)}")
+    return Difference(DifferenceRule.PANIC, None, detail, signature=signature, log_pattern=f"*{root_cause(summary)}")
 
 
 def _stable(key: ObjectKey, state: State) -> ObjectKey:

@@ -28,12 +28,12 @@ from crdkit.explore.traces.histories import (
 from crdkit.explore.traces.requests import REPEATS
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts import activity, differences, invariants
-from crdkit.explore.verdicts.differences import WITH_DATA, Difference, Rule
+from crdkit.explore.verdicts.differences import WITH_DATA, Difference, DifferenceRule
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import State, TraceStates
 from crdkit.simulation.objects import uid_of
 
-_SIGNS_OF_NO_CREATE: Final = (Rule.MISSING, Rule.NOT_READY, Rule.UNFINISHED)
+_SIGNS_OF_NO_CREATE: Final = (DifferenceRule.MISSING, DifferenceRule.NOT_READY, DifferenceRule.UNFINISHED)
 """The rules which show that the operator has not finished creating the objects for a sample."""
 
 
@@ -106,7 +106,7 @@ class Comparison:
         is_first_with_fault = not any(earlier.phase is Phase.FAULT for earlier in self.trace.steps[: self.position])
         found += activity.crashes_after_fault(step, may_exit_to_retry=is_first_with_fault)
         found += activity.unmet_waits(step)
-        found += [Difference(Rule.UNUSABLE, key, problem) for key, problem in step.unusable]
+        found += [Difference(DifferenceRule.UNUSABLE, key, problem) for key, problem in step.unusable]
         if step.phase is Phase.UPGRADE:
             found += self._restarted_workloads()
         return found
@@ -139,7 +139,11 @@ class Comparison:
         found = invariants.violations(self.trace.steps[: self.position + 1], self.states.steps[: self.position + 1])
         wants_orphans = isinstance(self.trace.history, CascadingDeletion) and self.trace.history.held is None
         allowed = self.actual.keys if wants_orphans else self.reference.states[0].keys
-        return [violation for violation in found if violation.rule is not Rule.LEFTOVER or violation.key not in allowed]
+        return [
+            violation
+            for violation in found
+            if violation.rule is not DifferenceRule.LEFTOVER or violation.key not in allowed
+        ]
 
     def state_differences(self) -> Iterable[Difference]:
         """Return the differences of the objects. `ExternalChangeComparison` narrows them down for its histories."""
@@ -151,8 +155,12 @@ class Comparison:
         A single failure is usually harmless. It counts if its object also differs, as when an operator tries once to
         update an immutable field, and gives up.
         """
-        differing = {other.key for other in others if not other.is_in_status and other.rule is not Rule.RECREATED}
-        if isinstance(self.trace.history, RenamedSamples) and any(other.rule is Rule.MISSING for other in others):
+        differing = {
+            other.key for other in others if not other.is_in_status and other.rule is not DifferenceRule.RECREATED
+        }
+        if isinstance(self.trace.history, RenamedSamples) and any(
+            other.rule is DifferenceRule.MISSING for other in others
+        ):
             differing |= {request.key for request in self.step.requests}  # The missing object has another name.
         found = []
         for request, seconds in activity.failed_requests(self.step, self.actual).items():
@@ -182,21 +190,21 @@ class Comparison:
         found += differences.inconsistencies(self.expected, self.actual, self.trace.start_time)
         found += differences.unready_workloads(self.expected, self.actual)
         found += activity.unfinished_handlers(self.actual, self.previous)
-        if any(difference.rule is Rule.MISSING and difference.key == deleted for difference in found):
+        if any(difference.rule is DifferenceRule.MISSING and difference.key == deleted for difference in found):
             # Further losses are still reported, since a deletion must not take data or unrelated objects with it.
             others = [other for other in self.losses_in(found) if other.key not in collected]
-            return [Difference(Rule.NOT_RESTORED, deleted, "is not created again"), *others]
+            return [Difference(DifferenceRule.NOT_RESTORED, deleted, "is not created again"), *others]
         return found
 
     def losses_in(self, found: Sequence[Difference]) -> list[Difference]:
         """Return the differences in ``found`` that are about a kind with data, or about an object lost in this step."""
-        missing = {other.key for other in found if other.rule is Rule.MISSING} & self.previous.keys
+        missing = {other.key for other in found if other.rule is DifferenceRule.MISSING} & self.previous.keys
         return [other for other in found if other.is_about(*WITH_DATA) or other.key in missing]
 
     def _is_as_in_reference(self, difference: Difference) -> bool:
         """Return whether a field that differs has the value which the reference has after the same step."""
         state = self.reference.states[self.step.index]
-        if difference.rule is not Rule.DIFFERENT or difference.key not in state.objects:
+        if difference.rule is not DifferenceRule.DIFFERENT or difference.key not in state.objects:
             return False
         return state.value(difference.key, difference.path) == difference.actual
 
@@ -260,7 +268,7 @@ class Comparison:
         found = activity.stack_traces(steps, self.reference.ignore)
         if self.step.phase in (Phase.EDIT, Phase.UNDO) or (self.step.failure and self.step.failure.is_crash):
             return found
-        return [difference for difference in found if difference.rule is Rule.PANIC]
+        return [difference for difference in found if difference.rule is DifferenceRule.PANIC]
 
     def _restarted_workloads(self) -> Iterator[Difference]:
         """Yield the workloads and bare pods whose running pods have been replaced, with the fields that changed."""
@@ -273,4 +281,4 @@ class Comparison:
         for key in sorted(restarted):
             paths = [format_path(change.path) for change in changes if change.key == key and "template" in change.path]
             reason = f", for a change of {abbreviate(paths)}" if paths else ""
-            yield Difference(Rule.RESTARTED, key, f"its pods are restarted{reason}")
+            yield Difference(DifferenceRule.RESTARTED, key, f"its pods are restarted{reason}")

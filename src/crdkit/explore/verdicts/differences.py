@@ -1,8 +1,8 @@
 """`Difference`, the record of one thing that a step has and a working fresh install lacks, and its classification.
 
-A difference has a `Rule`, which says what sort of thing was seen, and may have an `Error`, which says that it fails the
-command. Two runs seldom differ in exactly the same words, so differences are matched by their `Difference.place` or,
-more loosely, their `Difference.symptom`.
+A difference has a `DifferenceRule`, which says what sort of thing was seen, and may have an `Error`, which says that it
+fails the command. Two runs seldom differ in exactly the same words, so differences are matched by their
+`Difference.place` or, more loosely, their `Difference.symptom`.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ _MAPS: Final = ("labels", "annotations", "matchLabels", "nodeSelector", "resourc
 """The fields that operators usually copy as a whole, so that a wrong ``labels.a`` and ``labels.b`` are one symptom."""
 
 
-class Rule(enum.Enum):
+class DifferenceRule(enum.Enum):
     """The ways in which a run can differ. Likely causes come before likely consequences, and reports keep that order.
 
     ``report/titles.py`` has a sentence for each rule.
@@ -84,14 +84,14 @@ class Error(enum.Enum):
 
 
 CONVENTIONS: Final = (
-    Rule.CREATED_DURING_DELETION,
-    Rule.NOT_ORPHANED,
-    Rule.TAKEN_OVER,
-    Rule.NOT_RESTORED,
-    Rule.NOT_REPAIRED,
-    Rule.ADDITION_REMOVED,
-    Rule.STALE_PODS,
-    Rule.RESTARTED,
+    DifferenceRule.CREATED_DURING_DELETION,
+    DifferenceRule.NOT_ORPHANED,
+    DifferenceRule.TAKEN_OVER,
+    DifferenceRule.NOT_RESTORED,
+    DifferenceRule.NOT_REPAIRED,
+    DifferenceRule.ADDITION_REMOVED,
+    DifferenceRule.STALE_PODS,
+    DifferenceRule.RESTARTED,
 )
 """The rules that many operators break on purpose, such as by not repairing manual changes.
 
@@ -99,30 +99,30 @@ An operator then usually does so for all its objects, so reports have one findin
 """
 WITH_DATA: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE)
 """The kinds whose deletion loses data."""
-FROM_LOG: Final = (Rule.PANIC, Rule.EXCEPTION, Rule.REPEATED_ERROR)
+FROM_LOG: Final = (DifferenceRule.PANIC, DifferenceRule.EXCEPTION, DifferenceRule.REPEATED_ERROR)
 """The rules that are found in the operator's output. They have no object, so reports group them by signature."""
 _IRREVERSIBLE: Final = (
     *FROM_LOG,
-    Rule.CRASH,
-    Rule.WEBHOOK_FAILED,
-    Rule.STEP_FAILED,
-    Rule.STEP_REJECTED,
-    Rule.CREATED_DURING_DELETION,
-    Rule.NOT_ORPHANED,
-    Rule.TAKEN_OVER,
-    Rule.ADDITION_REMOVED,
-    Rule.RECREATED,
-    Rule.REGENERATED,
-    Rule.RESTARTED,
+    DifferenceRule.CRASH,
+    DifferenceRule.WEBHOOK_FAILED,
+    DifferenceRule.STEP_FAILED,
+    DifferenceRule.STEP_REJECTED,
+    DifferenceRule.CREATED_DURING_DELETION,
+    DifferenceRule.NOT_ORPHANED,
+    DifferenceRule.TAKEN_OVER,
+    DifferenceRule.ADDITION_REMOVED,
+    DifferenceRule.RECREATED,
+    DifferenceRule.REGENERATED,
+    DifferenceRule.RESTARTED,
 )
 """The rules about something that has happened, and that no waiting can undo."""
-_RULES: Final = list(Rule)
+_RULES: Final = list(DifferenceRule)
 
 
 class Difference(NamedTuple):
     """Something that a run shows and a working fresh install does not. Without a ``key``, it is about the whole run."""
 
-    rule: Rule
+    rule: DifferenceRule
     key: ObjectKey | None
     detail: str
     """The observed values, for the report. They may vary between runs that differ in the same way."""
@@ -140,12 +140,12 @@ class Difference(NamedTuple):
     """Whether the difference is not in the run with an edit, but in the run that creates the edited sample."""
 
     @property
-    def place(self) -> tuple[Rule, ObjectKey | None, FieldPath, str]:
+    def place(self) -> tuple[DifferenceRule, ObjectKey | None, FieldPath, str]:
         """The rule, object, field and signature, which are the same in each run that differs in this way."""
         return self.rule, self.key, self.path, self.signature
 
     @property
-    def symptom(self) -> tuple[Rule, GroupKind | None, FieldPath, str]:
+    def symptom(self) -> tuple[DifferenceRule, GroupKind | None, FieldPath, str]:
         """The `place` without the names of the object, of list items and of labels, which depend on the history."""
         kind = self.key.group_kind if self.key else None
         return self.rule, kind, _general_path(self.path), self.signature
@@ -177,7 +177,7 @@ class Difference(NamedTuple):
         Examples are a status, an annotation of a custom resource and a logged exception. They are usually consequences
         of another difference, so reports put them last.
         """
-        if self.rule in (Rule.EXCEPTION, Rule.UNFINISHED, Rule.WAIT) or self.is_in_status:
+        if self.rule in (DifferenceRule.EXCEPTION, DifferenceRule.UNFINISHED, DifferenceRule.WAIT) or self.is_in_status:
             return True
         return self.key is not None and keys.is_custom(self.key) and self.path[:2] == ("metadata", "annotations")
 
@@ -228,11 +228,11 @@ def object_differences(expected: State, actual: State) -> Iterator[Difference]:
             if _DELETION_TIMESTAMP in (wanted or ()) or _DELETION_TIMESTAMP in (found or ()):
                 continue
             if found is None:
-                yield Difference(Rule.MISSING, key, "exists only in a fresh install")
+                yield Difference(DifferenceRule.MISSING, key, "exists only in a fresh install")
             elif wanted is None and number:
-                yield Difference(Rule.EXTRA, key, "exists once more than in a fresh install")
+                yield Difference(DifferenceRule.EXTRA, key, "exists once more than in a fresh install")
             elif wanted is None:
-                yield Difference(Rule.EXTRA, key, "exists, but not in a fresh install")
+                yield Difference(DifferenceRule.EXTRA, key, "exists, but not in a fresh install")
             else:
                 yield from _field_differences(key, wanted, found)
 
@@ -252,7 +252,7 @@ def _field_differences(key: ObjectKey, wanted: Fields, found: Fields) -> Iterato
     for path in changed_paths(wanted, found):
         expected = wanted.get(path)
         actual = found.get(path)
-        yield Difference(Rule.DIFFERENT, key, contrast(actual, expected), path, expected, actual)
+        yield Difference(DifferenceRule.DIFFERENT, key, contrast(actual, expected), path, expected, actual)
 
 
 def merged_items(differences: Iterable[Difference], expected: State, actual: State) -> list[Difference]:
@@ -275,7 +275,7 @@ def merged_items(differences: Iterable[Difference], expected: State, actual: Sta
         )
         wanted = None if members[0].expected is None else f"{{{fields}}}"
         found = None if members[0].actual is None else f"{{{fields}}}"
-        merged.append(Difference(Rule.DIFFERENT, key, contrast(found, wanted), item, wanted, found))
+        merged.append(Difference(DifferenceRule.DIFFERENT, key, contrast(found, wanted), item, wanted, found))
     return merged
 
 
@@ -285,7 +285,7 @@ def _absent_item(difference: Difference, state: State) -> FieldPath | None:
     For ``status.conditions[Ready].reason``, that is ``status.conditions[Ready]`` if there is no such condition. Return
     None if the object in ``state`` has every item on the path.
     """
-    if difference.rule is not Rule.DIFFERENT or difference.key is None or difference.key not in state.objects:
+    if difference.rule is not DifferenceRule.DIFFERENT or difference.key is None or difference.key not in state.objects:
         return None
     fields = state.fields(difference.key)[0]
     for length, step in enumerate(difference.path, 1):
@@ -326,7 +326,7 @@ def recreated(actual: State, other: State, previous: State) -> Iterator[Differen
         old = set(map(uid_of, previous.objects.get(key, ())))
         new = set(map(uid_of, actual.objects[key]))
         if not keys.is_pattern(key) or (old - new and new - old):
-            yield Difference(Rule.RECREATED, key, "was deleted and created again")
+            yield Difference(DifferenceRule.RECREATED, key, "was deleted and created again")
 
 
 def regenerated(before: State, after: State, now: float) -> Iterator[Difference]:
@@ -346,7 +346,7 @@ def regenerated(before: State, after: State, now: float) -> Iterator[Difference]
         if common:  # In a text with fixed parts, a short word is probably a setting that an edit has changed.
             random_words = frozenset(word for word in random_words if len(word) >= _MIN_RANDOM_LENGTH)
         if not random_words <= words(without_times(new, now)):
-            yield Difference(Rule.REGENERATED, key, "has a new random value", path, old, new)
+            yield Difference(DifferenceRule.REGENERATED, key, "has a new random value", path, old, new)
 
 
 def inconsistencies(expected: State, actual: State, now: float) -> Iterator[Difference]:
@@ -372,7 +372,7 @@ def inconsistencies(expected: State, actual: State, now: float) -> Iterator[Diff
             if not is_mutual and _has_copy(wanted_copy, wanted) and not _has_copy(found_copy, found):
                 reported.add((key, path))
                 detail = f"differs from {keys.describe(source[0])}: {format_path(source[1])}"
-                yield Difference(Rule.INCONSISTENT, key, detail, path)
+                yield Difference(DifferenceRule.INCONSISTENT, key, detail, path)
 
 
 def _has_copy(value: str, original: str) -> bool:
@@ -389,7 +389,7 @@ def unready_workloads(expected: State, actual: State) -> Iterator[Difference]:
         wanted, wanted_replicas = _ready_pods(expected, key)
         ready, replicas = _ready_pods(actual, key)
         if ready < wanted and replicas == wanted_replicas:
-            yield Difference(Rule.NOT_READY, key, f"ready pods: {ready}, but {wanted} in a fresh install")
+            yield Difference(DifferenceRule.NOT_READY, key, f"ready pods: {ready}, but {wanted} in a fresh install")
 
 
 def _ready_pods(state: State, key: ObjectKey) -> tuple[int, int]:

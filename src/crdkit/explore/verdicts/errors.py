@@ -14,17 +14,17 @@ from crdkit.explore.traces.histories import ExistingObject, InjectedFault, Injec
 from crdkit.explore.traces.trace import Phase, StepTrace, requests_in
 from crdkit.explore.verdicts import activity, invariants
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import WITH_DATA, Difference, Error, Rule
+from crdkit.explore.verdicts.differences import WITH_DATA, Difference, DifferenceRule, Error
 from crdkit.explore.verdicts.state import State
 
 _ALWAYS: Final = {
-    Rule.CRASH: Error.CRASH,
-    Rule.WEBHOOK_FAILED: Error.CRASH,
-    Rule.ENDLESS_WRITES: Error.NO_REST,
-    Rule.OVERLAPPING_SELECTOR: Error.OVERLAPPING_SELECTOR,
+    DifferenceRule.CRASH: Error.CRASH,
+    DifferenceRule.WEBHOOK_FAILED: Error.CRASH,
+    DifferenceRule.ENDLESS_WRITES: Error.NO_REST,
+    DifferenceRule.OVERLAPPING_SELECTOR: Error.OVERLAPPING_SELECTOR,
 }
 """The rules that are errors whatever the history, each with its error."""
-_DELETIONS: Final = (Rule.RECREATED, Rule.MISSING, Rule.NOT_ORPHANED)
+_DELETIONS: Final = (DifferenceRule.RECREATED, DifferenceRule.MISSING, DifferenceRule.NOT_ORPHANED)
 """The rules which show that an object has been deleted, provided that it existed before the step."""
 
 
@@ -36,11 +36,13 @@ def error_of(difference: Difference, comparison: Comparison) -> Error | None:
     """
     if difference.rule in _ALWAYS:
         return _ALWAYS[difference.rule]
-    if difference.rule is Rule.REJECTED_WRITE and not _is_due_to_input(difference, comparison):
+    if difference.rule is DifferenceRule.REJECTED_WRITE and not _is_due_to_input(difference, comparison):
         return Error.REJECTED_WRITE
-    if difference.rule is Rule.TERMINATING and not isinstance(comparison.trace.history, InjectedFault | Injection):
+    if difference.rule is DifferenceRule.TERMINATING and not isinstance(
+        comparison.trace.history, InjectedFault | Injection
+    ):
         return Error.STUCK_DELETION
-    if difference.rule is Rule.LEFTOVER and _was_made_for_deleted_resource(difference, comparison):
+    if difference.rule is DifferenceRule.LEFTOVER and _was_made_for_deleted_resource(difference, comparison):
         return Error.LEFTOVER
     if _is_deleted_data(difference, comparison):
         return Error.DELETED_DATA
@@ -99,6 +101,6 @@ def _is_deleted_data(difference: Difference, comparison: Comparison) -> bool:
     """Return whether a step has deleted a claim, a volume or a Namespace that the manifests still ask for."""
     if not difference.is_about(*WITH_DATA) or difference.key not in comparison.previous.objects:
         return False
-    if difference.rule is Rule.TERMINATING:  # A claim stays terminating as long as a pod uses it.
+    if difference.rule is DifferenceRule.TERMINATING:  # A claim stays terminating as long as a pod uses it.
         return difference.key in comparison.expected.objects
     return difference.rule in _DELETIONS

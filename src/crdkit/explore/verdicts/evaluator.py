@@ -16,21 +16,21 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import field, replace
 from typing import Final
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.records import record
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import Edit, History, ReferenceRun, TimeoutReference
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Exploration, Trace
-from crdkit.explore.verdicts.differences import Error, Rule
+from crdkit.explore.verdicts.differences import DifferenceRule, Error
 from crdkit.explore.verdicts.exemptions import Policy
 from crdkit.explore.verdicts.reference import Reference, learn_masks
 from crdkit.explore.verdicts.state import Masks
 from crdkit.explore.verdicts.verdict import Observation, Verdict, evaluate, evaluate_reference
-from crdkit.testing.traces.facts import grouped
 
 logger = logging.getLogger(__name__)
 
-_FAILED_REQUESTS: Final = (Rule.REJECTED_WRITE, Rule.FAILED_REQUEST)
+_FAILED_REQUESTS: Final = (DifferenceRule.REJECTED_WRITE, DifferenceRule.FAILED_REQUEST)
 
 
 class Status(enum.StrEnum):
@@ -210,7 +210,9 @@ class Evaluator:
         """
         edits = [history.id for history in self.exploration.plan if isinstance(history, Edit)]
         latest = [verdict for edit in edits for verdict in self.verdicts(edit) or self.verdicts(edit, shared=True)]
-        crashes = {found.difference.symptom for found in _observations(latest) if found.difference.rule is Rule.CRASH}
+        crashes = {
+            found.difference.symptom for found in _observations(latest) if found.difference.rule is DifferenceRule.CRASH
+        }
         for edit in edits:
             alone = [verdict for verdict in self.verdicts(edit) if not verdict.incomplete]
             symptoms = crashes | {observation.difference.symptom for observation in _observations(alone)}
@@ -222,7 +224,7 @@ class Evaluator:
     def _shared_verdicts(self, history_id: str) -> list[Verdict]:
         """Return the verdict on an edit's shared run. If edits affect each other, a pass there proves nothing."""
         verdicts = self.verdicts(history_id, shared=True)
-        if self.interference or any(found.difference.rule is Rule.CRASH for found in _observations(verdicts)):
+        if self.interference or any(found.difference.rule is DifferenceRule.CRASH for found in _observations(verdicts)):
             return [replace(verdict, incomplete="it has only been tried with other edits") for verdict in verdicts]
         return verdicts
 
@@ -252,7 +254,7 @@ class Evaluator:
                 result.verdicts = references
             else:
                 result.verdicts = self.verdicts(result.history.id) or self._shared_verdicts(result.history.id)
-            for alike in grouped((observation.identity, observation) for observation in _observations(result.verdicts)):
+            for alike in grouped(_observations(result.verdicts), lambda observation: observation.identity).values():
                 observation = max(alike, key=lambda other: other.has_lasted or other.is_in_fresh_install)
                 doubt = self._doubt(observation, result)
                 if doubt is None:

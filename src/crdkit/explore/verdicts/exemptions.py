@@ -24,7 +24,7 @@ from crdkit.explore.traces.histories import AlteredSamples
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, requests_in
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.differences import Difference, DifferenceRule
 from crdkit.explore.verdicts.state import State, line_count, words
 
 _NODE_PORTS: Final = ("nodePort", "healthCheckNodePort")
@@ -36,7 +36,7 @@ A shorter value, such as ``3`` or ``true``, may equal one of the user's by chanc
 """
 _CHANGES: Final = (Phase.EDIT, Phase.UNDO, Phase.DELETION, Phase.EXTERNAL_CHANGE)
 """The phases in which crdkit sends a change of its own making, which the server has every right to reject."""
-_OF_OBJECTS: Final = (Rule.MISSING, Rule.EXTRA, Rule.DIFFERENT)
+_OF_OBJECTS: Final = (DifferenceRule.MISSING, DifferenceRule.EXTRA, DifferenceRule.DIFFERENT)
 """The rules that follow merely from an object's presence or content."""
 _REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
 _CAPACITIES: Final = (("status", "capacity", "storage"), ("spec", "capacity", "storage"))
@@ -97,7 +97,7 @@ def _is_random(difference: Difference, context: Context) -> bool:
     so that a lost setting beside the key is still found. It must not have the UID of a deleted object either. A field
     that only some references have is always exempted.
     """
-    if difference.rule is not Rule.DIFFERENT or difference.key is None or _is_given(difference, context):
+    if difference.rule is not DifferenceRule.DIFFERENT or difference.key is None or _is_given(difference, context):
         return False
     masks = context.comparison.actual.masks
     path = difference.path
@@ -128,7 +128,11 @@ def _is_allocated_port(difference: Difference, context: Context) -> bool:
 
 
 def _has_two_values(difference: Difference) -> bool:
-    return difference.rule is Rule.DIFFERENT and difference.expected is not None and difference.actual is not None
+    return (
+        difference.rule is DifferenceRule.DIFFERENT
+        and difference.expected is not None
+        and difference.actual is not None
+    )
 
 
 def _is_given(difference: Difference, context: Context) -> bool:
@@ -143,7 +147,7 @@ def _is_list_order(difference: Difference, context: Context) -> bool:
     For example, an operator builds ``tolerations`` from a Go map. Lists whose order matters, such as ``args``, are not
     exempted. `flatten` already ignores the order of items with names.
     """
-    if difference.rule is not Rule.DIFFERENT or difference.key is None:
+    if difference.rule is not DifferenceRule.DIFFERENT or difference.key is None:
         return False
     comparison = context.comparison
     path = difference.path
@@ -206,7 +210,7 @@ def _is_also_in_reference(difference: Difference, context: Context) -> bool:
     if comparison.counterpart is None or (is_undone and difference.actual in reference.places[difference.place]):
         return True
     # The step is a change. The field is exempted only if its expected value is the same without the change.
-    if difference.rule is Rule.DIFFERENT:
+    if difference.rule is DifferenceRule.DIFFERENT:
         return comparison.counterpart.value(difference.key, difference.path) == difference.expected
     # An edit is compared with a run that has waited equally long, so a timer explains no missing or extra object.
     return comparison.step.phase is not Phase.EDIT
@@ -219,7 +223,7 @@ def _is_rejected_change(difference: Difference, context: Context) -> bool:
     """
     comparison = context.comparison
     is_change = comparison.step.phase in _CHANGES or isinstance(comparison.trace.history, AlteredSamples)
-    return difference.rule is Rule.STEP_REJECTED and is_change
+    return difference.rule is DifferenceRule.STEP_REJECTED and is_change
 
 
 def _is_default_value(difference: Difference, context: Context) -> bool:
@@ -260,7 +264,7 @@ def _is_kept_claim(difference: Difference, context: Context) -> bool:
     CrateDB's operator runs StatefulSets, and Kubernetes keeps their claims after an edit has removed the pods.
     """
     comparison = context.comparison
-    if difference.rule is not Rule.EXTRA or not difference.is_about(keys.CLAIM):
+    if difference.rule is not DifferenceRule.EXTRA or not difference.is_about(keys.CLAIM):
         return False
     return difference.key not in comparison.actual.created_by(comparison.trace.steps)
 
@@ -274,7 +278,7 @@ def _is_claim_that_cannot_shrink(difference: Difference, context: Context) -> bo
     comparison = context.comparison
     if not (comparison.is_change and difference.is_about(keys.CLAIM, keys.VOLUME)):
         return False
-    if difference.rule is Rule.REJECTED_WRITE:
+    if difference.rule is DifferenceRule.REJECTED_WRITE:
         sizes = [other for other in comparison.differences if other.key == difference.key]
         return any(other.path == _REQUESTED_SIZE and _is_larger(other) for other in sizes)
     is_kept = comparison.previous.value(difference.key, difference.path) == difference.actual
@@ -298,7 +302,7 @@ def _is_skipped_work(difference: Difference, context: Context) -> bool:
     """
     comparison = context.comparison
     skipped = next((step.index for step in comparison.trace.steps if step.phase is Phase.DOWN), 0)
-    if difference.rule is not Rule.MISSING or not skipped:
+    if difference.rule is not DifferenceRule.MISSING or not skipped:
         return False
     before, after = comparison.reference.states[skipped - 1 : skipped + 1]
     created = after.keys - before.keys
@@ -314,13 +318,17 @@ def _is_installed_manifest(difference: Difference, context: Context) -> bool:
     restart of such a workload is always exempted. A custom resource that can no longer be read is never exempted.
     """
     comparison = context.comparison
-    if comparison.step.phase is not Phase.UPGRADE or difference.key is None or difference.rule is Rule.UNUSABLE:
+    if (
+        comparison.step.phase is not Phase.UPGRADE
+        or difference.key is None
+        or difference.rule is DifferenceRule.UNUSABLE
+    ):
         return False
     if difference.key._replace(namespace="") not in context.policy.installed:
         return False
     requests = requests_in(comparison.trace.steps)
     is_written = any(request.key == difference.key and (request.changed or request.is_rejected) for request in requests)
-    return difference.rule is Rule.RESTARTED or not is_written
+    return difference.rule is DifferenceRule.RESTARTED or not is_written
 
 
 def _any(*cases: _Applies) -> _Applies:

@@ -17,7 +17,7 @@ from typing_extensions import override
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import format_path
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import items_at, value_at
+from crdkit.apimachinery.meta.values import annotations_of, items_at, value_at
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import histories, keys
 from crdkit.explore.traces.fields import READY_STATUS, has_index, without_items
@@ -25,11 +25,11 @@ from crdkit.explore.traces.requests import REPEATS, Request
 from crdkit.explore.traces.trace import StepTrace, requests_in
 from crdkit.explore.verdicts import activity
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import Difference, Rule, contrast
+from crdkit.explore.verdicts.differences import Difference, DifferenceRule, contrast
 from crdkit.explore.verdicts.invariants import mentions
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import TraceStates, words
-from crdkit.simulation.objects import annotations_of, is_deleted, name_of, namespace_of, uid_of
+from crdkit.simulation.objects import is_deleted, name_of, namespace_of, uid_of
 
 _SLOW_LOOP_RATE: Final = 0.5
 """The writes of one object per second that count as a loop, if the operator is idle in a fresh install.
@@ -46,7 +46,9 @@ class ExternalChangeComparison(Comparison):
         """Yield the differences of the objects that the history's own rule forbids."""
         match history := self.trace.history:
             case histories.ManualChange() if _has_change(self.actual.first(history.key), history):
-                yield Difference(Rule.NOT_REPAIRED, history.key, f"keeps the change of {format_path(history.path)}")
+                yield Difference(
+                    DifferenceRule.NOT_REPAIRED, history.key, f"keeps the change of {format_path(history.path)}"
+                )
                 yield from self.losses_in(self.object_differences())
             case histories.ManualChange():
                 yield from self.object_differences()
@@ -93,7 +95,7 @@ class ExternalChangeComparison(Comparison):
             else:
                 is_kept = history.name in annotations_of(obj) and history.name in annotations_of(template)
             if not is_kept and not self._is_replaced_with_owner(key):
-                yield Difference(Rule.ADDITION_REMOVED, key, f"loses the {history.added}")
+                yield Difference(DifferenceRule.ADDITION_REMOVED, key, f"loses the {history.added}")
 
     def _is_replaced_with_owner(self, key: ObjectKey) -> bool:
         """Return whether an object has other owners than before the step, as after a rollout."""
@@ -107,7 +109,9 @@ class ExternalChangeComparison(Comparison):
         for key in sorted(self.previous.keys):
             count = sum(times for other, times in creates.items() if keys.fits(other, key))
             if count >= REPEATS * len(self.previous.objects[key]):
-                yield Difference(Rule.CREATED_DURING_DELETION, key, f"is created {count} times during the deletion")
+                yield Difference(
+                    DifferenceRule.CREATED_DURING_DELETION, key, f"is created {count} times during the deletion"
+                )
 
     def _deleted_orphans(self, history: histories.CascadingDeletion) -> Iterator[Difference]:
         """Yield the children that are gone although the user has deleted their owner with ``--cascade=orphan``.
@@ -120,10 +124,10 @@ class ExternalChangeComparison(Comparison):
             if not self.previous.owners(self.previous.first(key)):
                 continue
             if verbs & {"delete", "deletecollection"}:
-                yield Difference(Rule.NOT_ORPHANED, key, "is deleted by the operator")
+                yield Difference(DifferenceRule.NOT_ORPHANED, key, "is deleted by the operator")
             elif verbs:
                 yield Difference(
-                    Rule.NOT_ORPHANED, key, "is garbage collected, since the operator has set its owner again"
+                    DifferenceRule.NOT_ORPHANED, key, "is garbage collected, since the operator has set its owner again"
                 )
 
     def _taken_over(self, history: histories.ExistingObject) -> Iterator[Difference]:
@@ -131,12 +135,12 @@ class ExternalChangeComparison(Comparison):
         original = self.states.steps[1].first(history.key)
         obj = self.actual.first(history.key)
         if not obj or uid_of(obj) != uid_of(original) or is_deleted(obj):
-            yield Difference(Rule.TAKEN_OVER, history.key, "the user's object is deleted")
+            yield Difference(DifferenceRule.TAKEN_OVER, history.key, "the user's object is deleted")
         elif not _has_change(obj, history):
             detail = f"the user's {format_path(history.path)} is overwritten"
             if self.actual.owners(obj):
                 detail += ", and the object now has an owner with which it will be deleted"
-            yield Difference(Rule.TAKEN_OVER, history.key, detail)
+            yield Difference(DifferenceRule.TAKEN_OVER, history.key, detail)
 
     def _is_due_to(self, neighbor: histories.Neighbor, difference: Difference) -> bool:
         """Return whether a difference shows that the neighbor has damaged an object of the original samples.
@@ -146,14 +150,16 @@ class ExternalChangeComparison(Comparison):
         neighbor if it was right before the step, if it is in an owner reference, or if it has the neighbor's name.
         """
         key = difference.key
-        if key not in self.expected.objects or difference.rule is Rule.EXTRA:
+        if key not in self.expected.objects or difference.rule is DifferenceRule.EXTRA:
             return False
         names = list(map(namespace_of if neighbor.differs_in == "namespace" else name_of, neighbor.custom_resources))
-        if difference.rule is Rule.RECREATED:  # The samples may take the place of an object that the neighbor had.
+        if (
+            difference.rule is DifferenceRule.RECREATED
+        ):  # The samples may take the place of an object that the neighbor had.
             old = self.previous.first(key)
             is_new = bool(old) and uid_of(old) != uid_of(self.actual.first(key))
             return is_new and not _mentions_any(old["metadata"], names)
-        if difference.rule is not Rule.DIFFERENT:
+        if difference.rule is not DifferenceRule.DIFFERENT:
             return True
         if difference.expected is None or len(self.actual.objects[key]) > len(self.expected.objects[key]):
             return False
@@ -196,7 +202,7 @@ class ExternalChangeComparison(Comparison):
             for path, value in self.actual.fields(key)[0].items():
                 expected = own_values.get((key.group_kind, path))
                 if expected and _mentions_any(value, samples) and not _mentions_any(value, copies):
-                    yield Difference(Rule.DIFFERENT, key, contrast(value, expected), path, expected, value)
+                    yield Difference(DifferenceRule.DIFFERENT, key, contrast(value, expected), path, expected, value)
 
     def _lacking_objects(self) -> Iterator[Difference]:
         """Yield the workloads that cannot create their pods, or else one missing object for each kind that has too few.
@@ -205,12 +211,12 @@ class ExternalChangeComparison(Comparison):
         """
         if len(self.actual.workloads_without_pods()) > len(self.expected.workloads_without_pods()):
             for key in self.actual.workloads_without_pods():
-                yield Difference(Rule.NOT_READY, key, "its pods cannot be created")
+                yield Difference(DifferenceRule.NOT_READY, key, "its pods cannot be created")
             return
         lacking = self.expected.counts() - self.actual.counts()
         for key in sorted(self.expected.keys - self.actual.keys):
             if lacking.pop(key.group_kind, 0):
-                yield Difference(Rule.MISSING, key, "has no counterpart in this run")
+                yield Difference(DifferenceRule.MISSING, key, "has no counterpart in this run")
 
 
 def why_untested(states: TraceStates, reference: Reference) -> str:

@@ -14,7 +14,7 @@ from crdkit.explore.traces.output import describe_line, is_panic, logged_errors,
 from crdkit.explore.traces.requests import REPEATS, STREAMS
 from crdkit.explore.traces.trace import StepTrace
 from crdkit.explore.verdicts import activity, invariants, soundness
-from crdkit.explore.verdicts.differences import WITH_DATA, Difference, Rule, recreated
+from crdkit.explore.verdicts.differences import WITH_DATA, Difference, DifferenceRule, recreated
 from crdkit.explore.verdicts.state import TraceStates
 
 _FREQUENT: Final = 5
@@ -92,4 +92,6 @@ def _repeated_errors(step: StepTrace, ignore: Ignore) -> Iterator[Difference]:
         if is_repeated and is_late and not last.exception and not ignore.matches_line(last):
             text = describe_line(last)
             cause = root_cause(text)
-            yield Difference(Rule.REPEATED_ERROR, None, text, signature=signature_of(cause), log_pattern=f"*{cause}")
+            yield Difference(
+                DifferenceRule.REPEATED_ERROR, None, text, signature=signature_of(cause), log_pattern=f"*{cause}"
+            )

@@ -18,14 +18,14 @@ from typing import Final
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import items_at, value_at
+from crdkit.apimachinery.meta.values import items_at, labels_of, value_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.trace import StepTrace
-from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.differences import Difference, DifferenceRule
 from crdkit.explore.verdicts.state import State
-from crdkit.simulation.objects import is_deleted, labels_of, name_of, namespace_of, selects, uid_of
+from crdkit.simulation.objects import is_deleted, name_of, namespace_of, selects, uid_of
 
 _DISRUPTION_BUDGET: Final = GroupKind("policy", "PodDisruptionBudget")
 _ALL_KEYS: Final = ""
@@ -104,7 +104,7 @@ def _leftovers(steps: Sequence[StepTrace], states: Sequence[State]) -> Iterator[
             # fixed name, such as "shared-config", distinguishes two leftovers, and so goes into the signature.
             signature = "" if any(is_clearly_for(obj, other) for other in namesakes) else key.name
             detail = f"still exists after the deletion of {describe(sample)}"
-            yield Difference(Rule.LEFTOVER, key, detail, signature=signature)
+            yield Difference(DifferenceRule.LEFTOVER, key, detail, signature=signature)
 
 
 def _overlapping_selectors(state: State, samples: Collection[JsonObject]) -> Iterator[Difference]:
@@ -129,7 +129,7 @@ def _overlapping_selectors(state: State, samples: Collection[JsonObject]) -> Ite
             if is_foreign and not is_mirror and namespace_of(pod) == key.namespace and selects(selector, pod):
                 reported.add((uid_of(sample), uid_of(other), key.group_kind))
                 detail = f"also selects the pods of {describe(key_of(other))}"
-                yield Difference(Rule.OVERLAPPING_SELECTOR, key, detail, SPEC / "selector")
+                yield Difference(DifferenceRule.OVERLAPPING_SELECTOR, key, detail, SPEC / "selector")
 
 
 def _sample_of(obj: JsonObject, state: State, samples: Collection[JsonObject]) -> JsonObject | None:
@@ -180,7 +180,7 @@ def _stale_pods(step: StepTrace, previous: State, actual: State) -> Iterator[Dif
         for source, name in _values_read_at_start(pod):
             if source in written and _has_changed(previous.first(source), actual.first(source), name):
                 detail = f"its pods read {describe(source)} only at their start, and have not been replaced"
-                yield Difference(Rule.STALE_PODS, actual.masks.stable_key(workload), detail)
+                yield Difference(DifferenceRule.STALE_PODS, actual.masks.stable_key(workload), detail)
 
 
 def _has_changed(old: JsonObject, new: JsonObject, name: str) -> bool:

@@ -18,7 +18,7 @@ from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace, requests_in
 from crdkit.explore.verdicts import fresh_install, soundness
-from crdkit.explore.verdicts.differences import Difference, Rule, object_differences
+from crdkit.explore.verdicts.differences import Difference, DifferenceRule, object_differences
 from crdkit.explore.verdicts.state import Masks, State, TraceStates
 
 
@@ -103,7 +103,7 @@ class Reference:
         new = [
             found
             for found in self._differences(last)
-            if found.rule is Rule.DIFFERENT and found.place not in self.places
+            if found.rule is DifferenceRule.DIFFERENT and found.place not in self.places
         ]
         self._note_places(new)
         return bool(new)

@@ -21,13 +21,13 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import FieldPath, format_path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import items_at, value_at
+from crdkit.apimachinery.meta.values import annotations_of, items_at, value_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import IDENTIFIER, Fields, flatten, without_bookkeeping
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.trace import OUTDATED, Snapshot, StepTrace, Trace, requests_in
-from crdkit.simulation.objects import annotations_of, controller_of, uid_of
+from crdkit.simulation.objects import controller_of, uid_of
 
 CURRENT_GENERATION: Final = "<current generation>"
 OLD_GENERATION: Final = f"{OUTDATED}generation>"

@@ -22,7 +22,7 @@ from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import fresh_install, soundness
 from crdkit.explore.verdicts.comparison import Comparison
-from crdkit.explore.verdicts.differences import Difference, Rule, merged_items
+from crdkit.explore.verdicts.differences import Difference, DifferenceRule, merged_items
 from crdkit.explore.verdicts.errors import error_of
 from crdkit.explore.verdicts.exemptions import EXEMPTIONS, IGNORED, Context, Exemption, Policy
 from crdkit.explore.verdicts.external_changes import ExternalChangeComparison, why_untested
@@ -68,7 +68,9 @@ class Observation:
         if self.is_in_fresh_install:
             return "reference"
         difference = self.difference
-        is_added_record = difference.rule is Rule.DIFFERENT and difference.is_record and difference.expected is None
+        is_added_record = (
+            difference.rule is DifferenceRule.DIFFERENT and difference.is_record and difference.expected is None
+        )
         if (
             isinstance(history, InjectedFault)
             or is_added_record

@@ -23,7 +23,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, string_at
+from crdkit.apimachinery.meta.values import annotations_of, deep_copy, string_at
 from crdkit.apimachinery.scheme.kinds import (
     CUSTOM_RESOURCE_DEFINITION,
     MUTATING_WEBHOOKS,
@@ -40,7 +40,7 @@ from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.simulation.cert_manager import kinds
 from crdkit.simulation.cert_manager.kinds import CERTIFICATE, GROUP, ISSUERS, KINDS_BY_CRD
 from crdkit.simulation.informers import Informers
-from crdkit.simulation.objects import annotations_of, digest, name_of, namespace_of, with_condition, with_metadata
+from crdkit.simulation.objects import digest, name_of, namespace_of, with_condition, with_metadata
 from crdkit.simulation.reconciler import Environment, Reconciler
 from crdkit.simulation.recorder import NOT_SIMULATED
 

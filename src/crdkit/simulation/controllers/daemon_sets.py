@@ -11,6 +11,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.controllers.revisions import REVISION_LABEL, RevisionController
 from crdkit.simulation.objects import (
@@ -18,13 +19,11 @@ from crdkit.simulation.objects import (
     NODE,
     POD,
     REVISION,
-    annotations_of,
     available_at,
     count_of,
     creation_order,
     is_deleted,
     is_ready,
-    labels_of,
     name_of,
     new_pod,
     next_available,

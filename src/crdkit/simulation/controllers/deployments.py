@@ -7,6 +7,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.controllers.rollout import (
     DESIRED_REPLICAS,
@@ -21,7 +22,6 @@ from crdkit.simulation.objects import (
     DEPLOYMENT,
     POD,
     REPLICA_SET,
-    annotations_of,
     child_metadata,
     digest,
     is_deleted,

@@ -11,7 +11,9 @@ from typing import ClassVar, Final, NamedTuple
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apiserver.controllers.events import reference
 from crdkit.apiserver.resources.core.pod.compute import is_sidecar
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
@@ -22,12 +24,10 @@ from crdkit.simulation.objects import (
     NODE,
     POD,
     SERVICE,
-    annotations_of,
     child_metadata,
     digest,
     is_deleted,
     is_ready,
-    labels_of,
     name_of,
     namespace_of,
     uid_of,
@@ -95,9 +95,7 @@ def endpoints_of(service: JsonObject, pods: Iterable[JsonObject], nodes: Informe
 
 
 def _by_ports(endpoints: Iterable[Endpoint]) -> list[list[Endpoint]]:
-    groups: dict[tuple[str, bytes], list[Endpoint]] = {}
-    for endpoint in endpoints:
-        groups.setdefault((_family(endpoint), json.encode(endpoint.ports)), []).append(endpoint)
+    groups = grouped(endpoints, lambda endpoint: (_family(endpoint), json.encode(endpoint.ports)))
     return [groups[key] for key in sorted(groups)]
 
 

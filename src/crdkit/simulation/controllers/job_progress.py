@@ -12,11 +12,11 @@ from typing import Final
 
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.resources.batch.indexes import parse_indexes
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.controllers.replica_sets import deletion_order
 from crdkit.simulation.objects import (
-    annotations_of,
     condition_of,
     integer,
     is_active,

@@ -10,6 +10,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.simulation.controllers.job_progress import (
     FINALIZER,
     INDEX,
@@ -26,7 +27,6 @@ from crdkit.simulation.objects import (
     JOB,
     MAX_PODS,
     POD,
-    annotations_of,
     condition_of,
     integer,
     is_deleted,

@@ -13,6 +13,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.meta.conditions import find_condition
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apiserver.controllers.client import is_concurrent_change
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.objects import (
@@ -20,14 +21,12 @@ from crdkit.simulation.objects import (
     POD,
     REPLICA_SET,
     REPLICATION_CONTROLLER,
-    annotations_of,
     available_at,
     condition_of,
     integer,
     is_active,
     is_deleted,
     is_ready,
-    labels_of,
     new_pod,
     next_available,
     seconds_of,

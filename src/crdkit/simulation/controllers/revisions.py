@@ -6,17 +6,8 @@ from collections.abc import Collection, Sequence
 from typing import ClassVar, Final
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.simulation.objects import (
-    REVISION,
-    annotations_of,
-    child_metadata,
-    digest,
-    labels_of,
-    name_of,
-    namespace_of,
-    selects,
-    with_labels,
-)
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
+from crdkit.simulation.objects import REVISION, child_metadata, digest, name_of, namespace_of, selects, with_labels
 from crdkit.simulation.reconciler import Reconciler
 
 REVISION_LABEL: Final = "controller-revision-hash"

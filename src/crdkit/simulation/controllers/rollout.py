@@ -9,14 +9,13 @@ from collections.abc import Sequence
 from typing import Final, TypeAlias
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.simulation.objects import (
-    annotations_of,
     condition_of,
     count_of,
     creation_order,
     integer,
     is_deleted,
-    labels_of,
     name_of,
     seconds_of,
     timestamp_of,

@@ -14,6 +14,7 @@ from typing_extensions import override
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.controllers.revisions import REVISION_LABEL, RevisionController, template_of
@@ -23,13 +24,11 @@ from crdkit.simulation.objects import (
     POD,
     REVISION,
     STATEFUL_SET,
-    annotations_of,
     available_at,
     controller_reference,
     integer,
     is_deleted,
     is_ready,
-    labels_of,
     name_of,
     namespace_of,
     new_pod,

@@ -11,6 +11,7 @@ from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.controllers.events import reference
 from crdkit.apiserver.resources.core.volumes.common import storage_class_name
 from crdkit.apiserver.resources.storage.classes import is_default_storage_class
@@ -19,7 +20,6 @@ from crdkit.simulation.objects import (
     POD,
     STORAGE_CLASS,
     VOLUME,
-    annotations_of,
     child_metadata,
     claims_of,
     controller_of,

@@ -10,8 +10,8 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import labels_of
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
-from crdkit.simulation.objects import labels_of
 from crdkit.simulation.placement import demands, host_ports, matches_node, ports_collide, untolerated
 
 _OS_LABEL: Final = "kubernetes.io/os"

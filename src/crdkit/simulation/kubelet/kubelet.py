@@ -38,7 +38,7 @@ from crdkit.simulation.kubelet.machine import DEFAULT_BEHAVIOR, Machine
 from crdkit.simulation.kubelet.nodes import NODE_NAME, node_user
 from crdkit.simulation.kubelet.script import ExecHandler, LogEntry
 from crdkit.simulation.objects import CLAIM, NODE, POD, controller_of, is_deleted, name_of, seconds_of, uid_of
-from crdkit.simulation.recorder import NOT_SIMULATED, MissingRule, Source
+from crdkit.simulation.recorder import NOT_SIMULATED, EventSource, MissingRule
 
 # Operators dial these addresses, so they are in a reserved range (RFC 1112) where no real machine is.
 _POD_NETWORK: Final = IPv4Network("240.128.0.0/9")
@@ -426,6 +426,6 @@ class PodKubelet(Machine):
 
     def report(self, pod: JsonObject, event: PodEvent, container: Container | None = None) -> None:
         """Report an Event about a pod, or about one of its containers."""
-        source = Source(self.component, self.user(pod), pod["spec"]["nodeName"])
+        source = EventSource(self.component, self.user(pod), pod["spec"]["nodeName"])
         field_path = f"spec.{FIELDS[container.role]}s{{{container.name}}}" if container else ""
         self._recorder.record(pod, *event, source, field_path)

@@ -6,16 +6,11 @@ from collections.abc import Sequence
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
 from crdkit.simulation.kubelet.behavior import ANNOTATION, Behavior, parse_behavior
 from crdkit.simulation.kubelet.script import Script
-from crdkit.simulation.objects import (
-    DEPLOYMENT,
-    WORKLOADS,
-    annotations_of,
-    name_of,
-    namespace_of,
-)
+from crdkit.simulation.objects import DEPLOYMENT, WORKLOADS, name_of, namespace_of
 from crdkit.simulation.reconciler import Environment, Reconciler
 from crdkit.simulation.recorder import INVALID_ANNOTATION
 

@@ -10,21 +10,14 @@ from typing_extensions import override
 from crdkit.apimachinery.meta import time
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import labels_of
 from crdkit.apimachinery.scheme.feature_gates import is_enabled
 from crdkit.apimachinery.scheme.kinds import LEASE
 from crdkit.apiserver.auth.user import AUTHENTICATED, User
 from crdkit.apiserver.controllers.events import reference
 from crdkit.simulation.informers import Informer
 from crdkit.simulation.kubelet.machine import Machine
-from crdkit.simulation.objects import (
-    NODE,
-    condition_of,
-    labels_of,
-    name_of,
-    timestamp_of,
-    uid_of,
-    with_condition,
-)
+from crdkit.simulation.objects import NODE, condition_of, name_of, timestamp_of, uid_of, with_condition
 
 NODE_NAME: Final = "crdkit"
 CONTROL_PLANE_LABEL: Final = "node-role.kubernetes.io/control-plane"

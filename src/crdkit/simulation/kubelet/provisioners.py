@@ -8,6 +8,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.controllers.events import reference
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
 from crdkit.apiserver.resources.core.volumes.common import storage_class_name
@@ -20,7 +21,6 @@ from crdkit.simulation.objects import (
     SERVICE,
     STORAGE_CLASS,
     VOLUME,
-    annotations_of,
     is_deleted,
     name_of,
     uid_of,

@@ -10,9 +10,10 @@ from typing import Any, Final, Generic, NamedTuple, Protocol, TypeAlias, TypeVar
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import labels_of
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.containers import containers_of
-from crdkit.simulation.objects import labels_of, name_of, namespace_of
+from crdkit.simulation.objects import name_of, namespace_of
 
 T = TypeVar("T")
 
@@ -97,7 +98,7 @@ def fixed_output(stdout: str, stderr: str, exit_code: int) -> ExecHandler:
 
 
 @record(frozen=False)
-class Rule(Generic[T]):
+class ContainerRule(Generic[T]):
     """A value that applies to the containers which a matcher selects."""
 
     matcher: PodMatcher
@@ -111,7 +112,7 @@ class Rule(Generic[T]):
 class Rules(Generic[T]):
     """Values that apply to the pods which a matcher selects, in the order in which they were added."""
 
-    items: list[Rule[T]] = field(default_factory=list)
+    items: list[ContainerRule[T]] = field(default_factory=list)
     size: int = 0
 
     def add(self, matcher: PodMatcher, value: T, size: int = 0) -> None:
@@ -119,7 +120,7 @@ class Rules(Generic[T]):
         size += len(repr(matcher))
         if len(self.items) >= MAX_RULES or self.size + size > MAX_BYTES:
             raise ValueError(f"at most {MAX_RULES} entries of {MAX_BYTES >> 20} MiB in total may be added")
-        self.items.append(Rule(matcher, value))
+        self.items.append(ContainerRule(matcher, value))
         self.size += size
 
     def newest_first(self, pod: JsonObject, container: JsonObject | None = None) -> list[T]:
@@ -142,7 +143,7 @@ class Script:
         self.logged = asyncio.Event()
         """Set and cleared again when a log entry is added, to wake the clients that follow a log."""
 
-    def rules(self) -> Iterator[tuple[str, Rule[Any]]]:
+    def rules(self) -> Iterator[tuple[str, ContainerRule[Any]]]:
         """Yield every rule, with a word for its sort."""
         sorts: dict[str, Rules[Any]] = {"behavior": self.behaviors, "log": self.logs, "exec": self.commands}
         sorts |= {"port": self.ports, "--exec": self.programs}

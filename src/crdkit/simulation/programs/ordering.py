@@ -7,6 +7,7 @@ from fnmatch import fnmatchcase
 from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import items_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS, BuiltinKind, all_kinds
 from crdkit.simulation.objects import POD, WORKLOADS
@@ -41,14 +42,14 @@ def follow_their_webhook(
 
 
 def _rules(configuration: JsonObject) -> Iterator[JsonObject]:
-    for webhook in _items(configuration, "webhooks"):
-        yield from (rule for rule in _items(webhook, "rules") if isinstance(rule, dict))
+    for webhook in items_at(configuration, "webhooks"):
+        yield from (rule for rule in items_at(webhook, "rules") if isinstance(rule, dict))
 
 
 def _covers(rule: JsonObject, kind: BuiltinKind) -> bool:
     group = kind.api_version.rpartition("/")[0]
-    has_group = any(name in ("*", group) for name in _items(rule, "apiGroups"))
-    return has_group and any(name in ("*", "*/*", kind.plural) for name in _items(rule, "resources"))
+    has_group = any(name in ("*", group) for name in items_at(rule, "apiGroups"))
+    return has_group and any(name in ("*", "*/*", kind.plural) for name in items_at(rule, "resources"))
 
 
 def has_program(obj: JsonObject, programs: Programs) -> bool:
@@ -58,12 +59,6 @@ def has_program(obj: JsonObject, programs: Programs) -> bool:
     for field in ("jobTemplate", "template"):
         if isinstance(spec, dict) and isinstance(spec.get(field), dict):
             spec = spec[field].get("spec")
-    containers = [*_items(spec, "initContainers"), *_items(spec, "containers")]
+    containers = [*items_at(spec, "initContainers"), *items_at(spec, "containers")]
     images = [str(container.get("image")) for container in containers if isinstance(container, dict)]
     return any(fnmatchcase(image, pattern) for image in images for pattern in patterns)
-
-
-def _items(value: Json, field: str) -> list[Json]:
-    """Return the list in a field, or an empty one if the value has another shape."""
-    items = value.get(field) if isinstance(value, dict) else None
-    return items if isinstance(items, list) else []

@@ -12,6 +12,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of, labels_of
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
 from crdkit.apiserver.resources.core.volumes.common import storage_class_name
@@ -22,11 +23,9 @@ from crdkit.simulation.objects import (
     POD,
     STORAGE_CLASS,
     VOLUME,
-    annotations_of,
     claims_of,
     controller_of,
     is_deleted,
-    labels_of,
     name_of,
     namespace_of,
     selects,

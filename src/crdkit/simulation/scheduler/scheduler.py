@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import labels_of
 from crdkit.apimachinery.scheme.kinds import NAMESPACE
 from crdkit.apiserver.auth.user import AUTHENTICATED, User
 from crdkit.apiserver.controllers.events import reference
@@ -20,7 +21,6 @@ from crdkit.simulation.objects import (
     condition_of,
     controller_of,
     is_active,
-    labels_of,
     name_of,
     namespace_of,
     uid_of,

@@ -12,15 +12,15 @@ from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.scheme.kinds import MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import hooks
 from crdkit.checkers.manifests.documents import STDIN, Document, Input
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, group_kind, object_key
-from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.manifests.origin import PLAIN, Overlay, Tool
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
-from crdkit.checkers.validate.plan import grouped
+from crdkit.checkers.manifests.result import Manifests
 
 _NAMESPACE: Final = GroupKind("", "Namespace")
 _WEBHOOK_KINDS: Final = [GroupKind(kind.group, kind.kind) for kind in (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS)]

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.status import failure
 from crdkit.checkers.report.findings import Severity, Subject
 from crdkit.checkers.validate.applier import Outcome
-from crdkit.checkers.validate.plan import grouped
 from crdkit.testing.errors import Rejected
 
 

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from operator import itemgetter
 from typing import Final
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.apiserver.trace.entries import Category
-from crdkit.testing.traces.facts import Fact, described, grouped, histories, listed, with_others
+from crdkit.testing.traces.facts import Fact, described, histories, listed, with_others
 from crdkit.testing.traces.reading import Change, Note, Section
 
 _SIMULATION: Final = (
@@ -38,7 +40,7 @@ def collected(sections: Sequence[Section]) -> list[Fact]:
         deleted = _deleted_uids(section)
         found += [note for note in notes([section], Category.NO_OWNER) if deleted.isdisjoint(note.details)]
     result = []
-    for group in grouped((note.kind, note) for note in found):
+    for group in grouped(found, lambda note: note.kind).values():
         count = sum(note.count for note in group)
         names = set(map(described, group))
         repeats = f", {count:,} times" if count > len(names) else ""
@@ -65,7 +67,7 @@ def not_simulated(sections: Sequence[Section]) -> list[Fact]:
     """Return the facts about what did not run, and about what the simulation has assumed or left out."""
     absent = [pair for section in sections for pair in _without_controller(section)]
     result = []
-    for group in grouped((text, (change, text)) for change, text in absent):
+    for group in grouped(absent, itemgetter(1)).values():
         example, text = group[0]
         result.append(Fact(f"{listed(described(change) for change, _ in group)}: {text}", example))
     for category in _SIMULATION:
@@ -75,7 +77,7 @@ def not_simulated(sections: Sequence[Section]) -> list[Fact]:
 
 
 def _from_notes(selected: Iterable[Note]) -> list[Fact]:
-    groups = grouped((note.message, note) for note in selected)
+    groups = grouped(selected, lambda note: note.message).values()
     return [Fact(with_subjects(group), group[0], details=group[-1].details) for group in groups]
 
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at, value_at
-from crdkit.testing.traces.facts import Fact, grouped, histories, with_others, without_names, writer_of
+from crdkit.testing.traces.facts import Fact, histories, with_others, without_names, writer_of
 from crdkit.testing.traces.reading import Change, Section
 
 
@@ -24,7 +25,7 @@ class _Warning(NamedTuple):
 def warnings(sections: Sequence[Section]) -> list[Fact]:
     """Return one fact for each group of equal Events whose type is not Normal, the most frequent first."""
     found = (warning for section in sections for warning in _warnings(section))
-    groups = grouped(((writer_of(warning.change), warning.cause), warning) for warning in found)
+    groups = grouped(found, lambda warning: (writer_of(warning.change), warning.cause)).values()
     result = []
     for group in sorted(groups, key=_total, reverse=True):
         first = group[0]

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Hashable, Iterable, Sequence
-from typing import Final, NamedTuple, TypeVar
+from collections.abc import Collection, Iterable, Sequence
+from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.testing.traces.reading import Change, Line, Request, Section
-
-T = TypeVar("T")
 
 _MAX_NAMES: Final = 3
 _WORD: Final = re.compile(r"[a-zA-Z0-9]+")
@@ -24,14 +23,6 @@ class Fact(NamedTuple):
     example: Line
     is_minor: bool = False
     details: Sequence[str] = ()
-
-
-def grouped(items: Iterable[tuple[Hashable, T]]) -> list[list[T]]:
-    """Return the values that have the same key as lists, in the order in which their keys first appear."""
-    groups: dict[Hashable, list[T]] = {}
-    for key, value in items:
-        groups.setdefault(key, []).append(value)
-    return list(groups.values())
 
 
 def without_names(text: str, *names: str) -> str:
@@ -51,7 +42,7 @@ def _mark_words(text: str) -> str:
 
 def histories(section: Section) -> list[list[Change]]:
     """Return the changes of each object of a section. An object that is created again continues its history."""
-    return grouped((change.key, change) for change in section.of_type(Change))
+    return list(grouped(section.of_type(Change), lambda change: change.key).values())
 
 
 def listed(names: Iterable[str]) -> str:

@@ -9,17 +9,9 @@ from itertools import chain, islice
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import storage_errors
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apiserver.trace.entries import Origin
-from crdkit.testing.traces.facts import (
-    Fact,
-    endpoint_of,
-    grouped,
-    object_name,
-    targets,
-    times,
-    without_names,
-    writer_of,
-)
+from crdkit.testing.traces.facts import Fact, endpoint_of, object_name, targets, times, without_names, writer_of
 from crdkit.testing.traces.reading import Change, Request, Section
 
 _MIN_READS_AFTER_DELETION: Final = 3
@@ -168,7 +160,7 @@ def find(sections: Sequence[Section]) -> Rejections:
     after_deletion = 0
     for section in sections:
         missing = _MissingObjects(section)
-        for requests in grouped(((request.user, _object_id(request)), request) for request in unresolved(section)):
+        for requests in grouped(unresolved(section), lambda request: (request.user, _object_id(request))).values():
             reads = sum(request.count for request in requests if request.is_for_missing_object)
             is_wanted = reads >= _MIN_READS_AFTER_DELETION or requests[0].origin == Origin.TEST
             for request in requests:
@@ -180,7 +172,7 @@ def find(sections: Sequence[Section]) -> Rejections:
                 else:
                     explained.append(missing.explain(request))
     explained.sort(key=lambda item: item.request.time)
-    groups = grouped((_group_key(item.request, item.cause), item) for item in explained)
+    groups = list(grouped(explained, lambda item: _group_key(item.request, item.cause)).values())
     groups.sort(key=lambda group: _rank([item.request for item in group]))
     return Rejections([_fact([item.request for item in group], group[0].text) for group in groups], after_deletion)
 

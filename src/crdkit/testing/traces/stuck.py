@@ -6,9 +6,10 @@ import math
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at
-from crdkit.testing.traces.facts import Fact, described, grouped, histories, with_others, writer_of
+from crdkit.testing.traces.facts import Fact, described, histories, with_others, writer_of
 from crdkit.testing.traces.reading import Change, Section
 
 _STARTING_SECONDS: Final = 3.0
@@ -42,7 +43,7 @@ def find(sections: Sequence[Section]) -> list[Fact]:
     findings = [finding for section in sections for finding in _terminating(section)]
     findings += [finding for section in sections for finding in _Pods(section).unready()]
     result = []
-    for group in grouped(((finding.change.kind, finding.cause), finding) for finding in findings):
+    for group in grouped(findings, lambda finding: (finding.change.kind, finding.cause)).values():
         subject = with_others(group[0].subject, (finding.subject for finding in group))
         result.append(Fact(f"{subject}: {group[0].text}", group[0].change))
     return result

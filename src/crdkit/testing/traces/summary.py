@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.entries import Category
 from crdkit.checkers.report import escaping
 from crdkit.testing.traces import controllers, events, rejections, stuck, writes
-from crdkit.testing.traces.facts import Fact, described, endpoint_of, grouped, listed, writer_of
+from crdkit.testing.traces.facts import Fact, described, endpoint_of, listed, writer_of
 from crdkit.testing.traces.reading import Section
 
 TITLE: Final = "what the API server saw"
@@ -106,7 +107,9 @@ def _most_important(facts: Sequence[Fact], count: int) -> list[Fact]:
 
     The clients take turns, so that the errors which a suite provokes do not push out that of its operator.
     """
-    by_client = grouped(((writer_of(fact.example), fact.is_minor), index) for index, fact in enumerate(facts))
+    by_client = grouped(
+        range(len(facts)), lambda index: (writer_of(facts[index].example), facts[index].is_minor)
+    ).values()
     turns = {index: turn for indexes in by_client for turn, index in enumerate(indexes)}
     chosen = sorted(range(len(facts)), key=lambda index: (facts[index].is_minor, turns[index]))[:count]
     return [facts[index] for index in sorted(chosen)]

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from operator import itemgetter
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at
 from crdkit.checkers.comparison import compare
 from crdkit.testing.traces import facts
-from crdkit.testing.traces.facts import Fact, described, endpoint_of, grouped, listed, targets, times, writer_of
+from crdkit.testing.traces.facts import Fact, described, endpoint_of, listed, targets, times, writer_of
 from crdkit.testing.traces.reading import Change, Request, Section
 
 _MIN_WRITES: Final = 10
@@ -34,12 +36,11 @@ def without_effect(sections: Sequence[Section]) -> list[Fact]:
     # Our controllers write whole objects to /status, as the real ones do.
     losses = (loss for request in requests for loss in _losses(request) if not request.is_by_server)
     result = []
-    for group in grouped(
-        ((text, endpoint_of(request), writer_of(request)), (request, text)) for request, text in losses
-    ):
+    for group in grouped(losses, lambda loss: (endpoint_of(loss[0]), writer_of(loss[0]), loss[1])).values():
         similar = [request for request, _ in group]
         result.append(Fact(f"{targets(similar)} by {writer_of(similar[0])}{times(similar)}: {group[0][1]}", similar[0]))
-    for calls in grouped((message, (request, message)) for request in requests for message in request.ignored_webhooks):
+    ignored = [(request, message) for request in requests for message in request.ignored_webhooks]
+    for calls in grouped(ignored, itemgetter(1)).values():
         similar = [request for request, _ in calls]
         text = f"a failed call of a webhook was ignored{times(similar)}, first in {targets(similar[:1])}: {calls[0][1]}"
         result.append(Fact(text, similar[0]))
@@ -68,7 +69,7 @@ def loops(sections: Sequence[Section]) -> list[Fact]:
     found = [loop for section in sections for history in facts.histories(section) for loop in _loops(history, section)]
     found.sort(key=lambda loop: -_count(loop.changes))
     result = []
-    for group in grouped(((loop.changes[0].kind, loop.effect), loop) for loop in found):
+    for group in grouped(found, lambda loop: (loop.changes[0].kind, loop.effect)).values():
         changes, writers, effect = group[0]
         subject = facts.with_others(described(changes[0]), (loop.changes[0].key for loop in group))
         period = f"{_count(changes):,} changes in {changes[-1].time - changes[0].time:.1f}s"
@@ -87,7 +88,9 @@ def _loops(history: Sequence[Change], section: Section) -> Iterator[_Loop]:
     creations = [change for change in history if change.operation == "create" and not change.is_by_server]
     if len(creations) >= _MANY_WRITES:
         yield _Loop(history, [writer_of(change) for change in history[-_SAMPLE:]], "it is deleted and created again")
-    for life in grouped((string_at(change.object or change.previous, "metadata", "uid"), change) for change in history):
+    for life in grouped(
+        history, lambda change: string_at(change.object or change.previous, "metadata", "uid")
+    ).values():
         updates = [change for change in life if change.operation == "update" and not change.is_by_server]
         if _is_endless(updates, section.end if life[-1].object_json else life[-1].time):
             yield from _field_loops(updates)
@@ -127,7 +130,7 @@ def _idle_loops(section: Section) -> Iterator[Fact]:
         request for request in section.of_type(Request) if request.verb in ("update", "patch") and not request.dry_run
     )
     idle = (write for write in writes if write.code < 400 and not write.revisions and not write.is_by_server)
-    for group in grouped(((endpoint_of(write), write.namespace, write.name), write) for write in idle):
+    for group in grouped(idle, lambda write: (endpoint_of(write), write.namespace, write.name)).values():
         if sum(write.count for write in group) >= _MANY_WRITES:
             text = f"{targets(group)} by {listed(map(writer_of, group))}{times(group)}: they change nothing"
             yield Fact(text, group[0], is_minor=True)

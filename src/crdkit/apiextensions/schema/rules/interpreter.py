@@ -12,7 +12,7 @@ from crdkit.apiextensions.schema.correlation import Correlated
 from crdkit.apiextensions.schema.error_limits import ErrorBudget
 from crdkit.apiextensions.schema.rules.cel_schema import NO_CEL_TYPE
 from crdkit.apiextensions.schema.rules.compiler import OLD_SELF, SELF
-from crdkit.apiextensions.schema.rules.tree import Rule, RuleNode
+from crdkit.apiextensions.schema.rules.tree import RuleNode, ValidationRule
 from crdkit.apiextensions.schema.structural import TYPE_FIELDS
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.lru import LRUCache
@@ -222,7 +222,7 @@ class RuleRunner:
         for rule in node.rules:
             self._run_rule(rule, subject)
 
-    def _run_rule(self, rule: Rule, subject: _Subject) -> None:
+    def _run_rule(self, rule: ValidationRule, subject: _Subject) -> None:
         compiled = rule.compiled
         if compiled.error:
             self._add(errors.invalid(subject.at, subject.type, f"rule compile error: {compiled.error}"))
@@ -268,7 +268,7 @@ class RuleRunner:
             raise _OutOfBudget
         self._results.budget -= cost
 
-    def _report_violation(self, rule: Rule, subject: _Subject) -> None:
+    def _report_violation(self, rule: ValidationRule, subject: _Subject) -> None:
         ratcheted = not rule.compiled.uses_old_self and subject.correlation.should_ratchet()
         at = errors.below(subject.at, rule.compiled.field_path)
         try:
@@ -287,7 +287,7 @@ class RuleRunner:
         violation = _violation(rule.spec.get("reason"), at, value, detail)
         self._add(_with_rule(violation, rule, subject), ratcheted=ratcheted)
 
-    def _evaluate_message(self, rule: Rule, subject: _Subject) -> str | None:
+    def _evaluate_message(self, rule: ValidationRule, subject: _Subject) -> str | None:
         """Return the result of a rule's messageExpression, or None if it has none or the result is unusable."""
         if rule.compiled.message is None:
             return None
@@ -320,17 +320,17 @@ class RuleRunner:
             raise _Stop
 
 
-def _with_rule(error: FieldError, rule: Rule, subject: _Subject, problem: str = "") -> FieldError:
+def _with_rule(error: FieldError, rule: ValidationRule, subject: _Subject, problem: str = "") -> FieldError:
     return replace(error, check=Check(path=subject.at, expressions=(rule.spec["rule"],), problem=problem))
 
 
-def _label(rule: Rule) -> str:
+def _label(rule: ValidationRule) -> str:
     """Return how error messages refer to a rule: by its message, or else by its expression."""
     label: str = rule.spec.get("message") or rule.spec["rule"]
     return label.strip(fmt.SPACE)
 
 
-def _static_message(rule: Rule) -> str:
+def _static_message(rule: ValidationRule) -> str:
     return _label(rule) if rule.spec.get("message") else f"failed rule: {_label(rule)}"
 
 

@@ -22,7 +22,7 @@ from crdkit.cel.values import Value
 _serials: Final = itertools.count()
 
 
-class Rule(NamedTuple):
+class ValidationRule(NamedTuple):
     """An entry of ``x-kubernetes-validations`` and its compiled form."""
 
     spec: JsonObject
@@ -88,12 +88,12 @@ class RuleNode:
         )
 
     @cached_property
-    def rules(self) -> list[Rule]:
+    def rules(self) -> list[ValidationRule]:
         """The compiled CEL rules declared on this schema node itself, without those of its children."""
         assert self.view is not None
         types = types_of(to_cel_schema(self.view, self._kube))
         return [
-            Rule(rule, compile_rule(rule, self.schema, types, self._kube, existing=None))
+            ValidationRule(rule, compile_rule(rule, self.schema, types, self._kube, existing=None))
             for rule in self.schema.validations
         ]
 

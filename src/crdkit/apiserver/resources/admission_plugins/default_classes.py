@@ -8,9 +8,10 @@ from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.registry.admission import AdmissionPlugin
 from crdkit.apiserver.registry.context import Cluster, WriteContext
-from crdkit.apiserver.resources.builtin.fields import annotations_of, string_field
+from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.core.volumes.common import storage_class_name
 from crdkit.apiserver.resources.networking.ingress_class import CLASS_ANNOTATION, is_default_ingress_class
 from crdkit.apiserver.resources.storage.classes import is_default_storage_class

@@ -10,12 +10,12 @@ from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apimachinery.scheme.kinds import SERVICE_ACCOUNT
 from crdkit.apiserver.registry.admission import AdmissionPlugin
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.metadata import generate_name
 from crdkit.apiserver.resources.admission_plugins.common import get_object, rejection
-from crdkit.apiserver.resources.builtin.fields import annotations_of
 from crdkit.apiserver.resources.core.pod.traversal import all_containers
 
 _MOUNT_PATH: Final = "/var/run/secrets/kubernetes.io/serviceaccount"

@@ -39,8 +39,3 @@ def items(parent: JsonObject, name: str, path: FieldPath) -> list[tuple[Json, Fi
         return []
     path /= name
     return [(value, path.index(index)) for index, value in enumerate(values)]
-
-
-def annotations_of(obj: JsonObject) -> Mapping[str, str]:
-    """Return an object's annotations, which are empty if it has none."""
-    return obj["metadata"].get("annotations") or {}

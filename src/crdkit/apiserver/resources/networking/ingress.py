@@ -12,12 +12,12 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.validation import names
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.cells import abbreviate
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, invalid_if, one_of, string_format, versioned_format
 from crdkit.apiserver.resources.builtin.field_types.addresses import validate_port
-from crdkit.apiserver.resources.builtin.fields import annotations_of
 from crdkit.apiserver.resources.builtin.rules import Always, Required, Scope, all_of, each, struct
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 from crdkit.apiserver.resources.core.service.common import (

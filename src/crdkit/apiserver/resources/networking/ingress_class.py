@@ -11,6 +11,7 @@ from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.checks import (
     DNS_LABEL,
@@ -20,7 +21,7 @@ from crdkit.apiserver.resources.builtin.checks import (
     max_bytes,
     one_of,
 )
-from crdkit.apiserver.resources.builtin.fields import annotations_of, string_field
+from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, struct
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 

@@ -12,12 +12,13 @@ from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.registry.tables.table import NAME
 from crdkit.apiserver.resources.builtin.checks import QUALIFIED_NAME, max_bytes, one_of
 from crdkit.apiserver.resources.builtin.declarative import declared_immutable, declared_required
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
-from crdkit.apiserver.resources.builtin.fields import annotations_of, string_field
+from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.rules import (
     Required,
     Scope,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from pathlib import PurePath
 
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import exclusions
@@ -13,7 +14,7 @@ from crdkit.checkers.manifests.origin import NO_OVERLAY, Tool
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate import updates
 from crdkit.checkers.validate.assumptions import relation_finding
-from crdkit.checkers.validate.plan import Role, Step, grouped
+from crdkit.checkers.validate.plan import Role, Step
 
 
 def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding]:

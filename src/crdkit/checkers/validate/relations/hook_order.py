@@ -13,6 +13,7 @@ from dataclasses import replace
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.checkers.dry_run.crd import is_crd
@@ -23,7 +24,7 @@ from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Finding, Severity, field_text
 from crdkit.checkers.validate import updates, workloads
 from crdkit.checkers.validate.assumptions import relation_finding
-from crdkit.checkers.validate.plan import Role, Step, grouped
+from crdkit.checkers.validate.plan import Role, Step
 from crdkit.checkers.validate.relations import pod_needs
 
 

@@ -15,6 +15,7 @@ from pathlib import PurePath
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
@@ -25,7 +26,7 @@ from crdkit.checkers.manifests.renderers.argo import globs
 from crdkit.checkers.manifests.renderers.argo.applications import OWN_CLUSTER
 from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate.assumptions import relation_finding
-from crdkit.checkers.validate.plan import Step, grouped
+from crdkit.checkers.validate.plan import Step
 
 _APPLICATION: Final = GroupKind("argoproj.io", "Application")
 _PROJECT: Final = GroupKind("argoproj.io", "AppProject")

@@ -16,13 +16,14 @@ from pathlib import PurePath
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.paths import SPEC, FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Finding, field_text
 from crdkit.checkers.validate.assumptions import relation_finding
-from crdkit.checkers.validate.plan import Step, grouped
+from crdkit.checkers.validate.plan import Step
 
 _FLUX: Final = ".toolkit.fluxcd.io"
 _ARGO: Final = "argoproj.io"

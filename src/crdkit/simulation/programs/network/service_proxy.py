@@ -11,9 +11,10 @@ from typing import Final, NamedTuple
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import labels_of
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet.kubelet import PodKubelet
-from crdkit.simulation.objects import ENDPOINT_SLICE, SERVICE, labels_of, name_of, namespace_of, uid_of
+from crdkit.simulation.objects import ENDPOINT_SLICE, SERVICE, name_of, namespace_of, uid_of
 from crdkit.simulation.programs.network.node import Node
 from crdkit.simulation.programs.options import Programs
 from crdkit.simulation.reconciler import Environment, Reconciler

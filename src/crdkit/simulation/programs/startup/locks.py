@@ -9,11 +9,12 @@ from collections.abc import Iterable
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.types import Entry
 from crdkit.apiserver.test_hooks.matching import with_created_name
-from crdkit.simulation.objects import LEADER_ANNOTATION, annotations_of
+from crdkit.simulation.objects import LEADER_ANNOTATION
 
 _LOCKS: Final = {
     ("coordination.k8s.io", "leases"),

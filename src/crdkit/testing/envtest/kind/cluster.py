@@ -7,12 +7,13 @@ from typing import Final
 
 from crdkit.apimachinery.meta.conditions import is_true
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.auth.user import KUBEADM_ADMINS
 from crdkit.apiserver.resources.core.pod.validation.annotations import MIRROR_POD
 from crdkit.checkers.remote.client import Client
 from crdkit.checkers.remote.kubeconfig import load_context
 from crdkit.simulation.kubelet.nodes import CONTROL_PLANE_LABEL, NODE_NAME, default_labels
-from crdkit.simulation.objects import annotations_of, name_of, namespace_of
+from crdkit.simulation.objects import name_of, namespace_of
 
 _NODES: Final = "/api/v1/nodes"
 _PROVIDER: Final = "kind://docker/"

@@ -12,6 +12,7 @@ from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import SPEC
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.auth.user import API_SERVER
 from crdkit.apiserver.registry.context import Cluster, WriteContext
@@ -20,7 +21,7 @@ from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, co
 from crdkit.apiserver.resources.builtin.cells import labels_cell
 from crdkit.apiserver.resources.builtin.field_types.addresses import ip_warnings
 from crdkit.apiserver.resources.builtin.field_types.cidrs import cidr_warnings
-from crdkit.apiserver.resources.builtin.fields import annotations_of, string_field
+from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.apiserver.resources.core.service.allocator import Allocator
 from crdkit.apiserver.resources.core.service.assignment import Assignment

@@ -10,11 +10,11 @@ from crdkit.apimachinery.meta.errors import FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.resources.builtin.checks import DNS_LABEL, DNS_SUBDOMAIN, LABELS, QUALIFIED_NAME, between, one_of
 from crdkit.apiserver.resources.builtin.field_types.addresses import PROTOCOL, validate_ip, validate_port
 from crdkit.apiserver.resources.builtin.field_types.cidrs import validate_cidr
-from crdkit.apiserver.resources.builtin.fields import annotations_of
 from crdkit.apiserver.resources.builtin.rules import (
     Required,
     Scope,

@@ -9,9 +9,10 @@ from crdkit.apimachinery.meta import errors
 from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.paths import METADATA, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import annotations_of
 from crdkit.apiserver.registry.tables.builder import column
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value, quantity
-from crdkit.apiserver.resources.builtin.fields import annotations_of, string_field
+from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.rules import Scope
 
 CLASS_ANNOTATION: Final = "volume.beta.kubernetes.io/storage-class"

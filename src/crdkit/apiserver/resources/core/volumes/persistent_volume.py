@@ -13,14 +13,14 @@ from crdkit.apimachinery.meta.errors import FieldError, field_warning
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.paths import METADATA, ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.apimachinery.meta.values import annotations_of, deep_copy
 from crdkit.apimachinery.scheme.error_values import error_value
 from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, one_of
 from crdkit.apiserver.resources.builtin.field_types.claim_spec import ACCESS_MODES, VOLUME_MODE
 from crdkit.apiserver.resources.builtin.field_types.node_selectors import NODE_SELECTOR, term_warnings
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import POSITIVE_QUANTITY, round_up
-from crdkit.apiserver.resources.builtin.fields import annotations_of, string_field
+from crdkit.apiserver.resources.builtin.fields import string_field
 from crdkit.apiserver.resources.builtin.rules import Required, Scope, not_empty, struct
 from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 from crdkit.apiserver.resources.builtin.updates import describe_changes, immutable, twice_before
