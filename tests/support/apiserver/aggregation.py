@@ -9,6 +9,7 @@ from typing import Any
 
 from crdkit.testing import Server
 from scripts.support.client import connect
+from scripts.support.waiting import TIMEOUT
 from tests.support.apiserver.extension_server import (
     GROUP,
     SERVICE,
@@ -21,7 +22,7 @@ NAME = f"v1.{GROUP}"
 def register(server: Server, extension: ExtensionServer, **spec: Any) -> None:
     """Create the APIService of an extension server, and wait until it is available."""
     server.apply([SERVICE, extension.api_service(**spec)])
-    server.wait_for("APIService", NAME, "Available")
+    server.wait_for("APIService", NAME, "Available", timeout=TIMEOUT)
 
 
 def send(server: Server, path: str, body: bytes | None = None, **headers: str) -> closing[http.client.HTTPSConnection]:

@@ -85,8 +85,9 @@ def test_deleting_the_api_service_deletes_no_dependent(server, extension) -> Non
     extension.routes[ALL_KITES] = list_without_events
     extension.kites["default", "red"] = KITE
     register(server, extension)
+    wait_until(lambda: count(extension, ALL_KITES) > 2)  # An owner that has been listed is not polled.
     create(server, "a")
-    wait_until(lambda: count(extension, ALL_KITES) > 2)
+    wait_until(lambda: count(extension, ALL_KITES) > 8)
     server.delete("APIService", f"v1.{GROUP}")
     server.checkpoint()  # It waits for the controllers.
     assert server.list("Secret")

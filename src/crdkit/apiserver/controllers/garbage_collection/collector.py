@@ -103,7 +103,8 @@ class GarbageCollector(Controller):
         await self._remote_queue.stop()
 
     def _on_api_change(self, group: str) -> None:
-        self._remote.follow_discovery()
+        for uid in self._remote.follow_discovery():
+            self.queue.add(*self._index.dependents(uid))
         self.queue.add(*self._waitlist.take(group))
 
     @override

@@ -73,8 +73,11 @@ class RemoteObjects:
         """The size of the objects, by API group."""
         self._revisions = map(Revision, itertools.count(1))
 
-    def follow_discovery(self) -> None:
-        """Start and stop watches, so that there is one for each resource that can be listed, watched and deleted."""
+    def follow_discovery(self) -> list[str]:
+        """Start and stop watches, so that there is one for each resource that can be listed, watched and deleted.
+
+        Returns the UIDs of the objects that are no longer served, whose deletion no event will report.
+        """
         apis = self._registry.remote_apis.listed()
         resources = [resource for resource in preferred_resources(apis) if _NEEDED_VERBS.issubset(resource.verbs)]
         if len(resources) > MAX_RESOURCES:
@@ -90,9 +93,12 @@ class RemoteObjects:
             self._unlisted[prefix] = time.monotonic() + _FIRST_LIST_SECONDS
             self._watches[prefix] = asyncio.create_task(self._follow(self._resources[prefix]), name=prefix)
         unavailable = tuple(f"{PREFIX}{api.group}/" for api in apis if api.discovered is None)
+        forgotten: list[str] = []
         for prefix in self._entries.keys() - self._resources.keys():
             if not prefix.startswith(unavailable):
+                forgotten += map(_uid_of, self._entries[prefix].values())
                 self._forget(prefix)
+        return forgotten
 
     async def stop(self) -> None:
         """End all watches."""
