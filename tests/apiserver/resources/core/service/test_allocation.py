@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from ipaddress import ip_network
 
 import pytest
 
@@ -83,8 +82,7 @@ async def test_service_stored_without_cluster_ips_keeps_its_address(api: Api) ->
 
 
 async def test_dual_stack_upgrade_and_downgrade() -> None:
-    ranges = (ip_network("fd00::/64"), ip_network("10.0.0.0/24"))
-    async with serving(MemoryDriver(), service_cluster_ip_range=ranges) as api:
+    async with serving(MemoryDriver(), service_cluster_ip_range="fd00::/64,10.0.0.0/24") as api:
         primary = (await create(api, "a")).body["spec"]["clusterIP"]
         spec = (await patch(api, "a", ipFamilyPolicy="RequireDualStack")).body["spec"]
         assert (spec["ipFamilies"], spec["clusterIPs"][0]) == (["IPv6", "IPv4"], primary)
