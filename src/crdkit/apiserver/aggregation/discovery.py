@@ -127,7 +127,7 @@ async def _openapi_urls(client: ExtensionClient, api: RemoteAPI) -> dict[str, st
         return {}  # As on a cluster, an API works without OpenAPI.
     urls = {}
     for key in (f"apis/{api.group}", f"apis/{api.api_version}"):
-        url = value_at(value_at(value_at(index, "paths"), key), "serverRelativeURL")
+        url = value_at(index, "paths", key, "serverRelativeURL")
         if isinstance(url, str) and len(url) <= _MAX_URL_LENGTH and url.partition("?")[0] == f"/openapi/v3/{key}":
             urls[key] = url
     return urls
