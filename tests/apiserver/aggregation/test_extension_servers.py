@@ -13,11 +13,13 @@ from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from crdkit.apiserver.aggregation import client as extension_client
+from crdkit.apiserver.controllers.api_services import APIServiceController
 from crdkit.apiserver.proxy import extensions
 from crdkit.testing import Rejected, Server
 from scripts.support.certificate_authority import CertificateAuthority
@@ -195,10 +197,25 @@ def test_an_api_recovers_when_its_server_does(server: Server, extension: Extensi
     assert versions(server)[0]["freshness"] == "Current"
     server.delete("Service", "kites")
     wait_until(lambda: condition(server)["reason"] == "ServiceNotFound")
-    assert versions(server) == [{"version": "v1", "freshness": "Stale"}]
+    wait_until(lambda: versions(server) == [{"version": "v1", "freshness": "Stale"}])
     server.delete("APIService", NAME)
     assert (versions(server), server.request("GET", API).code) == (None, 404)
     assert API[1:] not in json.loads(server.request("GET", "/openapi/v3").body)["paths"]
+
+
+@pytest.mark.slow
+def test_a_check_that_outlasts_its_service_leaves_the_api_stale(server: Server, extension: ExtensionServer) -> None:
+    def respond_after_the_deletion(handler: Handler) -> None:
+        server.delete("Service", "kites")
+        wait_until(lambda: condition(server)["reason"] == "ServiceNotFound")
+        handler.respond(404)
+
+    extension.routes["/openapi/v3"] = respond_after_the_deletion
+    original = APIServiceController._report_check
+    with patch.object(APIServiceController, "_report_check", autospec=True, side_effect=original) as report:
+        server.apply([SERVICE, extension.api_service()])
+        wait_until(lambda: report.called)
+    wait_until(lambda: versions(server) == [{"version": "v1", "freshness": "Stale"}])
 
 
 def test_aggregated_discovery_is_taken_only_for_the_own_api(server: Server, extension: ExtensionServer) -> None:

@@ -163,6 +163,7 @@ class APIServiceController(Controller):
     async def _report_check(self, api: RemoteAPI, condition: Condition) -> None:
         """Set the condition that a call has resulted in, unless the APIService or its Service has changed meanwhile."""
         if await self._service_problem(api.target.service):
+            self._apis.record(api, None)  # The call has ended after `reconcile` marked the API as stale.
             return
         if (current := self._apis.by_name.get(api.name)) and current.target == api.target:
             await self._set_condition(api.name, condition)
