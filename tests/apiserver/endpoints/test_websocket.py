@@ -63,7 +63,7 @@ def test_watch_is_released(http_server: Server, ending: bytes, caplog: pytest.Lo
 
 @pytest.mark.parametrize("cause", ["events", "pongs"])
 def test_client_that_stops_reading_is_disconnected(
-    http_server: Server, socket: WebSocketClient, client: Client, cause: str, monkeypatch: pytest.MonkeyPatch
+    http_server: Server, socket: WebSocketClient, cause: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(listener, "WRITE_TIMEOUT", 0.5)
     if cause == "pongs":
@@ -77,7 +77,8 @@ def test_client_that_stops_reading_is_disconnected(
             http_server.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data})
         http_server.delete("ConfigMap", "large")
     wait_until(lambda: not open_watches(http_server))
-    assert client.is_served()
+    with Client(http_server) as client:
+        assert client.is_served()
 
 
 @pytest.mark.parametrize(

@@ -87,7 +87,7 @@ CHUNK = b"4000\r\n" + b"x" * 0x4000 + b"\r\n"
 async def test_floods_are_cut_off(caller, authority, context, send, message):
     async with raw_server(send, context) as host:
         with pytest.raises(CallFailed, match=message):
-            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=20)
+            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=100)
 
 
 @pytest.mark.parametrize(
