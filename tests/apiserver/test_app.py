@@ -20,6 +20,7 @@ def older() -> Iterator[Server]:
         yield server
 
 
+@pytest.mark.slow
 def test_responses_have_audit_id_date_and_cache_control(client: Client) -> None:
     client.request("GET /version", "Audit-ID: a b c")
     code, headers = client.read_head()

@@ -93,10 +93,12 @@ def test_the_full_cost_limit_allows_more_memory_but_not_any_amount() -> None:
     assert rule.failure("a" * LONG) == "operation cancelled: actual cost limit exceeded"
 
 
+@pytest.mark.slow
 def test_a_map_with_int_keys_is_built_in_linear_time() -> None:
     assert evaluated("lists.range(30000).transformMap(i, v, v).size()") == 30_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("expression", "message"),
     [

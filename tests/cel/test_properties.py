@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -16,6 +17,8 @@ from crdkit.cel.parser.parser import parse
 from crdkit.cel.types import BOOL, DYN, INT, STRING, list_of
 from crdkit.cel.values import Uint
 from tests.support.cel.unparser import printed, source
+
+pytestmark = pytest.mark.slow
 
 MACROS = {macro.key: macro for macro in (*macros.STANDARD, *macros.OPTIONAL, *macros.TWO_VARIABLES)}
 VARIABLES = {"i": INT, "s": STRING, "b": BOOL, "d": DYN, "l": list_of(INT)}

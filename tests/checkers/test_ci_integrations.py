@@ -47,6 +47,7 @@ def script(path: Path, text: str) -> None:
     path.chmod(0o700)
 
 
+@pytest.mark.slow
 def test_pre_commit_hook_imports_nothing_from_the_checkout(hostile_modules: dict[str, str]) -> None:
     (hook,) = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())
     write({".crdkit.yaml": "validate: {paths: examples}"})
@@ -61,6 +62,7 @@ def run_validation(tmp_path: Path, variables: dict[str, str]) -> subprocess.Comp
     return subprocess.run(["bash", "-ec", STEPS[-1]["run"]], env=variables, capture_output=True, text=True, check=False)
 
 
+@pytest.mark.slow
 @needs_bash
 def test_action_annotates_errors(tmp_path: Path, hostile_modules: dict[str, str]) -> None:
     write({"a $(b).yaml": "kind: A"})
@@ -69,6 +71,7 @@ def test_action_annotates_errors(tmp_path: Path, hostile_modules: dict[str, str]
     assert result.stdout.startswith("::error file=a $(b).yaml,line=1")
 
 
+@pytest.mark.slow
 @needs_bash
 @needs_sandbox
 def test_action_fails_without_a_sandbox_unless_that_is_accepted(
@@ -86,6 +89,7 @@ def test_action_fails_without_a_sandbox_unless_that_is_accepted(
     )
 
 
+@pytest.mark.slow
 @needs_bash
 def test_action_imports_nothing_from_the_checkout(tmp_path: Path, hostile_modules: dict[str, str]) -> None:
     """With --help, the real venv and pip are imported, and install nothing."""
@@ -111,6 +115,7 @@ def test_action_names_other_actions_by_commit() -> None:
     assert all(re.fullmatch(r"[\w./-]+@[0-9a-f]{40}", name) for name in used)
 
 
+@pytest.mark.slow
 @needs_bash
 def test_action_downloads_only_the_lock_file(tmp_path: Path) -> None:
     script(tmp_path / "crdkit/bin/python", 'echo "$@"')

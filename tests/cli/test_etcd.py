@@ -81,6 +81,7 @@ def test_conflicting_options() -> None:
         assert message in " ".join(result.output.split())
 
 
+@pytest.mark.slow
 @needs_etcd
 def test_endpoint_without_a_scheme_uses_the_tls_options(etcd: Etcd, tmp_path: Path) -> None:
     write_certificates(tmp_path)
@@ -99,6 +100,7 @@ def test_missing_grpc_library_gives_an_install_hint(monkeypatch: pytest.MonkeyPa
         importlib.import_module("crdkit.apiserver.storage.etcd.client")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("endpoints", ["", " ,"])
 def test_empty_endpoints_do_not_select_the_data_directory(endpoints: str, tmp_path: Path) -> None:
     code, message = crdkit("storage", "restore", __file__, "--data-dir", str(tmp_path), "--etcd-endpoints", endpoints)

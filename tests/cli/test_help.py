@@ -120,6 +120,7 @@ def test_help_shows_the_default_data_directory() -> None:
     )
 
 
+@pytest.mark.slow
 def test_top_level_help_imports_no_command() -> None:
     code = "import sys; from crdkit.cli.main import main; main(['--help'], standalone_mode=False); print(*sys.modules)"
     output = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout

@@ -69,6 +69,7 @@ def test_port_is_bound_exclusively_on_windows(monkeypatch: pytest.MonkeyPatch) -
         assert not sock.getsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR)
 
 
+@pytest.mark.slow
 def test_redirected_output_is_utf8_in_a_legacy_code_page() -> None:
     command = [sys.executable, "-m", "crdkit", "cel", r"'\u00e9\u51e7'"]
     assert "é凧".encode() in subprocess.check_output(command, env=os.environ | {"PYTHONIOENCODING": "cp1252"})

@@ -47,6 +47,7 @@ def write_crds() -> None:
     write({"crds/crd.yaml": make_crd(), "a.test.yaml": suite})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["validate crds", "lint crds", "diff crds/crd.yaml crds", "test a.test.yaml"])
 def test_a_skipped_file_is_unchecked_until_a_baseline_accepts_it(command: str) -> None:
     write_crds()
@@ -61,6 +62,7 @@ def test_a_skipped_file_is_unchecked_until_a_baseline_accepts_it(command: str) -
     assert crdkit(*strict, "--baseline=known.json").exit_code == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command", ["validate crds", "lint crds", "diff crds/crd.yaml crds", "test a.test.yaml", "versions test versioned"]
 )
@@ -89,6 +91,7 @@ def test_a_skipped_file_among_the_objects_of_diff_is_unchecked() -> None:
     assert crdkit(*command).exit_code == 1
 
 
+@pytest.mark.slow
 @needs_helm
 @pytest.mark.parametrize(("is_enabled", "status"), [(True, 0), (False, 1)])
 def test_a_crd_that_a_chart_leaves_out_is_unchecked(is_enabled: bool, status: int) -> None:

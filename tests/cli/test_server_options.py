@@ -30,6 +30,7 @@ def test_invalid_values_are_reported(option: str, message: str, tmp_path: Path) 
     assert message in result.stderr
 
 
+@pytest.mark.slow
 async def test_options_reach_the_server(tmp_path: Path) -> None:
     options = ("--service-cluster-ip-range=10.96.0.0/12", "--disable-admission-plugins=NamespaceLifecycle")
     with server_process(tmp_path, "--http", "--memory", *options) as server:
@@ -39,6 +40,7 @@ async def test_options_reach_the_server(tmp_path: Path) -> None:
     assert service_cidr["spec"]["cidrs"] == ["10.96.0.0/12"]
 
 
+@pytest.mark.slow
 async def test_dependents_outlive_their_owner_as_on_a_cluster(tmp_path: Path) -> None:
     path = "/api/v1/namespaces/default/secrets"
     with server_process(tmp_path, "--http", "--memory") as server:

@@ -12,6 +12,8 @@ from crdkit.testing import Server
 from tests.support.clients.helm import Helm
 from tests.support.programs import HELM_3, HELM_4
 
+pytestmark = pytest.mark.slow
+
 CHART: Final = str(Path(__file__).with_name("chart"))
 KITE: Final = "/apis/example.com/v1/namespaces/default/kites/red"
 MERGE: Final = "application/merge-patch+json"

@@ -15,6 +15,8 @@ from crdkit.testing import Server
 from scripts.support.waiting import wait_until
 from tests.support.clients.widgets import GROUP, VERSION, widget
 
+pytestmark = pytest.mark.slow
+
 pytest.importorskip("kopf", reason="needs kopf: pip install kopf")
 pytest.importorskip("kubernetes", reason="needs the Python client: pip install kubernetes")
 
@@ -75,7 +77,6 @@ def test_operator_handles_create_update_and_delete(server: Server, operator: Non
     assert read(CONFIG_MAP) == {}
 
 
-@pytest.mark.slow
 def test_operator_handles_existing_objects(server: Server, request: pytest.FixtureRequest) -> None:
     server.apply(widget("a", size=5))
     request.getfixturevalue("operator")

@@ -12,10 +12,13 @@ from tests.support.clients.widgets import GROUP, VERSION, widget
 kr8s = pytest.importorskip("kr8s", reason="needs kr8s: pip install kr8s")
 objects = pytest.importorskip("kr8s.asyncio.objects")
 # kr8s warns about Kubernetes versions newer than itself, and does not close its temporary files.
-pytestmark = pytest.mark.filterwarnings(
-    "ignore:Kubernetes version .* is not supported",
-    "ignore:Implicitly cleaning up <_TemporaryFileWrapper:ResourceWarning",
-)
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.filterwarnings(
+        "ignore:Kubernetes version .* is not supported",
+        "ignore:Implicitly cleaning up <_TemporaryFileWrapper:ResourceWarning",
+    ),
+]
 
 
 @pytest.fixture

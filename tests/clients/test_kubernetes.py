@@ -11,6 +11,8 @@ import pytest
 from crdkit.testing import Server
 from tests.support.clients.widgets import GROUP, VERSION, WIDGET_CRD, WIDGET_RESOURCE, WIDGETS, widget
 
+pytestmark = pytest.mark.slow
+
 urllib3 = pytest.importorskip("urllib3", reason="comes with the Python client")
 kubernetes = pytest.importorskip("kubernetes", reason="needs the Python client: pip install kubernetes")
 

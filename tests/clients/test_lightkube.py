@@ -10,6 +10,8 @@ import pytest
 from crdkit.testing import Server
 from tests.support.clients.widgets import GROUP, VERSION, widget
 
+pytestmark = pytest.mark.slow
+
 lightkube = pytest.importorskip("lightkube", reason="needs lightkube: pip install lightkube")
 generic = pytest.importorskip("lightkube.generic_resource")
 PatchType = pytest.importorskip("lightkube.types").PatchType

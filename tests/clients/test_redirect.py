@@ -11,6 +11,8 @@ from scripts.support.programs import KUBECTL
 from tests.support.programs import needs_kubectl
 from tests.support.pytest_process import run_pytest
 
+pytestmark = pytest.mark.slow
+
 for package in ("kopf", "kr8s", "kubernetes"):
     pytest.importorskip(package, reason=f"needs {package}: pip install {package}")
 
@@ -115,14 +117,12 @@ def test_only_other_tests_reach_the_other_cluster(apiserver: Server, tmp_path: P
     assert [request.resource for request in apiserver.requests()] == ["nodes"]
 
 
-@pytest.mark.slow
 def test_kopf_logs_in_although_it_was_imported_without_a_kubeconfig(tmp_path: Path) -> None:
     (tmp_path / "test_it.py").write_text(KOPF_ALONE)
     process = run_pytest(tmp_path, HOME=str(tmp_path), KUBECONFIG="")
     assert process.returncode == 0, process.stdout
 
 
-@pytest.mark.slow
 def test_autostart_redirects_clients_that_are_created_on_import(apiserver: Server, tmp_path: Path) -> None:
     (tmp_path / "conftest.py").write_text(AUTOSTART_CONFTEST)
     (tmp_path / "test_it.py").write_text(AUTOSTART)

@@ -13,6 +13,8 @@ from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.clients.helm import Helm
 from tests.support.programs import HELM_3, HELM_4, needs_kubectl
 
+pytestmark = pytest.mark.slow
+
 CHART = str(Path(__file__).with_name("workload_chart"))
 
 

@@ -19,6 +19,8 @@ from scripts.support.waiting import TIMEOUT
 from tests.support.programs import needs_kubectl
 from tests.support.simulation.cluster import annotate, cluster, simulating_server, start
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["cluster", "simulating_server"]
 
 LARGE = bytes(range(256)) * 4096

@@ -15,6 +15,8 @@ from scripts.support.server_process import server_process
 from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.console.ui_process import DEMO, bearer, ui_process
 
+pytestmark = pytest.mark.slow
+
 MANIFESTS = """\
 apiVersion: v1
 kind: Pod
@@ -61,7 +63,6 @@ def test_browser_gets_its_own_link_and_exit_cleans_up(tmp_path) -> None:
         assert not ui.kubeconfig.parent.exists()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["SIGINT", "SIGHUP"])
 def test_signal_interrupts_applying_and_cleans_up(tmp_path, name) -> None:
     items = [{"metadata": {"name": f"item-{number}"}} for number in range(5000)]

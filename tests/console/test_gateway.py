@@ -5,6 +5,8 @@ import pytest
 from scripts.support.waiting import wait_until
 from tests.support.console.ui_process import bearer
 
+pytestmark = pytest.mark.slow
+
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 RBAC = "/apis/rbac.authorization.k8s.io/v1/namespaces/default"
 

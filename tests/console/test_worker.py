@@ -45,6 +45,7 @@ def test_analysis_matches_the_command_line() -> None:
     assert [each["cost"] for each in analysis["costs"]] == [each["cost"] for each in cli_json("cost", source=CRD)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", ["1.33", "1.36"])
 @pytest.mark.parametrize("mistake", ["tier: production", "replicas: many", "typo: 1"])
 def test_errors_match_the_command_line(mistake, version) -> None:

@@ -12,6 +12,8 @@ from crdkit.apimachinery.meta.status import StatusError
 from crdkit.console import worker_pool
 from scripts.support.waiting import TIMEOUT
 
+pytestmark = pytest.mark.slow
+
 REQUEST = b'{"tool": "analyze",\n"crd": "", "kubeVersion": "1.36"}'
 
 

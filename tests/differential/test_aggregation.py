@@ -34,6 +34,8 @@ from tests.support.apiserver.extension_server import (
 )
 from tests.support.websocket import WebSocketClient, token_protocol
 
+pytestmark = pytest.mark.slow
+
 JSON = {"Content-Type": "application/json"}
 ADMIN = {
     "x-remote-user": ["admin"],

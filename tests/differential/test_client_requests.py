@@ -14,6 +14,8 @@ from scripts.differential.servers import Server
 from scripts.support.client import connect
 from tests.support.websocket import HANDSHAKE, PROTOCOL, WebSocketClient
 
+pytestmark = pytest.mark.slow
+
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 PODS = "/api/v1/namespaces/default/pods"
 JSON = {"Content-Type": "application/json"}

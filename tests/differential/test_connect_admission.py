@@ -12,6 +12,8 @@ from scripts.support.client import Client
 from scripts.support.waiting import wait_until
 from tests.support.apiserver.extension_server import SERVICE, ExtensionServer, Handler, extension_server
 
+pytestmark = pytest.mark.slow
+
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 DEFAULT = "/api/v1/namespaces/default"
 NOT_PORTS = "cannot convert to []int32"

@@ -21,6 +21,8 @@ from tests.support import certificates
 from tests.support.apiserver.extension_server import API_SERVICES, SERVICE
 from tests.support.requirements import Requirement
 
+pytestmark = pytest.mark.slow
+
 GROUP = "owners.example.com"
 KINDS = {
     "Kite": (f"{GROUP}/v1", f"/apis/{GROUP}/v1/namespaces/default/kites"),

@@ -13,6 +13,8 @@ from tests.support.checkers.crds import load_crd
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.differential import Cluster
 
+pytestmark = pytest.mark.slow
+
 CASES = BROKEN | QUESTIONABLE
 FAILURES = ("conversion-fails", "unparsable-value", "apply-fails", "metadata-required", "result-pruned")
 REJECTIONS = ("result-rejected", "stricter-schema", "invalid-result")

@@ -14,6 +14,8 @@ from scripts.differential.servers import Server
 from scripts.support.crds import CRDS, MERGE
 from tests.support.checkers.migration import BOOLEAN, INTEGER, STRING, Apps, installed_apps, keyed, struct
 
+pytestmark = pytest.mark.slow
+
 Json = Any
 GONE = object()
 STRINGS = {"type": "array", "items": STRING}

@@ -34,6 +34,8 @@ from tests.support.checkers.migration import (
     struct,
 )
 
+pytestmark = pytest.mark.slow
+
 Json = Any
 STRINGS = {"type": "array", "items": STRING}
 SET = STRINGS | {"x-kubernetes-list-type": "set"}

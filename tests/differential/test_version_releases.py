@@ -13,6 +13,8 @@ from tests.support.cli.diff import run
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.differential import Cluster
 
+pytestmark = pytest.mark.slow
+
 A = struct({"a": integer()})
 AB = struct({"a": integer(), "b": integer()})
 SCALE = {"specReplicasPath": ".spec.a", "statusReplicasPath": ".status.a"}

@@ -16,6 +16,8 @@ from scripts.support.crds import CRDS, MERGE, build_crd
 from scripts.support.waiting import wait_until
 from tests.support.conversion_webhook import conversion_webhook
 
+pytestmark = pytest.mark.slow
+
 _numbers = itertools.count()
 
 

@@ -19,6 +19,8 @@ from scripts.support.client import Client
 from scripts.support.waiting import wait_until
 from tests.support.websocket import PROTOCOL, Frame, Opcode, WebSocketClient
 
+pytestmark = pytest.mark.slow
+
 CRDKIT_OPTIONS = ("--simulate", "--disable-admission-plugins=ServiceAccount")
 NODE = "crdkit"
 PODS = "/api/v1/namespaces/default/pods"

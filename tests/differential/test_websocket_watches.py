@@ -19,6 +19,8 @@ from tests.support.websocket import (
     token_protocol,
 )
 
+pytestmark = pytest.mark.slow
+
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 QUIET_WATCH = f"{CONFIG_MAPS}?watch=true&resourceVersion=0&labelSelector=absent"
 ADMIN = token_protocol("admintoken")

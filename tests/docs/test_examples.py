@@ -11,7 +11,7 @@ from tests.support.pages import PAGES, code_blocks
 from tests.support.reader import QUICK_STARTS, follow_page, needs_bash, reader_terminal, runnable_blocks
 from tests.support.terminal import Terminal
 
-pytestmark = needs_bash
+pytestmark = [pytest.mark.slow, needs_bash]
 
 
 @pytest.fixture
@@ -20,7 +20,6 @@ def terminal(tmp_path: Path) -> Iterator[Terminal]:
         yield terminal
 
 
-@pytest.mark.slow
 @pytest.mark.timeout(900, func_only=True)  # The limit does not cover the build of an example.
 @pytest.mark.parametrize("page", [page for page in PAGES if page not in QUICK_STARTS and runnable_blocks(page)])
 def test_page(page: str, build_caches: dict[str, str], tmp_path: Path) -> None:

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.support.e2e.kubectl import Kubectl
+
+pytestmark = pytest.mark.slow
 
 
 def test_namespace_lifecycle(kubectl: Kubectl) -> None:

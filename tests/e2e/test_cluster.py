@@ -17,10 +17,9 @@ from tests.support.requirements import Requirement
 INSTALLS = SHARED / "installs"
 NO_INSTALLS = pytest.param(None, marks=pytest.mark.skip(reason=Requirement.SHARED_DATA.reason))
 
-pytestmark = pytest.mark.parametrize("kubectl", NEWEST, indirect=True)
+pytestmark = [pytest.mark.slow, pytest.mark.parametrize("kubectl", NEWEST, indirect=True)]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(path.name for path in INSTALLS.glob("*.yaml")) or [NO_INSTALLS])
 def test_public_operators_install_without_warnings(kubectl: Kubectl, name: str) -> None:
     result = kubectl.run("apply", "--server-side", "-f", str(INSTALLS / name))

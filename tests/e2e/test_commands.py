@@ -15,7 +15,7 @@ from crdkit.testing import Server
 from tests.support.clients.widgets import GROUP, WIDGET_CRD, widget
 from tests.support.e2e.kubectl import NEWEST, Kubectl
 
-pytestmark = pytest.mark.parametrize("kubectl", NEWEST, indirect=True)
+pytestmark = [pytest.mark.slow, pytest.mark.parametrize("kubectl", NEWEST, indirect=True)]
 WIDGET_A = f"widget.{GROUP}/a"
 
 

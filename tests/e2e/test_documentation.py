@@ -8,6 +8,8 @@ import pytest
 
 from tests.support.e2e.kubectl import Kubectl
 
+pytestmark = pytest.mark.slow
+
 GROUP = "stable.example.com"
 
 

@@ -11,7 +11,7 @@ from scripts.support.shared_data import GATEWAY_API
 from tests.support.e2e.kubectl import NEWEST, Kubectl
 from tests.support.requirements import Requirement
 
-pytestmark = Requirement.MODULE_DATA.skip_unless(GATEWAY_API.is_dir())
+pytestmark = [pytest.mark.slow, Requirement.MODULE_DATA.skip_unless(GATEWAY_API.is_dir())]
 
 
 def examples(directory: str) -> list[dict[str, Any]]:

@@ -6,9 +6,13 @@ import shutil
 import subprocess
 from contextlib import ExitStack
 
+import pytest
+
 from crdkit.testing import Server
 from scripts.workloads.steps import manifest
 from tests.support.requirements import Requirement
+
+pytestmark = pytest.mark.slow
 
 PROGRAMS = ("kube-controller-manager", "kube-scheduler")
 

@@ -14,6 +14,8 @@ from scripts.support.server_process import ServerProcess, server_process
 from tests.support.connection import connected
 from tests.support.e2e.server_pair import ServerPair
 
+pytestmark = pytest.mark.slow
+
 ACCOUNTS = "/api/v1/namespaces/default/serviceaccounts"
 
 
@@ -45,7 +47,6 @@ async def test_servers_on_one_etcd_accept_each_others_tokens(servers: ServerPair
     assert await status_codes(servers.replicas["second"], token) == [200, 403]
 
 
-@pytest.mark.slow
 async def test_a_token_survives_backup_and_restore(tmp_path: Path) -> None:
     with server_process(tmp_path / "old", "--http") as server:
         token = await new_token(server)

@@ -34,7 +34,7 @@ from tests.support.e2e.server_pair import (
 )
 from tests.support.programs import needs_etcd
 
-pytestmark = [needs_etcd, pytest.mark.timeout(1800 if LONG_SOAK else 600)]
+pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(1800 if LONG_SOAK else 600)]
 
 
 # etcd outages
@@ -110,7 +110,6 @@ def check_stored(changes: list[Change]) -> int:
     return writes
 
 
-@pytest.mark.slow
 async def test_no_object_is_stored_under_a_stale_crd(
     servers: ServerPair, etcd: Etcd, request: pytest.FixtureRequest
 ) -> None:

@@ -32,6 +32,7 @@ def check(report: ExplorationReport, name: str) -> None:
     assert "; ".join(text.summary(report).splitlines()[:-1]) == CASES[name].outcomes, details
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_recorded_traces(name: str) -> None:
     check(recorded(name), name)
@@ -87,6 +88,7 @@ def test_an_exception_that_names_no_namespace_is_traced_to_its_edit(tmp_path: Pa
     assert (finding.occurrences[0].history.id, "KeyError" in finding.last_words[0]) == (LINES, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.findings and case.only])
 def test_the_suggested_entries_accept_the_findings(name: str) -> None:
     entries = [entry for finding in recorded(name).findings for entry in finding.accepting_entries]

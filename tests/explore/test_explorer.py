@@ -16,7 +16,11 @@ from tests.support.cli.commands import crdkit
 from tests.support.explore.kites import CRDKIT, PROGRAM, run_explore, write_files
 from tests.support.programs import require_user_namespaces
 
-pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), pytest.mark.timeout(600)]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"),
+    pytest.mark.timeout(600),
+]
 OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("toy_operator.py")))
 SCENARIO = """\
 steps:
@@ -109,7 +113,6 @@ def test_a_correct_operator_passes(scenario: Path) -> None:
     assert result.stderr.endswith("faults: 2 passed\n0 errors, 0 warnings\n")
 
 
-@pytest.mark.slow
 def test_an_error_is_printed_when_it_is_confirmed_and_ctrl_c_keeps_it() -> None:
     command = [*CRDKIT, "explore", *arguments("panics", "--only=faults", "--jobs=1", "--save=traces")]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
@@ -123,7 +126,6 @@ def test_an_error_is_printed_when_it_is_confirmed_and_ctrl_c_keeps_it() -> None:
     assert run_explore("--load=traces").stdout == report
 
 
-@pytest.mark.slow
 def test_a_hot_loop_is_a_finding_without_a_fault(scenario: Path) -> None:
     Path("a.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: '${NAME}', labels: {copy: 'yes'}}}")
     scenario.write_text("steps: [{apply: a.yaml}]")
@@ -134,14 +136,12 @@ def test_a_hot_loop_is_a_finding_without_a_fault(scenario: Path) -> None:
     assert f"Replay: crdkit explore scenario.yaml --recovery-timeout 1s {options} --only reference:1 " in result.stdout
 
 
-@pytest.mark.slow
 def test_the_time_limit_ends_a_run_that_is_waiting(scenario: Path) -> None:
     scenario.write_text(SCENARIO + WAIT.replace("yes", "never"))
     result = explore("none", "--recovery-timeout=1h", "--time-limit=1us")
     assert (result.returncode, result.stderr) == (2, "crdkit: the reference runs did not end within the --time-limit\n")
 
 
-@pytest.mark.slow
 def test_a_finite_burst_is_no_hot_loop() -> None:
     result = explore("burst", "--only=reference", "--recovery-timeout=10s")
     assert (result.returncode, result.stderr.splitlines()[-1]) == (
@@ -150,7 +150,6 @@ def test_a_finite_burst_is_no_hot_loop() -> None:
     )
 
 
-@pytest.mark.slow
 def test_a_killed_operator_is_restarted_during_a_command(scenario: Path) -> None:
     Path("delete.py").write_text(DELETE)
     scenario.write_text(f"{SCENARIO}{WAIT}- run: [{sys.executable}, delete.py]\n")
@@ -160,14 +159,12 @@ def test_a_killed_operator_is_restarted_during_a_command(scenario: Path) -> None
     assert "faults: 1 passed, 1 inconclusive" in result.stderr
 
 
-@pytest.mark.slow
 def test_the_reference_waits_for_a_slow_finalizer(scenario: Path) -> None:
     scenario.write_text(f"{SCENARIO}{WAIT}- delete: configmap/a\n")
     result = explore("finalizer 3", "--only=reference", "--recovery-timeout=20s")
     assert "Step 2 (delete configmap/a): 1 write by the operator\n    deleted ConfigMap default/a" in result.stderr
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bug", "status", "message"),
     [
@@ -183,7 +180,6 @@ def test_without_a_write_there_is_nothing_to_explore(scenario: Path, bug: str, s
     assert "the operator has done nothing for the samples" in result.stderr
 
 
-@pytest.mark.slow
 def test_an_exec_needs_a_rule(scenario: Path) -> None:
     command = str(scenario), "--only=reference", "--", sys.executable, "-c", EXEC
     scenario.write_text(POD_STEPS)
@@ -195,7 +191,6 @@ def test_an_exec_needs_a_rule(scenario: Path) -> None:
     assert result.returncode == 0, result.stderr
 
 
-@pytest.mark.slow
 def test_the_death_of_a_worker_keeps_the_other_results(scenario: Path) -> None:
     """The command is a grandchild of its worker. It kills that in the first run after the two references."""
     script = 'echo >> runs; if [ $(wc -l < runs) = 3 ]; then kill -9 $(cut -d" " -f4 /proc/$PPID/stat); fi'
@@ -220,7 +215,6 @@ def test_settings_that_cannot_work_are_rejected(scenario: Path, options: list[st
     assert (result.exit_code, message in result.stderr) == (2, True)
 
 
-@pytest.mark.slow
 def test_the_service_account_limits_the_operator(scenario: Path) -> None:
     setup = "setup: [{apiVersion: v1, kind: ServiceAccount, metadata: {name: weak}}]\nserviceAccount: weak\n"
     scenario.write_text(setup + SCENARIO)
@@ -230,7 +224,6 @@ def test_the_service_account_limits_the_operator(scenario: Path) -> None:
     assert "HTTP Error 403" in result.stderr
 
 
-@pytest.mark.slow
 def test_a_step_does_not_wait_for_a_grace_period(scenario: Path) -> None:
     require_user_namespaces()
     write_files(Path())

@@ -82,6 +82,7 @@ def test_samples_are_recognized_without_their_crd(contents: list[list[Manifest]]
     assert [sample["kind"] for sample in load(files(*contents), ReadOptions())[0].steps[1].applied] == kinds
 
 
+@pytest.mark.slow
 def test_namespaces_are_created_before_the_run_and_foreign_owners_are_removed() -> None:
     owner = {"apiVersion": "v1", "kind": "Secret", "name": "a", "uid": "a"}
     sample = CART | {"metadata": {"name": "a", "namespace": "hall", "ownerReferences": [owner]}}
@@ -89,6 +90,7 @@ def test_namespaces_are_created_before_the_run_and_foreign_owners_are_removed() 
         assert follow(run, 0, 1) == {"Cart"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("script", [SCRIPT, ""], ids=["command", "exec"])
 def test_the_operator_can_create_crds_and_a_missing_one_is_named(script: str) -> None:
     with new_run(files([ADMINISTRATOR, MANAGER, MONITOR], [CART, SHOP]), script) as run:
@@ -110,6 +112,7 @@ def test_an_operator_that_is_down_after_a_fault_gets_time_to_create_its_crd() ->
         assert run.operator.has_met_fault
 
 
+@pytest.mark.slow
 def test_a_crash_does_not_hide_the_rejections_of_the_setup() -> None:
     paths = files([CRD, obj("Secret", "A"), obj("Secret", "B"), SHOP], [CART])
     with new_run(paths, "exit 1") as run, pytest.raises(Crashed, match=r'"A" is invalid.*\n.*"B" is invalid'):

@@ -59,6 +59,7 @@ def test_a_wrong_field_is_accepted_by_its_path() -> None:
     assert "  Accept: --ignore 'ConfigMap default/a: metadata.annotations" in load("merges").stdout
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="explore needs Unix")
 @pytest.mark.parametrize(
     ("setting", "option"),
@@ -136,6 +137,7 @@ def test_the_reference_names_the_objects_that_are_gone_before_they_can_be_compar
     assert "are gone" not in text.describe_reference(evaluator(lasting).reference)
 
 
+@pytest.mark.slow
 def test_the_fields_without_an_edit_are_listed(tmp_path: Path) -> None:
     result = load("correct", "--html", str(tmp_path / "report.html"))
     assert (
@@ -146,6 +148,7 @@ def test_the_fields_without_an_edit_are_listed(tmp_path: Path) -> None:
     assert json.loads(load("correct", "-o", "json").stdout)["unedited"] == {"Kite.example.com": ["spec.tail"]}
 
 
+@pytest.mark.slow
 def test_the_json_report_serves_as_a_baseline(tmp_path: Path) -> None:
     report = load("ignores", "-o", "json").stdout
     assert [group["severity"] for group in json.loads(report)["groups"]] == ["warning", "warning"]
@@ -180,6 +183,7 @@ def test_annotations_and_comments_have_the_findings(output: str, start: str) -> 
     assert "replay: crdkit explore scenario.yaml --only edits:Kite/a:remove:spec.color" in result.stdout
 
 
+@pytest.mark.slow
 def test_a_baseline_accepts_what_was_not_checked(tmp_path: Path) -> None:
     report = load("correct", "--fail-on=unchecked", "-o", "json").stdout
     messages = [finding["message"] for finding in json.loads(report)["findings"]]

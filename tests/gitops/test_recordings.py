@@ -10,6 +10,8 @@ from scripts.gitops.repositories import Case, load_cases
 from scripts.gitops.results import Result, difference, read_recordings
 from tests.support.programs import needs_helm, needs_kustomize
 
+pytestmark = pytest.mark.slow
+
 CASES = load_cases()
 recordings = cache(read_recordings)
 

@@ -22,6 +22,7 @@ def nested(levels: int) -> str:
     return '{"a":' * levels + "1" + "}" * levels
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("levels", [250, 500, 1000])
 def test_every_verb_handles_an_object_within_the_limit(server: Server, levels: int) -> None:
     at, content = f"{BOXES}/deep-{levels}", nested(levels)

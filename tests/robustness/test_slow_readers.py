@@ -11,6 +11,8 @@ import pytest
 from crdkit.testing.server import Server
 from tests.support.robustness import BOXES, box
 
+pytestmark = pytest.mark.slow
+
 READERS = 40
 MEBIBYTE = 1024 * 1024
 

@@ -20,6 +20,7 @@ def test_progress_deadline(cluster: Server) -> None:
     assert conditions(cluster, "Deployment/web")["Progressing"] == "False/ProgressDeadlineExceeded"
 
 
+@pytest.mark.slow
 def test_back_off_doubles_until_the_job_fails_and_expires(cluster: Server) -> None:
     start(cluster, "Job/work", {"fate": "fail"}, spec={"ttlSecondsAfterFinished": 86400})
     cluster.simulation.advance(timedelta(hours=1))
@@ -30,6 +31,7 @@ def test_back_off_doubles_until_the_job_fails_and_expires(cluster: Server) -> No
     assert cluster.list("Job") == cluster.list("Pod") == []
 
 
+@pytest.mark.slow
 def test_nightly_cron_job_runs_once_for_each_night(cluster: Server) -> None:
     cluster.simulation.advance(timedelta(days=30))
     hour = (cluster.simulation.now().hour + 12) % 24

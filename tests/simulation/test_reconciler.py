@@ -28,6 +28,7 @@ def test_only_omitted_fields_may_differ(first: Any, second: Any, expected: bool)
     assert (is_equivalent(first, second), is_equivalent(second, first)) == (expected, expected)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "child_kind"),
     [

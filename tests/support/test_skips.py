@@ -11,6 +11,8 @@ import pytest
 
 from scripts.support.programs import version_of
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 SUITE = """
 import os, pytest
@@ -18,7 +20,6 @@ from tests.support.requirements import Requirement
 
 def test_plain(): pass
 
-@pytest.mark.slow
 def test_slow(): pass
 
 @Requirement.HELM.skip_unless(os.getenv("HAS_HELM"))

@@ -19,6 +19,7 @@ SOURCE = Path(crdkit.__file__).parent
 PLATFORM_CHECK = re.compile(r"(?<!assert )sys\.platform(?: [!=]=| in |\.startswith)|\bos\.name\b|platform\.system")
 
 
+@pytest.mark.slow
 def test_only_a_few_modules_check_the_platform():
     found = {
         path.relative_to(SOURCE).as_posix()
@@ -38,6 +39,7 @@ def test_only_a_few_modules_check_the_platform():
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("platform", "name"), [("darwin", "MacOS"), ("win32", "Windows"), ("freebsd14", "Unix")])
 def test_system_follows_the_platform(platform, name):
     code = f"import sys; sys.platform = {platform!r}; from crdkit.system import SYSTEM; print(type(SYSTEM).__name__)"

@@ -10,6 +10,8 @@ from crdkit.apimachinery.meta.version import SUPPORTED
 from tests.support.pytest_process import run_pytest
 from tests.support.testing.kites import CRD, KITE
 
+pytestmark = pytest.mark.slow
+
 PROGRAM_TESTS = """
 def test_program(apiserver):
     spec = {"restartPolicy": "Never", "containers": [{"name": "a", "image": "app:1", "args": ["echo bye; exit 3"]}]}
@@ -96,7 +98,6 @@ def test_failure_report_shows_the_test_and_the_requests(tmp_path: Path) -> None:
     assert "  404 delete nodes a by crdkit-testing (admin): nobody created it" in output
 
 
-@pytest.mark.slow
 def test_what_is_not_simulated_appears_in_the_report(tmp_path: Path) -> None:
     (tmp_path / "pytest.ini").write_text("[pytest]\ncrdkit_simulate = true\n")
     (tmp_path / "test_ingress.py").write_text(
@@ -110,7 +111,6 @@ def test_what_is_not_simulated_appears_in_the_report(tmp_path: Path) -> None:
     assert "1 passed, 1 warning" in output
 
 
-@pytest.mark.slow
 def test_a_fault_that_no_request_met_appears_in_the_report(tmp_path: Path) -> None:
     (tmp_path / "test_fault.py").write_text("def test_fault(apiserver):\n    apiserver.faults.fail(500, kind='Pod')\n")
     output = run_pytest(tmp_path).stdout
@@ -118,7 +118,6 @@ def test_a_fault_that_no_request_met_appears_in_the_report(tmp_path: Path) -> No
     assert "1 passed, 1 warning" in output
 
 
-@pytest.mark.slow
 def test_programs_and_rules(tmp_path: Path) -> None:
     (tmp_path / "pytest.ini").write_text("[pytest]\ncrdkit_exec = app:*=sh -c\ncrdkit_simulation_rules = rules.yaml")
     (tmp_path / "rules.yaml").write_text("[{behavior: fail, image: typo}]")
@@ -129,7 +128,6 @@ def test_programs_and_rules(tmp_path: Path) -> None:
     assert "--exec rule" not in output
 
 
-@pytest.mark.slow
 def test_programs_that_cannot_become_ready_fail_only_the_tests_that_need_them(tmp_path: Path) -> None:
     (tmp_path / "pytest.ini").write_text("[pytest]\ncrdkit_exec = app:*#main=false\ncrdkit_crds = pod.yaml")
     pod = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: main, image: 'app:1'}]}}"

@@ -98,6 +98,7 @@ def test_failed_assertion_in_a_function_is_raised_when_the_server_stops() -> Non
         use_server()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("version", "is_enabled", "codes"),
     [("1.37", True, [409, 200, 200]), ("1.37", False, [403, 500, 500]), ("1.36", True, [422, 422, 200])],

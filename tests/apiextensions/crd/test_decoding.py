@@ -23,6 +23,7 @@ def spec_field(crd):
     return crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["v"]
 
 
+@pytest.mark.slow
 def test_unknown_fields_are_dropped_and_reported():
     sent = with_schema(v={"type": "string", "readOnly": True})
     sent["spec"]["colour"] = "red"

@@ -16,6 +16,8 @@ from crdkit.apimachinery.meta.version import V1_36
 from tests.apiextensions.schema import reference
 from tests.apiextensions.schema.strategies import cases
 
+pytestmark = pytest.mark.slow
+
 Case = tuple[dict[str, Any], dict[str, Any]]
 MANY = settings(max_examples=80, deadline=None)
 
@@ -53,7 +55,6 @@ def test_pruning(case: Case) -> None:
     assert compiled(schema).prune(obj) == []
 
 
-@pytest.mark.slow
 @MANY
 @given(cases())
 def test_defaulting(case: Case) -> None:
@@ -78,7 +79,6 @@ def test_validation(case: Case) -> None:
     assert (compiled(schema).validate(obj) == []) == reference.is_valid(schema, obj)
 
 
-@pytest.mark.slow
 @MANY
 @given(cases())
 def test_coerce_prunes_and_drops_nulls_in_one_pass(case: Case) -> None:
@@ -90,7 +90,6 @@ def test_coerce_prunes_and_drops_nulls_in_one_pass(case: Case) -> None:
     assert fingerprint(obj) == fingerprint(expected)
 
 
-@pytest.mark.slow
 @MANY
 @given(cases())
 def test_an_admitted_object_is_admitted_again_unchanged(case: Case) -> None:
@@ -108,7 +107,6 @@ def test_an_admitted_object_is_admitted_again_unchanged(case: Case) -> None:
     assert subject.validate(again) == []
 
 
-@pytest.mark.slow
 @MANY
 @given(cases())
 def test_an_unchanged_object_is_always_valid(case: Case) -> None:

@@ -53,6 +53,7 @@ def test_decoders_agree_on_arbitrary_bytes(data: bytes) -> None:
     assert outcome(lambda: json.decode_strict(data)) == outcome(lambda: json_scanner.scan(text))
 
 
+@pytest.mark.slow
 @given(VALUES)
 def test_numbers_round_trip(value: Any) -> None:
     again = json.decode(json.encode(json.decode(stdlib.dumps(value).encode())))

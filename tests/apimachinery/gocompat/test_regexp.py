@@ -32,6 +32,7 @@ def test_invalid_patterns(pattern: str, problem: str) -> None:
     assert compile_error(pattern) == f"error parsing regexp: {problem}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "pattern", ["", "^a$", "(?P<n>a)(?P<n>b)", r"\Q\C\E", r"^\p{L}{1,1000}$", "(?i:a)", r"[\d-]", "[(]" * 1200]
 )
@@ -43,6 +44,7 @@ def test_unclosed_character_classes_are_rejected() -> None:
     assert "missing closing ]" in compile_error(r"\Q\C\E" + "[:" * 800)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("unit", "count"), [(r"\pL{1000}", 10), (r"\pL", 10_000), ("[:", 50_000), ("(a|b)", 100_000)])
 def test_pattern_that_would_take_seconds_to_compile_is_rejected(unit: str, count: int) -> None:
     assert compile_error(unit * count).startswith("error parsing regexp: expression too large")

@@ -79,6 +79,7 @@ def test_invalid_patch_is_rejected(patch: Any, reason: str) -> None:
     assert str(raised.value) == reason
 
 
+@pytest.mark.slow
 @pytest.mark.timeout(120)
 def test_long_lists_are_merged_in_linear_time() -> None:
     """At this size, a quadratic step would exceed the test timeout."""

@@ -59,6 +59,7 @@ def generate(*options):
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 
+@pytest.mark.slow
 def test_generated_tables_are_up_to_date(tmp_path):
     assert generate("--output", tmp_path).stderr == ""
     generated = {path.relative_to(tmp_path): path.read_text() for path in tmp_path.rglob("*.txt")}
@@ -66,6 +67,7 @@ def test_generated_tables_are_up_to_date(tmp_path):
     assert generated == {path.relative_to(DATA_DIRECTORY): path.read_text() for path in paths}
 
 
+@pytest.mark.slow
 def test_generator_fails_if_a_version_is_missing(tmp_path):
     result = generate("--input", tmp_path, "--output", tmp_path)
     assert result.returncode == 1

@@ -43,6 +43,8 @@ from tests.support.checkers.repository import stream
 from tests.support.cli.commands import crdkit
 from tests.support.simulation.programs import resource, service, workload
 
+pytestmark = pytest.mark.slow
+
 AUTHENTICATION = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
 
 
@@ -203,7 +205,6 @@ def test_an_api_recovers_when_its_server_does(server: Server, extension: Extensi
     assert API[1:] not in json.loads(server.request("GET", "/openapi/v3").body)["paths"]
 
 
-@pytest.mark.slow
 def test_a_check_that_outlasts_its_service_leaves_the_api_stale(server: Server, extension: ExtensionServer) -> None:
     def respond_after_the_deletion(handler: Handler) -> None:
         server.delete("Service", "kites")

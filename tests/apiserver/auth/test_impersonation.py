@@ -210,6 +210,7 @@ async def test_service_account_may_impersonate_only_its_own_node(rbac: RbacStore
         impersonate(agent, [("impersonate-user", "system:node:b")], LIST, authorizer, V1_36)
 
 
+@pytest.mark.slow
 def test_many_extra_values_are_parsed_in_linear_time() -> None:
     headers = [("impersonate-user", "a")] + [("impersonate-extra-a.io%2fb", "c")] * 200_000
     assert len(impersonate(ALICE, headers, LIST, AlwaysAllow(), V1_36).extra["a.io/b"]) == 200_000

@@ -6,6 +6,7 @@ import gzip
 import json
 import zlib
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -20,6 +21,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(VALUES)
 def test_indentation_changes_only_whitespace(value: object) -> None:
     compact = json.dumps(value, separators=(",", ":"), ensure_ascii=False).encode()

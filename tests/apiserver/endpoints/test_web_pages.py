@@ -24,6 +24,7 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerProcess]:
         yield server
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("origin", "user_agent", "has_token", "status"),
     [
@@ -63,6 +64,7 @@ def test_a_web_page_can_neither_write_nor_read(server: ServerProcess, method: st
     assert (response.status_code, response.json()["message"]) == (403, "a request from a web page needs credentials")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "headers", "status"),
     [

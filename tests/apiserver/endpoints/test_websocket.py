@@ -61,6 +61,7 @@ def test_watch_is_released(http_server: Server, ending: bytes, caplog: pytest.Lo
     assert not caplog.records
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cause", ["events", "pongs"])
 def test_client_that_stops_reading_is_disconnected(
     http_server: Server, socket: WebSocketClient, cause: str, monkeypatch: pytest.MonkeyPatch
@@ -117,6 +118,7 @@ def test_endless_input_neither_blocks_nor_accumulates(tmp_path: Path, start: byt
             sender.join()
 
 
+@pytest.mark.slow
 def test_token_is_never_echoed_or_logged_and_shutdown_closes_the_watch(tmp_path: Path) -> None:
     audit_log = tmp_path / "audit.log"
     with server_process(tmp_path, "--memory", "--access-log", f"--audit-log-path={audit_log}") as server:

@@ -119,6 +119,7 @@ def test_slow_body_times_out(client: Client) -> None:
     assert client.read_response()[0] == 504
 
 
+@pytest.mark.slow
 def test_idle_connections_retain_no_request_data(server: Server, connect: Connect) -> None:
     clients = [connect() for _ in range(10)]
     assert all(client.is_served() for client in clients)
@@ -168,6 +169,7 @@ def test_slow_clients_time_out(connect: Connect, monkeypatch: pytest.MonkeyPatch
     assert idle.is_closed()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("handshake", [False, True])
 def test_unused_connections_are_evicted_first(
     connect: Connect, handshake: bool, monkeypatch: pytest.MonkeyPatch
@@ -182,6 +184,7 @@ def test_unused_connections_are_evicted_first(
     assert all(client.is_closed() for client in silent[:40])
 
 
+@pytest.mark.slow
 def test_least_recently_used_connection_is_evicted(connect: Connect) -> None:
     clients = [connect() for _ in range(20)]
     assert all(client.is_served() for client in (*clients, clients[0]))
@@ -190,6 +193,7 @@ def test_least_recently_used_connection_is_evicted(connect: Connect) -> None:
     assert clients[0].is_served()
 
 
+@pytest.mark.slow
 def test_watches_are_never_evicted(connect: Connect) -> None:
     for _ in range(20):
         client = connect()

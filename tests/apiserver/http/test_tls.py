@@ -23,6 +23,7 @@ print("cryptography" in sys.modules)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("without_subprocess", [False, True])
 def test_cryptography_is_imported_only_if_the_subprocess_fails(tmp_path: Path, without_subprocess: bool) -> None:
     code = SERVE.format(without_subprocess=without_subprocess, directory=str(tmp_path / "certificate"))
@@ -39,6 +40,7 @@ def test_valid_certificate_is_reused(tmp_path: Path) -> None:
     assert load_ca(tmp_path) == original
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["ca.crt", "server.crt"])
 @pytest.mark.parametrize("damage", ["emptied", "removed", "foreign"])
 def test_invalid_certificate_is_replaced(tmp_path: Path, name: str, damage: str) -> None:

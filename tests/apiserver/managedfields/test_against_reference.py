@@ -6,6 +6,7 @@ import copy
 from typing import Any
 
 import orjson
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -19,6 +20,8 @@ from crdkit.apiserver.managedfields.typed.to_field_set import to_field_set
 from tests.apiserver.managedfields import reference
 from tests.apiserver.managedfields.strategies import EVERYTHING, SPECS
 from tests.support.apiserver.field_managers import Scenario
+
+pytestmark = pytest.mark.slow
 
 TYPE = type_converter.from_structural(build(EVERYTHING), V1_36)
 

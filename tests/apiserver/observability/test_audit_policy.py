@@ -68,6 +68,7 @@ def read_events(log: Path) -> list[dict]:
     )
 
 
+@pytest.mark.slow
 def test_events_match_those_of_kube_apiserver(tmp_path):
     log = tmp_path / "audit.log"
     options = [f"--audit-log-path={log}", f"--audit-policy-file={HERE / 'audit_policy.yaml'}"]

@@ -69,6 +69,7 @@ def test_latency_buckets() -> None:
     assert (series.buckets[0], series.buckets[2], series.buckets[-1], series.count) == (2, 1, 1, 4)
 
 
+@pytest.mark.slow
 def test_number_of_series_is_bounded() -> None:
     metrics = Metrics(lambda *_: True)
     for code in range(MAX_SERIES + 10):

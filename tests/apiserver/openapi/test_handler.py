@@ -74,6 +74,7 @@ async def test_other_paths_are_not_handled(path: str) -> None:
     assert await make_handler().handle(HttpRequest("GET", path, Query.parse(""), Headers([]))) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("accept", "expected"),
     [

@@ -23,6 +23,8 @@ from tests.support.apiserver.extension_server import (
     extension_server,
 )
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def server() -> Iterator[Server]:

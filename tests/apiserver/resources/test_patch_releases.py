@@ -97,6 +97,7 @@ def test_gates_of_other_components(kube: KubeVersion, defaults: list[bool | None
     assert [gate and gate.default for gate in gates] == defaults
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("url", ["https://[example.com]/", "https://[1.2.3.4]:80/", "https://a[b/"])
 @pytest.mark.parametrize(
     "schema",

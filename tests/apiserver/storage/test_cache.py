@@ -73,6 +73,7 @@ async def test_an_earlier_state_can_be_listed(cache: Cache) -> None:
         await cache.list_at("/x/", at=Revision(1))
 
 
+@pytest.mark.slow
 @given(
     st.lists(st.tuples(st.sampled_from(["/x/a", "/x/b", "/x/c", "/x/cc", "/y/a"]), st.booleans()), max_size=25),
     st.data(),
@@ -184,6 +185,7 @@ async def test_only_the_slow_watcher_overflows(cache: Cache, limit: BufferLimit)
             await slow.next()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [1, 100_000])
 async def test_buffered_events_are_read_in_batches(cache: Cache, size: int) -> None:
     before = cache.revision

@@ -1,9 +1,12 @@
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from crdkit.apiserver.storage.keys import PrefixMap
+
+pytestmark = pytest.mark.slow
 
 KEYS = st.text("ab/\ud7ff\U00010000", max_size=4)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import HealthCheck, settings
 
 from crdkit.apiserver.storage.memory import MemoryDriver
@@ -10,6 +11,8 @@ from crdkit.apiserver.storage.types import (
     Driver,
 )
 from tests.support.storage.model import StoreMachine
+
+pytestmark = pytest.mark.slow
 
 
 class MemoryMachine(StoreMachine):

@@ -14,6 +14,7 @@ from crdkit.apiserver.storage.types import Entry, Revision
 KEYS = st.text("ab/\ud7ff\U00010000", max_size=4)
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(KEYS.filter(bool), st.booleans()), max_size=60), KEYS, KEYS, st.integers(0, 5))
 def test_chunks_behave_like_a_sorted_list(steps: list[tuple[str, bool]], prefix: str, after: str, limit: int) -> None:
     with pytest.MonkeyPatch.context() as patch:

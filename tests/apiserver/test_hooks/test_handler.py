@@ -24,11 +24,13 @@ def connect(server) -> httpx2.Client:
     )
 
 
+@pytest.mark.slow
 def test_is_off_by_default(tmp_path: Path) -> None:
     with server_process(tmp_path, "--memory") as server, connect(server) as http:
         assert http.post("/crdkit/faults", json={"code": 500}).status_code == 404
 
 
+@pytest.mark.slow
 def test_is_for_administrators_even_without_rbac(tmp_path: Path) -> None:
     options = ("--memory", "--fault-injection", "--authorization-mode", "AlwaysAllow")
     with server_process(tmp_path, *options) as server, connect(server) as http:

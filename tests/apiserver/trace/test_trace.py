@@ -29,6 +29,7 @@ def kept(trace: Trace) -> list[tuple[str, int]]:
     return [(entry.name, entry.code) for entry, _ in trace.excerpt().entries if isinstance(entry, RequestEntry)]
 
 
+@pytest.mark.slow
 def test_loop_is_counted_and_keeps_the_rejection_before_it(trace: Trace) -> None:
     trace.add(request("first", 403))
     for _ in range(100_000):

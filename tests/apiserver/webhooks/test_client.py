@@ -327,6 +327,7 @@ async def test_service_name_is_verified(authority, tmp_path, names, reason):
         await caller.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bundle", "reason"),
     [

@@ -63,6 +63,7 @@ def low_limits(monkeypatch: pytest.MonkeyPatch) -> None:
 CHUNK = b"4000\r\n" + b"x" * 0x4000 + b"\r\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("send", "message"),
     [

@@ -15,7 +15,7 @@ from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_helm, needs_kustomize
 
 __all__ = ["project"]
-pytestmark = needs_kustomize
+pytestmark = [pytest.mark.slow, needs_kustomize]
 GADGETS = {"gadgets.yaml": manifest(plural="gadgets")}
 BUILDS = [
     pytest.param(

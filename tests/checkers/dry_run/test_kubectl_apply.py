@@ -108,6 +108,7 @@ def create(server: Server, value: dict[str, Any] | None) -> None:
         assert server.request("POST", server._resolve(value["kind"]).path("default"), value).code == 201
 
 
+@pytest.mark.slow
 @needs_kubectl
 @each_case
 def test_real_kubectl(case: Case, apiserver: Server, tmp_path: Path) -> None:

@@ -73,6 +73,7 @@ def runs(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return commands
 
 
+@pytest.mark.slow
 @needs_helm
 @pytest.mark.parametrize(
     ("owner", "change", "options"),
@@ -100,6 +101,7 @@ def test_each_input_of_a_chart_counts(owner: object, change: dict[str, Any], opt
     assert deployed("ConfigMap", **options) not in (before, [])
 
 
+@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize(
     "change",
@@ -124,6 +126,7 @@ def test_each_input_of_a_kustomization_counts(change: dict[str, Any]) -> None:
     assert "error" not in before
 
 
+@pytest.mark.slow
 @needs_helm
 @needs_kustomize
 def test_nothing_is_rendered_again_in_a_second_run_or_another_revision(runs: list[str]) -> None:
@@ -135,6 +138,7 @@ def test_nothing_is_rendered_again_in_a_second_run_or_another_revision(runs: lis
     assert len(runs) == 2
 
 
+@pytest.mark.slow
 @needs_helm
 def test_another_version_of_the_program_renders_again(runs: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     write(chart())
@@ -147,6 +151,7 @@ def test_another_version_of_the_program_renders_again(runs: list[str], monkeypat
     assert len(runs) == 2
 
 
+@pytest.mark.slow
 @needs_helm
 def test_the_file_of_a_flag_is_an_input() -> None:
     write(chart())
@@ -183,6 +188,7 @@ def test_a_checkout_cannot_supply_the_cache(monkeypatch: pytest.MonkeyPatch, *, 
     assert not Path(".cache").exists()
 
 
+@pytest.mark.slow
 @needs_helm
 def test_a_failure_is_kept_for_a_day(runs: list[str]) -> None:
     write(chart(template="{{"))
@@ -202,6 +208,7 @@ def test_a_failure_of_the_machine_is_not_kept(number: int | None, *, is_kept: bo
     assert stored_or(Cache().entry(b"key"), Rendered(b"a")) == (failure if is_kept else Rendered(b"a"))
 
 
+@pytest.mark.slow
 @needs_helm
 def test_a_crash_is_not_kept(monkeypatch: pytest.MonkeyPatch) -> None:
     write(chart("other", ""))

@@ -12,6 +12,7 @@ from tests.support.checkers.repository import commit, config_map, load, names, s
 from tests.support.cli.commands import crdkit
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("patterns", "is_excluded"),
     [

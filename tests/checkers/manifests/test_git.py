@@ -14,6 +14,8 @@ from crdkit.checkers.manifests.documents import NoInput
 from tests.support.checkers.repository import commit, config_map, needs_links, write
 from tests.support.cli.commands import crdkit
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def repository(project: None) -> None:

@@ -14,7 +14,7 @@ from tests.support.checkers.charts import application
 from tests.support.checkers.repository import commit, config_map, git, needs_links, write
 from tests.support.cli.commands import crdkit
 
-pytestmark = needs_links
+pytestmark = [pytest.mark.slow, needs_links]
 
 
 def output_of(*arguments: str, text: str = "") -> str:

@@ -35,6 +35,7 @@ def test_a_chart_that_kustomize_renders_depends_on_the_kubernetes_version() -> N
     assert load("kustomization.yaml").depends_on_version
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_file_that_a_renderer_reads_is_used_even_if_it_is_not_yaml() -> None:
     write(
@@ -75,6 +76,7 @@ def test_report_gets_the_files_and_warnings() -> None:
     )
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_revision_has_the_names_of_git_and_the_overlays_of_the_working_tree(monkeypatch: pytest.MonkeyPatch) -> None:
     write(
@@ -106,6 +108,7 @@ def test_revision_has_the_names_of_git_and_the_overlays_of_the_working_tree(monk
     assert names("old:app/base", "base") == ["new", "old"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "message"),
     [("gone", "gone does not exist"), ("old:gone", "neither a file nor"), ("new:.", "git cannot look it up")],

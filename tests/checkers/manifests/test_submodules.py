@@ -19,7 +19,7 @@ from tests.support.checkers.widgets import manifest
 from tests.support.cli.commands import crdkit
 from tests.support.programs import needs_kustomize
 
-pytestmark = needs_links
+pytestmark = [pytest.mark.slow, needs_links]
 SUBMODULE = "-c protocol.file.allow=always submodule -q"
 
 

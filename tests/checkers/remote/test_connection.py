@@ -80,6 +80,7 @@ async def reaches_server(client: Client) -> bool:
         client.close()
 
 
+@pytest.mark.slow
 def test_server_certificate_is_verified(connect, tmp_path):
     assert is_admin(connect())
     for authority in (b"", new_authority(tmp_path / "other")):

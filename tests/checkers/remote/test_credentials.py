@@ -92,6 +92,7 @@ def test_username_and_password(tmp_path):
     assert credentials.obtain(load_context([path])).authorization == "Basic YTpi"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", ["v1", "v1beta1"])
 def test_plugin_runs_once_with_its_arguments_and_the_cluster(cluster, connect, tmp_path, version):
     script = "assert (sys.argv[1], os.environ['NAME']) == ('login', 'ann')"
@@ -105,6 +106,7 @@ def test_plugin_runs_once_with_its_arguments_and_the_cluster(cluster, connect, t
     assert plugin_requests(tmp_path) == [{"kind": "ExecCredential", "apiVersion": f"{GROUP}/{version}", "spec": spec}]
 
 
+@pytest.mark.slow
 def test_expired_certificate_from_a_plugin_is_replaced(cluster, connect, tmp_path):
     def status(user: str, expiry: str) -> Json:
         certificate, separator, key = cluster.certificate(user).partition("-----BEGIN PRIVATE")
@@ -114,6 +116,7 @@ def test_expired_certificate_from_a_plugin_is_replaced(cluster, connect, tmp_pat
     assert [user_info(client)["username"] for _ in range(3)] == ["ann", "bob", "bob"]
 
 
+@pytest.mark.slow
 def test_rejected_token_from_a_plugin_is_replaced_once_per_request(cluster, connect, tmp_path):
     client = connect(exec_user(tmp_path, returning({"token": "a"}, {"token": "b"}, {"token": cluster.token})))
     with pytest.raises(ApiError, match="Unauthorized"):
@@ -125,6 +128,7 @@ def test_token_takes_precedence_over_a_plugin(cluster, connect, tmp_path):
     assert is_admin(connect(exec_user(tmp_path, "sys.exit(1)") | {"token": cluster.token}))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("mode", "typed"), [("Always", "yes"), ("IfAvailable", "yes"), ("Never", "")])
 def test_interactive_plugin_reads_the_terminal(cluster, connect, tmp_path, monkeypatch, mode, typed):
     script = f"assert sys.stdin.readline().strip() == {typed!r}" + returning({"token": cluster.token})
@@ -136,12 +140,14 @@ def test_interactive_plugin_reads_the_terminal(cluster, connect, tmp_path, monke
     assert plugin_requests(tmp_path)[0]["spec"] == {"interactive": bool(typed)}
 
 
+@pytest.mark.slow
 def test_errors_of_a_plugin_are_shown(connect, tmp_path, capfd):
     with pytest.raises(ConfigError, match="plugin exited with status 1"):
         user_info(connect(exec_user(tmp_path, "sys.exit('please log in')")))
     assert "please log in" in capfd.readouterr().err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "settings", "message"),
     [

@@ -54,6 +54,7 @@ def test_default_paths(monkeypatch, tmp_path):
     assert default_paths() == [tmp_path / ".kube" / "config"]
 
 
+@pytest.mark.slow
 def test_first_kubeconfig_wins_when_merging(tmp_path):
     def write_config(directory: str, config: Json) -> Path:
         path = tmp_path / directory / "config"

@@ -78,6 +78,7 @@ def test_only_what_is_dangerous_is_escaped(text: str, escaped: str) -> None:
     assert escaping.terminal(text) == escaped
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("output", [output for output in Output if output is not Output.GITHUB])
 @given(TEXTS, UNICODE)
 def test_no_report_has_a_command(output: Output, text: str, value: str) -> None:
@@ -99,6 +100,7 @@ def test_finding_is_exactly_one_annotation(text: str) -> None:
     assert commands(annotation.removeprefix("::")) == []
 
 
+@pytest.mark.slow
 @given(UNICODE)
 @example("\n```\n<h1>@octocat</h1>")
 def test_text_cannot_change_the_structure_of_markdown(text: str) -> None:
@@ -126,6 +128,7 @@ def test_text_cannot_change_the_structure_of_junit(text: str) -> None:
     assert "[[ATTACHMENT" not in ET.tostring(root, "unicode")
 
 
+@pytest.mark.slow
 @given(TEXTS)
 @example("\\[a](b)")
 def test_sarif_message_has_no_link(text: str) -> None:
@@ -149,6 +152,7 @@ def test_long_text_keeps_only_its_start_and_end(output: Output) -> None:
     assert re.search(r"startx+ \.\.\. \([\d,]+ characters omitted\) \.\.\. x+end", text)
 
 
+@pytest.mark.slow
 @given(UNICODE.filter(bool))
 def test_length_is_bounded(text: str) -> None:
     long = text * (3 * escaping.MAX_LENGTH // len(text))

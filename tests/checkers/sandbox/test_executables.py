@@ -18,7 +18,7 @@ from tests.support.checkers.sandbox import install, needs_sandbox
 from tests.support.cli.commands import crdkit
 from tests.support.programs import HELM_3, needs_helm, needs_kustomize
 
-pytestmark = needs_links
+pytestmark = [pytest.mark.slow, needs_links]
 SHIM = """#!/bin/sh
 version=$(cut -d' ' -f2 .tool-versions 2>/dev/null)
 case $version in

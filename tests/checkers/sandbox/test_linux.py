@@ -15,7 +15,7 @@ from tests.support.checkers.charts import Repository, chart
 from tests.support.checkers.repository import errors, load, write
 from tests.support.checkers.sandbox import install, needs_sandbox
 
-pytestmark = needs_sandbox
+pytestmark = [pytest.mark.slow, needs_sandbox]
 PYTHON = Executable(Path(sys.executable).resolve(), (Path(sys.base_prefix, "lib"),))
 STAND_IN = """#!/bin/bash
 if [ "$1" = version ]; then echo v4.0.0; fi

@@ -22,7 +22,7 @@ from tests.support.checkers.charts import Repository, chart, flux_source, helm_r
 from tests.support.checkers.repository import names, needs_links, outcome, stream, write
 from tests.support.cli.commands import crdkit
 
-pytestmark = [needs_links, pytest.mark.usefixtures("each_helm", "home")]
+pytestmark = [pytest.mark.slow, needs_links, pytest.mark.usefixtures("each_helm", "home")]
 LOGIN = ("--username=me", "--password=s3cret")
 HEADER = "Basic bWU6czNjcmV0"
 

@@ -23,6 +23,8 @@ from tests.support.checkers.charts import chart
 from tests.support.checkers.repository import needs_links, write
 from tests.support.checkers.sandbox import needs_sandbox
 
+pytestmark = pytest.mark.slow
+
 STARTS_PROGRAMS = re.compile(
     r"subprocess|pty|ctypes|_posixsubprocess|_winapi|create_subprocess_\w+|subprocess_\w+|Popen"
     r"|os\.(system|popen|startfile|exec\w+|spawn\w+|posix_spawnp?|fork\w*)|shutil\.which"

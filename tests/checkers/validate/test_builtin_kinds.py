@@ -137,6 +137,7 @@ webhooks:
     assert validate(inputs(webhook, JOB), Settings(), against=inputs(webhook)).findings == []
 
 
+@pytest.mark.slow
 def test_every_malformed_manifest_is_accounted_for(settings: Settings) -> None:
     random = Random(0)
     values = [item.document.value for item in inputs(JOB, NAMESPACE, POLICY, crontab("banned"), crontab(), make_crd())]
@@ -166,6 +167,7 @@ def test_strategy_of_an_exported_deployment_can_change(method: Method) -> None:
     assert validate(placed("a.yaml", new), Settings(deployer=DeployClient(method)), against=old).findings == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("method", "errors"), [(Method.CREATE_OR_UPDATE, 0), (Method.CLIENT_SIDE, 1)])
 def test_only_kubectl_keeps_stale_list_fields_and_defaults(method: Method, errors: int) -> None:
     def stateful_set(**spec: Any) -> dict[str, Any]:

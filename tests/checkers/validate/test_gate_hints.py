@@ -34,6 +34,7 @@ def test_invalid_field_gets_a_note() -> None:
     assert hints(value) == [("note", "metadata.name", "RelaxedServiceNameValidation=true")]
 
 
+@pytest.mark.slow
 def test_each_dropped_field_gets_a_warning() -> None:
     value = pod(hostnameOverride="b", volumes=[{"name": "a", "image": {"reference": "a"}}])
     assert hints(value) == [
@@ -42,6 +43,7 @@ def test_each_dropped_field_gets_a_warning() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_field_may_need_several_gates() -> None:
     kube = V1_34._replace(flipped_gates=frozenset({"DRAResourceClaimDeviceStatus"}))
     device = {"name": "a", "bindsToNode": True}

@@ -30,7 +30,7 @@ from tests.support.checkers.hooks import (
 from tests.support.checkers.repository import commit, obj, stream, write
 from tests.support.programs import needs_helm
 
-pytestmark = needs_helm
+pytestmark = [pytest.mark.slow, needs_helm]
 ARGO_HOOK = "argocd.argoproj.io/hook"
 SOURCE = flux_source("GitRepository", "https://example.com/team/shop.git")
 

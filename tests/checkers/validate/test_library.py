@@ -68,6 +68,7 @@ def test_syntax_errors_are_reported_only_for_the_groups_in_use() -> None:
     assert find("crds") == [("crds/a.yaml", False)] * 2
 
 
+@pytest.mark.slow
 def test_crds_come_from_a_revision() -> None:
     write({"crds/a.yaml": stream(V1, crontab())})
     commit()
@@ -75,6 +76,7 @@ def test_crds_come_from_a_revision() -> None:
     assert find("old:crds") == [("old:crds/a.yaml", False)]
 
 
+@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize(("render", "expected"), [(True, []), (False, ["error: spec.replicas"])])
 def test_rendered_crd_comes_before_its_file(expected: list[str], *, render: bool) -> None:
@@ -146,6 +148,7 @@ def test_download_is_reused_for_a_day_and_after_that_if_the_server_fails(
     assert (len(find(url)), len(find(url)), len(find(url)), responses) == (1, 0, 0, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("crd", "value", "settings", "expected"),
     [

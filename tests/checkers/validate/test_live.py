@@ -24,6 +24,7 @@ def kubeconfig(apiserver: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("KUBECONFIG", str(apiserver.kubeconfig))
 
 
+@pytest.mark.slow
 def test_only_the_objects_that_matter_are_read(apiserver: Server) -> None:
     wanted = obj("ConfigMap", "a", metadata=IN_SHOP)
     limits = [obj("LimitRange", "a", metadata=metadata, spec={"limits": []}) for metadata in ({}, IN_SHOP)]

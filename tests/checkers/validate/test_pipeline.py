@@ -20,6 +20,8 @@ from tests.support.checkers.crontabs import crontab, make_crd
 from tests.support.checkers.repository import commit, config_map, deployment, obj, stream, write
 from tests.support.programs import needs_helm, needs_kustomize
 
+pytestmark = pytest.mark.slow
+
 PLANTED = json.dumps(deployment(-1))
 POLICY = {"rules": [{"validate": {"pattern": {"spec": {"containers": [{"(name)": "*", "image": "a"}]}}}}]}
 NEIGHBORS = [

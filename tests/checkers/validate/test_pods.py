@@ -130,6 +130,7 @@ def test_workload_without_pods_gets_a_warning() -> None:
     assert verdicts(namespace("baseline"), *idle) == ["warning"] * len(idle)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("maximum", "request_", "expected"),
     [
@@ -145,6 +146,7 @@ def test_limit_range(maximum: str, request_: str, expected: list[str]) -> None:
     assert verdicts(limit_range(min={"memory": "64Mi"}, max={"memory": maximum}), value) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("expression", "value", "expected"),
     [
@@ -179,6 +181,7 @@ def test_parameters_of_a_policy_may_exist_in_the_cluster() -> None:
     assert verdicts(rules, binding, workload("Job"), obj("ConfigMap", "a")) == [TEMPLATE]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("pod", "expected"),
     [

@@ -11,6 +11,8 @@ from tests.support.checkers.repository import commit, obj, write
 from tests.support.cli.commands import validate
 from tests.support.programs import needs_helm
 
+pytestmark = pytest.mark.slow
+
 SIDECAR = '.spec.template.spec.containers[] | select(.name == "sidecar") | .image'
 
 

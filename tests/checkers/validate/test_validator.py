@@ -329,6 +329,7 @@ def test_client_side_apply_accepts_generate_name_beside_a_name() -> None:
     assert validate(inputs(value), Settings(deployer=DeployClient(Method.CLIENT_SIDE))).findings == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "origin", "severities"),
     [

@@ -102,6 +102,7 @@ def test_cluster(monkeypatch):
         assert affected("diff cluster: new.json --objects cluster:") == {"default/one": (1, [], True)}
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("git"), reason="git is not installed")
 def test_git_revisions(monkeypatch):
     write("crds/a widget.json", OLD)
@@ -220,6 +221,7 @@ def test_change_to_several_versions_is_listed_once():
 CHECKS = ["validate new.json object.json", "lint renamed.json", "diff old.json new.json --objects object.json"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", CHECKS)
 def test_checks_share_formats_and_baselines(command):
     marks = {"markdown": "- **", "junit": "<testcase", "github": " file=", "sarif": "ruleId", "json": '"findings"'}
@@ -234,6 +236,7 @@ def test_checks_share_formats_and_baselines(command):
     assert run(command).exit_code == 2
 
 
+@pytest.mark.slow
 def test_baseline_accepts_only_what_it_lists():
     command = "validate new.json object.json"
     run(f"{command} --write-baseline known.json")

@@ -106,6 +106,7 @@ def test_ignored_field_does_not_hide_a_failure_of_the_whole_object():
     assert result.stdout.endswith("1 breaking, 0 review, 0 compatible (2 ignored)\n")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments",
     [

@@ -106,12 +106,14 @@ def test_usage_errors(arguments: str, message: str) -> None:
     assert message in result.output
 
 
+@pytest.mark.slow
 def test_messages_are_shown_once_and_the_exit_status_is_kept() -> None:
     result = envtest("--", "sh", "-c", '"$TEST_ASSET_KUBE_APISERVER"; "$KUBEBUILDER_ASSETS/kube-apiserver"; exit 7')
     assert result.output.splitlines()[1:] == ["crdkit envtest: kube-apiserver: error: --etcd-servers must be specified"]
     assert result.exit_code == 7
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("script", ["true", '"$TEST_ASSET_ETCD" --listen-client-urls=x; true'])
 def test_a_command_that_starts_no_api_server_fails_with_the_remedy(
     script: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -123,12 +125,14 @@ def test_a_command_that_starts_no_api_server_fails_with_the_remedy(
     assert "DownloadBinaryAssets: os.Getenv" in result.output
 
 
+@pytest.mark.slow
 def test_an_early_failure_keeps_its_status_and_gets_no_advice() -> None:
     result = envtest("--", "sh", "-c", "exit 3")
     assert result.exit_code == 3
     assert result.output.splitlines()[1:] == ["crdkit envtest: the command failed without starting crdkit."]
 
 
+@pytest.mark.slow
 def test_a_downloaded_server_fails_the_command() -> None:
     download = 'chmod u+w "$KUBE_API_TEST_DIR/k8s" && mkdir "$KUBE_API_TEST_DIR/k8s/1.34.1-linux-amd64"'
     result = envtest("--allow-unused", "--", "sh", "-c", download)
@@ -143,22 +147,26 @@ def test_a_permanent_directory_takes_and_keeps_no_download() -> None:
     assert [path.name.partition("-")[0] for path in (assets() / "k8s").iterdir()] == ["1.37.0"]
 
 
+@pytest.mark.slow
 def test_only_variables_that_kube_api_test_can_read_are_set() -> None:
     """The library casts each of its variables to the type of the setting, which works only for strings."""
     script = 'test "$(env | grep -o ^KUBE_API_TEST_[A-Z_]*)" = KUBE_API_TEST_DIR'
     assert envtest("--allow-unused", "--", "sh", "-c", script).exit_code == 0
 
 
+@pytest.mark.slow
 def test_an_unused_server_can_be_allowed() -> None:
     result = envtest("--allow-unused", "--", "true")
     assert (result.exit_code, result.output.splitlines()[1:]) == (0, [])
 
 
+@pytest.mark.slow
 def test_the_test_cache_of_go_is_off_and_other_flags_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("GOFLAGS", "-mod=vendor")
     assert envtest("--allow-unused", "--", "sh", "-c", 'test "$GOFLAGS" = "-count=1 -mod=vendor"').exit_code == 0
 
 
+@pytest.mark.slow
 def test_a_signal_stops_the_command_and_its_servers() -> None:
     (port,) = free_ports(1)
     # The subshell outlives the command, so the server does not lose its parent.

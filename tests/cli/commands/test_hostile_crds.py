@@ -182,6 +182,7 @@ def test_a_schema_that_needs_huge_values_ends_without_a_pass(name, arguments, te
     assert (result.exit_code, text in result.output) == (1, True), result.output
 
 
+@pytest.mark.slow
 def test_defaults_that_make_an_object_too_large_cause_no_traceback():
     schema = array(struct({"text": string(default="x" * 100_000)}), minItems=100)
     write("crd.json", requiring(schema))
@@ -199,6 +200,7 @@ def test_the_fields_beside_a_huge_one_are_tested():
     assert "not exercised in widgets.example.com: v1 spec.huge[*], v2 spec.huge[*]\n" in result.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("fields", "versions"), [(20_000, 2), (1, 2000)])
 def test_the_time_limit_ends_the_test_of_a_huge_crd_without_a_pass(fields, versions):
     spec = struct({f"field{number}": string() for number in range(fields)})
@@ -207,6 +209,7 @@ def test_the_time_limit_ends_the_test_of_a_huge_crd_without_a_pass(fields, versi
     assert (result.exit_code != 0, "the time limit" in result.output) == (True, True), result.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("function", ["spin", "sleep", "sleep_later"])
 def test_the_time_limit_ends_a_function_that_never_returns(function):
     code, output = finish(f"versions test crd.json --using functions:{function} --time-limit 1m")
@@ -221,6 +224,7 @@ def with_endless_match():
     return crd_with(spec, spec)
 
 
+@pytest.mark.slow
 def test_the_time_limit_ends_a_match_in_the_input():
     write("crd.json", with_endless_match())
     setup = "from crdkit.checkers.versions.tester import inputs; inputs._READING_SECONDS = 0"
@@ -228,6 +232,7 @@ def test_the_time_limit_ends_a_match_in_the_input():
     assert (code, "reached the time limit" in output) == (2, True), output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["validate", "generate sample"])
 def test_ctrl_c_ends_a_match(command):
     write("crd.json", with_endless_match())
@@ -239,6 +244,7 @@ def test_ctrl_c_ends_a_match(command):
         interrupt(process)
 
 
+@pytest.mark.slow
 def test_the_traceback_of_a_bug_is_escaped():
     setup = "from crdkit.checkers.manifests import loading; loading.load = lambda *_: int('##[error]')"
     with start("validate crd.json", setup) as process:
@@ -246,6 +252,7 @@ def test_the_traceback_of_a_bug_is_escaped():
     assert ("ValueError" in output, "##[" in output) == (True, False)
 
 
+@pytest.mark.slow
 def test_the_memory_limit_ends_the_test():
     # A new process starts with the peak of the one that started it.
     setup = "from crdkit.checkers import limits; import functions; limits.MEMORY_LIMIT_BYTES = 100 << 20\n"
@@ -255,6 +262,7 @@ def test_the_memory_limit_ends_the_test():
     assert "the memory limit of 100 MiB ended the test [not-tested]" in output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("arguments", ["generate sample crd.json", "diff crd.json new.json"])
 def test_a_search_for_values_ends_at_the_time_limit(arguments):
     write("crd.json", requiring(string()))
@@ -266,6 +274,7 @@ def test_a_search_for_values_ends_at_the_time_limit(arguments):
     assert finish(arguments, setup) == (2, "crdkit: widgets.example.com: not checked: reached the time limit\n")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("function", ["spin", "sleep"])
 @pytest.mark.parametrize("command", ["test gadgets.json", "convert objects.json --to v2"])
 def test_ctrl_c_ends_a_conversion_function(command, function):
@@ -275,6 +284,7 @@ def test_ctrl_c_ends_a_conversion_function(command, function):
         interrupt(process)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["test", "convert objects.json --to v2"])
 def test_ctrl_c_ends_a_call_of_a_webhook(listener, command):
     listener.settimeout(TIMEOUT)
@@ -282,6 +292,7 @@ def test_ctrl_c_ends_a_call_of_a_webhook(listener, command):
         interrupt(process)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("jobs", "send"), [(1, os.killpg), (2, os.killpg), (2, os.kill)])
 def test_ctrl_c_ends_validation_and_its_workers(jobs, send):
     setup = f"{SLOW_VALIDATION}\nfrom crdkit.checkers.validate import batches; batches.divide = lambda *_: [[]] * 99"
@@ -290,6 +301,7 @@ def test_ctrl_c_ends_validation_and_its_workers(jobs, send):
         interrupt(process, send)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("command", "expected"), [("test", 2), ("convert objects.json --to v2", 1)])
 def test_a_webhook_that_never_responds_is_called_once(listener, command, expected):
     code, output = finish(f"versions {command} crd.json --allow-remote", SHORT_TIMEOUT)
@@ -300,6 +312,7 @@ def test_a_webhook_that_never_responds_is_called_once(listener, command, expecte
         listener.accept()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "code", "text"),
     [

@@ -40,6 +40,7 @@ def inflate(obj, api_version):
     return obj | {"apiVersion": api_version} | ({} if spec is None else {"spec": spec})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("output", ["text", "markdown", "github", "sarif", "junit", "json"])
 def test_huge_value_from_a_conversion_is_shortened(output):
     versions = struct({"mode": string(enum=["a"])}), struct({"mode": string(enum=["b"])})
@@ -85,6 +86,7 @@ def test_no_command_prints_a_command_from_its_input(arguments):
     assert commands(output) == []
 
 
+@pytest.mark.slow
 def test_log_messages_are_escaped():
     rule = {"rule": "false", "messageExpression": "self[self['key']]"}
     write("crd.json", manifest(version(mapping(string(maxLength=99), **{"x-kubernetes-validations": [rule]}))))

@@ -79,6 +79,7 @@ def test_kind_without_full_validation_is_reported() -> None:
     }
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_manifests_that_a_kustomization_leaves_out_are_checked() -> None:
     write(
@@ -97,6 +98,7 @@ def test_manifests_that_a_kustomization_leaves_out_are_checked() -> None:
     assert report["reasons"] == {"more.yaml": "probably not deployed: no kustomization lists the file"}
 
 
+@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize(
     "command",
@@ -108,6 +110,7 @@ def test_commands_read_the_kubebuilder_layout(command: str) -> None:
     assert result.exit_code == 0, result.output
 
 
+@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize("kustomized", [True, False])
 @pytest.mark.parametrize(("strict", "lax"), [("a", "b"), ("b", "a")])
@@ -118,6 +121,7 @@ def test_each_overlay_is_its_own_cluster(strict: str, lax: str, *, kustomized: b
     assert [finding["file"] for finding in validate(".")["findings"]] == [f"{strict}/pod.yaml"]
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_overlays_share_crds_but_not_namespaces() -> None:
     write(
@@ -134,6 +138,7 @@ def test_overlays_share_crds_but_not_namespaces() -> None:
     assert sorted(validate(".")["errors"]) == ["b/pod.yaml", "b/tab.yaml"]
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_kustomize_options() -> None:
     write({"prod/kustomization.yaml": {"resources": ["../shared/a.yaml"]}, "shared/a.yaml": obj("ConfigMap", "A")})
@@ -143,6 +148,7 @@ def test_kustomize_options() -> None:
     assert validate("prod", "--no-config")["errors"] == ["prod/kustomization.yaml"]
 
 
+@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize(
     "reference",
@@ -161,6 +167,7 @@ def test_kustomization_that_needs_the_network_is_not_built(reference: dict[str, 
     assert report["reasons"]["prod/kustomization.yaml"].startswith("not downloaded")
 
 
+@pytest.mark.slow
 @needs_helm
 def test_chart_sees_the_apis_of_the_cluster() -> None:
     guarded = '{{ if .Capabilities.APIVersions.Has "NAME" }}\nOBJECT\n{{ end }}'.replace
@@ -175,6 +182,7 @@ def test_chart_sees_the_apis_of_the_cluster() -> None:
     assert report["reasons"] == {"chart/templates/none.yaml": "no objects: not known to render with these values"}
 
 
+@pytest.mark.slow
 @needs_helm
 def test_chart_is_rendered_with_each_value_file(apiserver: Server) -> None:
     template = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: {{ required `a name` .Values.name }} }"
@@ -192,6 +200,7 @@ def test_chart_is_rendered_with_each_value_file(apiserver: Server) -> None:
         apiserver.apply("chart", options={"helm-values": []})
 
 
+@pytest.mark.slow
 @needs_helm
 def test_chart_is_checked_without_its_missing_dependencies() -> None:
     chart = CHART["chart/Chart.yaml"] | {"dependencies": [{"name": "db", "version": "1.0.0"}]}
@@ -202,6 +211,7 @@ def test_chart_is_checked_without_its_missing_dependencies() -> None:
     assert any("the dependency db" in finding["message"] for finding in report["findings"])
 
 
+@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize("source", ["old", "old:.", "old:prod"])
 def test_against_a_revision_compares_each_overlay_with_itself(source: str) -> None:
@@ -216,6 +226,7 @@ def test_against_a_revision_compares_each_overlay_with_itself(source: str) -> No
     assert (finding["object"], finding["field"]) == ("Secret default/a (rendered from prod)", "type")
 
 
+@pytest.mark.slow
 def test_revision_is_an_input() -> None:
     write({"deploy/crd.yaml": make_crd(), "deploy/a.yaml": crontab(replicas=0)})
     commit()
@@ -223,6 +234,7 @@ def test_revision_is_an_input() -> None:
     assert crdkit("validate", "old:deploy").stdout == f"old:deploy/a.yaml:9: error: CronTab default/a: {TOO_LOW}\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["old", "old:crds"])
 @needs_links
 def test_argument_that_is_a_path_and_a_revision_is_rejected(name: str) -> None:
@@ -266,6 +278,7 @@ def test_linked_directory_is_read_only_inside_the_checkout(tmp_path: Path) -> No
     assert report["reasons"] == {"deploy/out": "not in the input: link that leads out of the checkout"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("crd", "message"), [("../token", "leads out"), ("http://127.0.0.1:1/", "--allow-remote")])
 def test_test_file_cannot_read_outside_the_checkout(crd: str, message: str) -> None:
     write({"a.test.yaml": {"crd": crd, "cases": [{"name": "a", "object": {}}]}})
@@ -279,6 +292,7 @@ def test_test_file_cannot_use_the_kubeconfig() -> None:
     assert "cannot use your kubeconfig" in crdkit("test", "--allow-remote").stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("crd", ["./cluster:prod", "old:a.test.yaml", "-"])
 def test_crd_of_a_test_file_is_only_a_path(crd: str) -> None:
     write({"a.test.yaml": {"crd": crd, "cases": [{"name": "a", "object": {}}]}})
@@ -325,6 +339,7 @@ def test_configuration_file_cannot_run_programs(command: str, content: str) -> N
     assert (result.exit_code, "Error: .crdkit.yaml: " in result.stderr) == (2, True)
 
 
+@pytest.mark.slow
 def test_output_does_not_depend_on_the_number_of_processes() -> None:
     objects = [make_crd(), namespace("baseline"), HOST_POD]
     objects += [crontab(f"a{number % 300}", replicas=number % 7) for number in range(450)]
@@ -336,6 +351,7 @@ def test_output_does_not_depend_on_the_number_of_processes() -> None:
     assert b'tests="703" failures="71"' in one
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_baseline_does_not_depend_on_paths_or_lines() -> None:
     write({"k/good/kustomization.yaml": {"resources": ["a.yaml"]}, "k/good/a.yaml": obj("ConfigMap", "A")})

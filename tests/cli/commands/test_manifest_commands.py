@@ -59,12 +59,14 @@ def test_standard_input_is_read(crds: Path) -> None:
     assert result.stdout == f"<stdin>:1: error: CronTab default/a: {TOO_LOW}\n"
 
 
+@pytest.mark.slow
 def test_directory_input_and_against(tmp_path: Path, crds: Path, bad: Path) -> None:
     older = write(tmp_path / "older.json", [crontab("b", replicas=0, schedule="*")])
     assert crdkit("validate", crds, bad, "--against", older).exit_code == 0
     assert crdkit("validate", tmp_path).exit_code == 1
 
 
+@pytest.mark.slow
 def test_options_are_passed_on(tmp_path: Path, crds: Path) -> None:
     unknown = write(tmp_path / "unknown.yaml", [crontab(color=1), {"apiVersion": "other.io/v1", "kind": "Kite"}])
     assert crdkit("validate", crds, unknown).exit_code == 1
@@ -76,6 +78,7 @@ def test_options_are_passed_on(tmp_path: Path, crds: Path) -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("values", "on_warning", "on_unchecked"),
     [("error", 0, 0), ("warning", 1, 0), ("unchecked", 0, 1), ("warning unchecked", 1, 1), ("warning error", 1, 0)],
@@ -234,6 +237,7 @@ def test_progress_bar_appears_on_a_terminal_after_a_delay(monkeypatch: pytest.Mo
         assert ("Checking" in terminal.text) is shows
 
 
+@pytest.mark.slow
 def test_upgrade_without_its_extra_says_how_to_install_it(crds: Path) -> None:
     code = "import sys; sys.modules['ruamel'] = None; from crdkit.cli.main import main; main()"
     command = [sys.executable, "-c", code, "versions", "upgrade-v1beta1", crds]

@@ -16,7 +16,10 @@ from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.programs import require_user_namespaces
 from tests.support.simulation.daemons import DAEMON, daemon_pid
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs setsid and adoption of orphans")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="needs setsid and adoption of orphans"),
+]
 RUN = (sys.executable, "-m", "crdkit", "run")
 CONFIG_MAP = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {color: red}}"
 NO_FACTS = "crdkit run: what the API server saw\nThe server saw no .*\nTrace: .*\n"
@@ -99,7 +102,6 @@ def test_gaps_of_the_simulation_are_printed_after_a_failure() -> None:
     assert gap not in run("--simulate", "in.yaml", "--", "true").stderr
 
 
-@pytest.mark.slow
 def test_in_cluster_configuration_of_python_reaches_the_server(monkeypatch: pytest.MonkeyPatch) -> None:
     pytest.importorskip("kubernetes")
     Path("sitecustomize.py").write_text("print('own', end=' ')")

@@ -17,7 +17,7 @@ from tests.support.programs import needs_helm, needs_kubectl, require_user_names
 from tests.support.simulation.programs import ADMINISTRATOR, CHECKED, FOREVER, WEBHOOK, operator, shell, workload
 from tests.support.testing.crd_creator import MONITOR, SCRIPT, SHOP
 
-pytestmark = [needs_helm, needs_kubectl]
+pytestmark = [pytest.mark.slow, needs_helm, needs_kubectl]
 PROGRAMS = ("--exec=shell:*=sh -c", f"--exec=webhook:*={WEBHOOK}")
 READS_SECRET = {"envFrom": [{"secretRef": {"name": "made"}}]}
 
@@ -117,7 +117,6 @@ def test_post_install_hooks_run_before_the_next_path() -> None:
     assert written("a.yaml", "db", kinds="jobs,carts") == ["first", "a"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_patched", [False, True])
 def test_the_webhook_of_a_chart_checks_a_later_path(is_patched: bool) -> None:
     require_user_namespaces()
@@ -131,7 +130,6 @@ def test_the_webhook_of_a_chart_checks_a_later_path(is_patched: bool) -> None:
     assert (result.returncode, "denied the request" in result.stderr) == (2, True)
 
 
-@pytest.mark.slow
 def test_a_program_gets_a_secret_that_follows_the_hooks_of_its_chart() -> None:
     require_user_namespaces()
     write(chart("c", hook(job(), "post-install"), workload("app", shell(FOREVER) | READS_SECRET)))
@@ -192,7 +190,6 @@ def test_a_hook_that_cannot_succeed_prevents_the_command(manifests: list[Manifes
     assert message in result.stderr
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("event", ["pre-install", "post-install"])
 def test_a_program_gets_the_secret_that_a_hook_creates(event: str) -> None:
     require_user_namespaces()
@@ -201,7 +198,6 @@ def test_a_program_gets_the_secret_that_a_hook_creates(event: str) -> None:
     assert written(*PROGRAMS, "c", kinds="jobs,secrets") == ["made"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_patched", [False, True])
 def test_post_install_hooks_can_complete_and_use_a_webhook(is_patched: bool) -> None:
     require_user_namespaces()
@@ -215,7 +211,6 @@ def test_post_install_hooks_can_complete_and_use_a_webhook(is_patched: bool) -> 
     assert written(*PROGRAMS, "c")[-1] == "check"
 
 
-@pytest.mark.slow
 def test_the_output_of_a_failed_hook_is_shown() -> None:
     require_user_namespaces()
     write(chart("c", hook(job(container=shell("echo no database; exit 3")))))
@@ -225,7 +220,6 @@ def test_the_output_of_a_failed_hook_is_shown() -> None:
     assert "An --exec matches this hook" in result.stderr
 
 
-@pytest.mark.slow
 def test_custom_resources_wait_for_the_crds_that_a_program_creates() -> None:
     require_user_namespaces()
     write(chart("c", ADMINISTRATOR, workload("manager", shell(SCRIPT)), CART, SHOP) | {"monitor.yaml": MONITOR})

@@ -14,7 +14,10 @@ from crdkit.testing.traces import reading
 from scripts.support.waiting import wait_until
 from tests.support.programs import require_user_namespaces
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs setsid and adoption of orphans")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="needs setsid and adoption of orphans"),
+]
 RUN = (sys.executable, "-m", "crdkit", "run")
 POD = "{apiVersion: v1, kind: Pod, metadata: {name: op}, spec: {containers: [{name: op, image: %s}]}}"
 SECRET = "{apiVersion: v1, kind: Secret, metadata: {name: a}, stringData: {password: hunter2-xyzzy}}"

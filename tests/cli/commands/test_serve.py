@@ -22,6 +22,8 @@ from scripts.support.server_process import get, server_process
 from scripts.support.waiting import TIMEOUT
 from tests.support.cli.commands import crdkit
 
+pytestmark = pytest.mark.slow
+
 
 def test_serves_tls_and_shows_a_private_kubeconfig(tmp_path: Path) -> None:
     with server_process(tmp_path, "--memory") as server:

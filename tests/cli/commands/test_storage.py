@@ -13,6 +13,8 @@ from scripts.support.server_process import server_process
 from scripts.support.waiting import TIMEOUT
 from tests.support.apiserver.client import KITES, kite, kite_crd
 
+pytestmark = pytest.mark.slow
+
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 EVENTS = "/api/v1/namespaces/default/events"
 
@@ -57,7 +59,6 @@ def test_invalid_event_ttl(tmp_path, ttl):
     assert "expected a duration" in result.stderr
 
 
-@pytest.mark.slow
 def test_recovery_from_a_corrupt_crd_keeps_its_custom_resources(tmp_path):
     with server_process(tmp_path, "--http") as server:
         call(server, CRDS, kite_crd())

@@ -223,6 +223,7 @@ def parameter(reason: Reason, detail: str) -> object:
     return pytest.param(reason, detail, marks=marks)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("reason", "detail"), [parameter(*key) for key in EXAMPLES])
 def test_reason_applies_only_where_it_should(reason: Reason, detail: str) -> None:
     files, change, flags, arguments = EXAMPLES[reason, detail]
@@ -233,6 +234,7 @@ def test_reason_applies_only_where_it_should(reason: Reason, detail: str) -> Non
     assert not applies(reason, detail, *arguments, *flags)
 
 
+@pytest.mark.slow
 @needs_helm
 def test_release_needs_a_recent_helm(monkeypatch: pytest.MonkeyPatch) -> None:
     write(chart() | {"r.yaml": helm_release()})

@@ -59,6 +59,7 @@ def test_only_used_crds_are_read() -> None:
     assert crdkit("validate", "bad.yaml", "--crds", "bad.yaml").stderr == "crdkit: no CRDs in bad.yaml\n"
 
 
+@pytest.mark.slow
 def test_crds_from_a_url(url: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert crdkit("validate", "bad.yaml", "--crds", f"{url}/crds/crd.yaml").stdout == BAD
     assert f"cannot read {url}/gone: HTTP 404" in crdkit("validate", f"{url}/gone").stderr

@@ -16,6 +16,8 @@ from tests.support.checkers.widgets import PRESERVE, integer, manifest, struct, 
 from tests.support.cli.diff import run, write
 from tests.support.conversion_webhook import Panic, conversion_webhook
 
+pytestmark = pytest.mark.slow
+
 parse_duration = QUESTIONABLE["parses a duration"].function
 clamp = BROKEN["clamps a number"].function
 forget = by_spec(dict.clear)

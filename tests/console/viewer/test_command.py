@@ -27,6 +27,7 @@ def session(viewer):
     return bearer(viewer.http.post("/console/session", headers=bearer(viewer.code)).raise_for_status().json()["id"])
 
 
+@pytest.mark.slow
 def test_only_the_console_listens_and_only_on_loopback(viewer, session) -> None:
     sockets = [each.laddr for each in psutil.Process(viewer.process.pid).net_connections() if each.status == "LISTEN"]
     assert [f"http://{address.ip}:{address.port}/" for address in sockets] == [viewer.url]
@@ -67,6 +68,7 @@ def run_ui(directory, *arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False, timeout=3 * TIMEOUT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("content", "message"),
     [
@@ -83,6 +85,7 @@ def test_unusable_file_gets_one_line(tmp_path, content, message) -> None:
     assert (result.returncode, result.stdout, result.stderr) == (2, "", f"crdkit: {message}\n")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("other", "message"),
     [

@@ -34,6 +34,7 @@ def test_run_times(schedule: str, zone: str | None, now: str, due: str | None, u
     assert tuple(map(text, run_times(cron_job, seconds_of(f"{now}Z")))) == (due, upcoming)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fate", "limit"), [("succeed", "successfulJobsHistoryLimit"), ("fail", "failedJobsHistoryLimit")]
 )

@@ -4,6 +4,8 @@ import pytest
 
 from crdkit.testing import Server
 
+pytestmark = pytest.mark.slow
+
 JOB = """
 apiVersion: batch/v1
 kind: Job

@@ -7,6 +7,8 @@ import pytest
 from crdkit.testing import Server
 from tests.support.simulation.programs import Object, log, pod, shell, wait_for_log
 
+pytestmark = pytest.mark.slow
+
 TARGET = "echo private > /tmp/marker; trap exit TERM; echo started; sleep 600 & wait"
 
 

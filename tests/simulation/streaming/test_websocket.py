@@ -98,6 +98,7 @@ def test_exec_sends_output_after_an_empty_message(web: Server, protocol: str | N
         ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", EXEC_PROTOCOLS)
 def test_exec_reads_stdin(web: Server, protocol: str | None) -> None:
     with connect(web, READ_LINE, protocol) as client:
@@ -221,6 +222,7 @@ def test_port_forward_reports_an_error_for_one_port(web: Server) -> None:
 # Rejected requests
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "protocol", "code"),
     [

@@ -16,7 +16,10 @@ from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT
 from tests.support.programs import require_user_namespaces
 from tests.support.simulation.daemons import DAEMON, daemon_pid
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux lets a process adopt orphans")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="only Linux lets a process adopt orphans"),
+]
 
 
 @pytest.fixture(autouse=True)

@@ -7,11 +7,15 @@ import os
 import tempfile
 from pathlib import Path
 
+import pytest
+
 from crdkit.simulation.supervision.runtime import Runtime
 from crdkit.simulation.supervision.specs import ContainerSpec
 from tests.support.requirements import Requirement
 from tests.support.simulation import private_machine
 from tests.support.simulation.private_machine import FILES, ORDINARY_USER
+
+pytestmark = pytest.mark.slow
 
 CHECKOUTS = {
     "other-group": (ORDINARY_USER, 0, 0o750),

@@ -25,6 +25,8 @@ from crdkit.simulation.supervision.specs import CAPABILITIES, ContainerSpec, Ide
 from tests.support.programs import require_user_namespaces
 from tests.support.requirements import Requirement
 
+pytestmark = pytest.mark.slow
+
 Shell = Callable[..., Awaitable[str]]
 BUILD = Path(os.environ.get("TEST_BUILD_DIRECTORY") or Path(__file__).parents[3] / "build")
 AS_ANOTHER_USER = (
@@ -176,7 +178,6 @@ print(*sorted(path.name for path in directory.rglob("*")))
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("overlays", "writable"), [("with", "new\nplain/new\n"), ("without", "new\n")])
 def test_what_cannot_be_private_is_read_only(tmp_path: Path, outside_tmp: Path, overlays: str, writable: str) -> None:
     require_user_namespaces()
@@ -192,7 +193,6 @@ async def test_private_files_are_bounded(shell: Shell) -> None:
     assert (await shell("df -k /tmp")).split()[-5] == str(1024 * 1024)
 
 
-@pytest.mark.slow
 def test_mount_below_tmp_stays_readable(in_tmp: Path) -> None:
     require_user_namespaces()
     code = (
@@ -317,7 +317,6 @@ async def test_container_cannot_kill_a_program_without_a_handler(shell: Shell) -
     assert await shell("kill 1; sh -c 'kill -KILL 1'; echo alive") == "alive\n"
 
 
-@pytest.mark.slow
 def test_as_another_user_than_root(tmp_path: Path, outside_tmp: Path) -> None:
     require_user_namespaces()
     tests = [f"{__file__}::{name}" for name in AS_ANOTHER_USER]

@@ -58,6 +58,7 @@ def private_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
 
 
+@pytest.mark.slow
 def test_failed_suite_gets_one_summary_and_one_trace(tmp_path: Path) -> None:
     title, _, rejection, omissions, location = run_suite(tmp_path, 3)
     assert title == "crdkit envtest: what the API server saw"
@@ -72,12 +73,14 @@ def test_failed_suite_gets_one_summary_and_one_trace(tmp_path: Path) -> None:
     assert sections[0].of_type(reading.Request)[-1].impersonator == "tester"
 
 
+@pytest.mark.slow
 def test_option_keeps_the_trace_of_a_passing_suite(tmp_path: Path) -> None:
     lines = run_suite(tmp_path, 0, "--trace-file", str(tmp_path / "trace"))
     assert lines == ["crdkit envtest: requests of a ServiceAccount stayed forbidden: a/b may not list pods"]
     assert len(reading.read(tmp_path / "trace")) == 2
 
 
+@pytest.mark.slow
 def test_passing_suite_reports_its_doubts_without_a_trace(tmp_path: Path) -> None:
     lines = run_suite(tmp_path, 0)
     assert lines == ["crdkit envtest: requests of a ServiceAccount stayed forbidden: a/b may not list pods"]

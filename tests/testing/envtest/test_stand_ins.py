@@ -20,6 +20,8 @@ from scripts.support.waiting import TIMEOUT, wait_until
 from tests.support.programs import needs_etcd
 from tests.support.testing.control_plane import ControlPlane, is_listening
 
+pytestmark = pytest.mark.slow
+
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 ENVTEST_STOP_TIMEOUT = 20
 
@@ -106,7 +108,6 @@ def test_a_real_etcd_is_used_for_storage(etcd: Etcd, plane: ControlPlane) -> Non
     assert_objects_survive_a_restart(plane)
 
 
-@pytest.mark.slow
 def test_pending_requests_do_not_fail_the_stop(plane: ControlPlane) -> None:
     plane.start_etcd()
     apiserver = plane.start_apiserver()

@@ -66,6 +66,7 @@ VALUES: Final = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(st.dictionaries(st.sampled_from(["metadata", "status"]), VALUES), min_size=1, max_size=3))
 def test_objects_of_any_shape_can_be_summarized(objects: list[dict[str, Any]]) -> None:
     changes = [

@@ -186,6 +186,7 @@ class TestRatcheting:
         )
 
 
+@pytest.mark.slow
 class TestBudgets:
     LONG = "self.all(a, self.all(b, a + b >= 0))"
 

@@ -140,6 +140,7 @@ WRITERS: list[Callable[[Any], str]] = [
 ]
 
 
+@pytest.mark.slow
 @given(st.dictionaries(st.text(), JSON_VALUES), st.sampled_from(WRITERS), st.sampled_from(["", "\n"]))
 def test_json_decodes_the_same_with_either_parser(value: Any, write: Callable[[Any], str], end: str) -> None:
     data = (write(value) + end).encode(errors="surrogatepass")

@@ -27,6 +27,7 @@ def decode_message(name, data):
     return codec_for(name, DEFAULT).decode(memoryview(data))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kube", VERSIONS, ids=str)
 @pytest.mark.parametrize("zero", [False, True])
 def test_every_field_of_every_kind_survives_a_round_trip(kube, zero):
@@ -106,6 +107,7 @@ def test_malformed_envelope_is_rejected_with_the_go_message(data: bytes, message
     assert str(raised.value) == message
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["core.v1.Container", "apiextensions.v1.CustomResourceDefinition"])
 @given(data=st.data())
 @settings(max_examples=150, deadline=None)

@@ -70,6 +70,7 @@ def test_cache_keeps_no_compiled_patterns():
         assert Compiler(V1_36).condition(source) is not Compiler(V1_36).condition(source)
 
 
+@pytest.mark.slow
 def test_cache_counts_the_size_after_macro_expansion():
     def compile_chain(number: int) -> object:
         return Compiler(V1_36).condition(f"object.?a{number}{'.optMap(x, x)' * 8}.hasValue()")
@@ -81,6 +82,7 @@ def test_cache_counts_the_size_after_macro_expansion():
     assert compile_chain(0) is not first
 
 
+@pytest.mark.slow
 def test_cached_mutation_does_not_keep_the_variables():
     compiler = Compiler(V1_36, has_variables=True)
     program = compiler.add_variable("uncached", "'a'.matches(object.a)").program

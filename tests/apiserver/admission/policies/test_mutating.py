@@ -187,6 +187,7 @@ async def test_escape_key(api: AdmissionApi) -> None:
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mutation", "expected"),
     [

@@ -164,6 +164,7 @@ async def test_audit_annotation_error_denies(api: AdmissionApi) -> None:
     assert (await api.create(spec={})).message == forbidden(DENIED + expected)
 
 
+@pytest.mark.slow
 async def test_cost_limit(api: AdmissionApi) -> None:
     squares = "object.spec.trace.all(a, object.spec.trace.all(b, object.spec.trace.all(c, a + b + c != 'x')))"
     await install_policy(api, squares)

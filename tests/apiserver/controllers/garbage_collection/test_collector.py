@@ -105,6 +105,7 @@ async def test_dependents_are_deleted_with_their_owner(cluster: Cluster) -> None
     assert len(cluster.collector._index) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("policy", ["Background", "Foreground"])
 async def test_dependents_outlive_their_owner_by_the_delay(cluster: Cluster, policy: str) -> None:
     await cluster.collector.stop()

@@ -95,6 +95,7 @@ def test_self_owned_object_does_not_leak_index_entries(index: DependencyIndex) -
     assert not len(index)
 
 
+@pytest.mark.slow
 def test_random_writes_match_a_recount_and_do_not_leak(index: DependencyIndex) -> None:
     rng = random.Random(7)
     objects: dict[str, dict[str, Any]] = {}

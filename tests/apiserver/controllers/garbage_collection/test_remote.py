@@ -17,6 +17,8 @@ from scripts.support.waiting import wait_until
 from tests.support.apiserver.aggregation import register
 from tests.support.apiserver.extension_server import API, GROUP, ExtensionServer, Handler, extension_server
 
+pytestmark = pytest.mark.slow
+
 OWNER = {"apiVersion": f"{GROUP}/v1", "kind": "Kite", "name": "red", "uid": "1"}
 KITE = {"metadata": {"namespace": "default", "name": "red", "uid": "1"}}
 ALL_KITES = f"{API}/kites"

@@ -33,6 +33,7 @@ def test_set_contains_its_paths(paths: Any) -> None:
     assert all(sets.has(to_set(paths), path) for path in paths)
 
 
+@pytest.mark.slow
 @given(PATH_SETS)
 def test_encoding_round_trips(paths: Any) -> None:
     written = json.encode(to_set(paths))
@@ -40,6 +41,7 @@ def test_encoding_round_trips(paths: Any) -> None:
     assert json.encode(sets.decode(json.decode(written))) == written
 
 
+@pytest.mark.slow
 @given(PATH_SETS, PATH_SETS)
 def test_union_intersection_and_difference(one: Any, other: Any) -> None:
     assert to_paths(sets.union(to_set(one), to_set(other))) == one | other
@@ -47,12 +49,14 @@ def test_union_intersection_and_difference(one: Any, other: Any) -> None:
     assert to_paths(sets.difference(to_set(one), to_set(other))) == one - other
 
 
+@pytest.mark.slow
 @given(PATH_SETS, PATH_SETS)
 def test_recursive_difference_removes_descendants(one: Any, other: Any) -> None:
     rest = {path for path in one if not any(path[:length] in other for length in range(1, len(path) + 1))}
     assert to_paths(sets.difference(to_set(one), to_set(other), recursive=True)) == rest
 
 
+@pytest.mark.slow
 @given(PATH_SETS, PATH_SETS)
 def test_operands_are_not_modified(one: Any, other: Any) -> None:
     first, second = to_set(one), to_set(other)
@@ -119,6 +123,7 @@ def test_element_prefix_is_one_byte(text: str) -> None:
         elements.canonical(text)
 
 
+@pytest.mark.slow
 @given(st.lists(PATH_SETS, min_size=1, max_size=6))
 def test_union_of_many_sets(parts: Any) -> None:
     assert json.encode(sets.union_all([to_set(paths) for paths in parts])) == json.encode(to_set(set().union(*parts)))

@@ -165,6 +165,7 @@ def random_write(dice: random.Random, now: Json) -> tuple[str, Json, dict[str, J
     return "patch", body, {"subresource": subresource, "query": query, "type": kind}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 async def test_serialization_cache_does_not_change_responses(
     kilns: list[Api], seed: int, monkeypatch: pytest.MonkeyPatch

@@ -136,6 +136,7 @@ async def test_invalidated_chunks_are_freed(api: Api, registry: Registry) -> Non
     assert registry.store.lists.size == sum(registry.store.lists._sizes.values()) < size * 1.5
 
 
+@pytest.mark.slow
 async def test_large_list_is_the_same_whole_selected_or_paged(api: Api, registry: Registry) -> None:
     """Covers cached, invalidated and uncached chunks."""
     await api.create_crd(schema={"type": "object", "x-kubernetes-preserve-unknown-fields": True})

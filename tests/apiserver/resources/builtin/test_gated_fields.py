@@ -33,6 +33,7 @@ def dropped(type_name, new, old, kube):
     return new
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kube", SUPPORTED, ids=str)
 def test_marked_fields_are_dropped_unless_enabled_or_stored(kube):
     cases = [(kind.type_name, *case) for kind in known_kinds(kube) for case in gated_objects(kind.type_name, kube)]

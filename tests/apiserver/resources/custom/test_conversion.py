@@ -434,6 +434,7 @@ async def test_hung_https_webhook_does_not_delay_other_requests(tmp_path, monkey
         await caller.close()
 
 
+@pytest.mark.slow
 async def test_concurrent_clients_convert_both_ways_over_https(tmp_path):
     authority = CertificateAuthority()
 

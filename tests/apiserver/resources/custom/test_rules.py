@@ -84,6 +84,7 @@ async def test_type_errors_skip_rules(api: Api) -> None:
     )
 
 
+@pytest.mark.slow
 async def test_expensive_rules_run_in_a_thread(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
     await api.create_crd(schema=schema(**{"maxItems": 500, "x-kubernetes-validations": [{"rule": PAIRS}]}))
     await api.request("create", body=kiln("first", spec={"heats": [1]}))

@@ -24,7 +24,7 @@ from tests.support.programs import needs_etcd
 from tests.support.storage.contract import *  # noqa: F403 (the tests themselves)
 from tests.support.storage.contract import changes_of, fill, take
 
-pytestmark = needs_etcd
+pytestmark = [pytest.mark.slow, needs_etcd]
 
 
 @pytest.fixture

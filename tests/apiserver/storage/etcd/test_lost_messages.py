@@ -62,6 +62,7 @@ def write(driver: EtcdDriver, value: bytes | None, expected: Revision) -> Corout
     return driver.delete(KEY, expected=expected) if value is None else driver.put(KEY, value, expected=expected)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("before", "after"),
     [(None, b"1"), (b"0", b"1"), (b"lock", b"lock"), (b"0", None)],

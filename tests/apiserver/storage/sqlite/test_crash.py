@@ -11,10 +11,14 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
+import pytest
+
 from crdkit.apiserver.storage.sqlite import SqliteDriver
 from crdkit.apiserver.storage.types import INITIAL_REVISION, Revision
 from tests.apiserver.storage.sqlite import writer
 from tests.support.requirements import Requirement
+
+pytestmark = pytest.mark.slow
 
 PROGRAM: Final = (sys.executable, "-m", "tests.apiserver.storage.sqlite.writer")
 ROOT: Final = Path(__file__).parents[4]

@@ -79,6 +79,7 @@ async def test_every_commit_is_flushed(tmp_path: Path) -> None:
     await driver.close()
 
 
+@pytest.mark.slow
 async def test_write_ahead_log_size_is_bounded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(driver_module, "CHECKPOINT_SIZE", 256 * 1024)
     driver = await SqliteDriver.open(tmp_path)

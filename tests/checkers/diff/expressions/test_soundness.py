@@ -66,6 +66,7 @@ def expressions(atoms, forms, count):
     return [*atoms, *(expression(choose([1, 1, 2])) for _ in range(count))]
 
 
+@pytest.mark.slow
 def test_pattern_inclusion_agrees_with_re2():
     strings = ["".join(letters) for length in range(4) for letters in product("ab\n\vü", repeat=length)]
     matchers = {pattern: compile_pattern(pattern).matches for pattern in expressions(PATTERN_ATOMS, PATTERN_FORMS, 50)}
@@ -94,6 +95,7 @@ def test_empty_string_is_a_counterexample():
     assert check_inclusion("$^", "a") == (False, "")
 
 
+@pytest.mark.slow
 def test_implied_rules_accept_all_that_their_premise_accepts():
     fields = {"n": integer(), "s": string(), "b": boolean(nullable=True), "l": array(integer(minimum=0))}
     rows = product([..., 0, 1, 2, 3], [..., "", "a", "b", "ca"], [..., None, True, False], [..., [], [0, 1]])
@@ -101,6 +103,7 @@ def test_implied_rules_accept_all_that_their_premise_accepts():
     assert_sound(fields, values, RULE_ATOMS)
 
 
+@pytest.mark.slow
 def test_proofs_from_enums_and_patterns_hold_for_all_valid_values():
     fields = {"e": string(enum=["a", "bA"]), "p": string(pattern="^a.?$"), "l": array(string(enum=["a", "b"]))}
     rows = product([..., "a", "bA"], [..., "a", "aa", "ab", "a."], [..., [], ["a"], ["b"]])
@@ -108,6 +111,7 @@ def test_proofs_from_enums_and_patterns_hold_for_all_valid_values():
     assert_sound(fields, values, STRING_ATOMS)
 
 
+@pytest.mark.slow
 def test_loops_with_different_conditions_are_compared_soundly():
     fields = {"n": integer(), "l": array(struct({"a": integer()}))}
     lists = [list(items) for size in range(3) for items in product([{}, {"a": 0}, {"a": 1}, {"a": 2}], repeat=size)]
@@ -115,6 +119,7 @@ def test_loops_with_different_conditions_are_compared_soundly():
     assert_sound(fields, values, LOOP_ATOMS, count=25)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "schema", "options"),
     [

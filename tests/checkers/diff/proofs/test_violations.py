@@ -42,6 +42,7 @@ def test_transition_rule_that_depends_on_the_status_is_breaking():
     assert verdict(old, new) == "breaking"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new"),
     [

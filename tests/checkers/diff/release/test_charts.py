@@ -37,6 +37,7 @@ def chart(path, template="", **metadata):
     write({f"{path}/Chart.yaml": metadata, f"{path}/templates/a.yaml": template})
 
 
+@pytest.mark.slow
 def test_table():
     plurals = write_charts("all", UPGRADES)
     assert predictions("all", plurals) == {title: row.prediction for title, row in UPGRADES.items()}
@@ -52,6 +53,7 @@ def test_two_charts_without_crds_are_an_error():
     assert run("diff a a").exit_code == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", [".", "a", "a/templates/a.yaml"])
 def test_unchanged_crd_that_becomes_a_hook_is_deleted(path):
     chart("a", CRD)

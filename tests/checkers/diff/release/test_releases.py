@@ -310,6 +310,7 @@ def test_added_set_of_objects(old, new, expected):
     assert [change.label for change in changes(old, new) if change.aspect is Aspect.TOPOLOGY] == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wrap", [lambda schema: schema, lambda schema: mapping(schema, maxProperties=2)])
 def test_comparison_is_not_guaranteed_once_the_order_of_a_list_matters(wrap):
     old = wrap(array(integer(), maxItems=5, **SET)) | {"x-kubernetes-validations": [{"rule": "self == oldSelf"}]}

@@ -14,6 +14,8 @@ from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.sandbox import executables, processes
 from crdkit.checkers.sandbox.processes import Command
 
+pytestmark = pytest.mark.slow
+
 
 def run(code: str) -> bytes:
     with executables.temporary_directory() as temporary:

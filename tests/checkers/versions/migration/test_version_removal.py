@@ -21,6 +21,8 @@ from crdkit.testing.server import Server
 from scripts.support.waiting import wait_until
 from tests.support.requirements import Requirement
 
+pytestmark = pytest.mark.slow
+
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 NAME = "ovens.removal.example.com"
 APPLY, MERGE = "application/apply-patch+yaml", "application/merge-patch+json"

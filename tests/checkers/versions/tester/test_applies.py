@@ -5,6 +5,8 @@ import pytest
 from tests.support.checkers.conversions import Case, by_spec, first, found
 from tests.support.checkers.widgets import array, integer, keyed, string, struct
 
+pytestmark = pytest.mark.slow
+
 PORT = struct({"name": string(), "port": integer()}, required=["name", "port"])
 
 

@@ -21,6 +21,8 @@ from tests.support.checkers.conversions import (
 )
 from tests.support.checkers.widgets import array, boolean, string, struct
 
+pytestmark = pytest.mark.slow
+
 PARAMETER = struct({"name": string(), "value": string(), "note": string()}, required=["name", "value"])
 PARAMETERS = struct({"params": array(PARAMETER)})
 

@@ -9,6 +9,8 @@ import pytest
 from tests.support.checkers.conversions import LOGIN, Case, by_spec, first, found, records
 from tests.support.checkers.widgets import array, string, struct
 
+pytestmark = pytest.mark.slow
+
 SCHEMA = struct({"hosts": array(string()), "zone": string(), "user": string()}, required=["user"])
 EXPECTED = {("conversion-fails", ""), ("value-lost", "spec.zone")}
 

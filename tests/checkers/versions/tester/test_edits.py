@@ -7,6 +7,8 @@ import pytest
 from tests.support.checkers.conversions import LOGIN, STASH, Case, first, found
 from tests.support.checkers.widgets import array, integer, mapping, string, struct
 
+pytestmark = pytest.mark.slow
+
 
 def check(schema, restores):
     """Test a conversion that saves ``spec.x`` on the way to v2, and takes it back if ``restores(saved, current)``."""

@@ -14,6 +14,8 @@ from tests.support.checkers.conversions import (
 )
 from tests.support.checkers.widgets import PRESERVE, array, mapping, string, struct, widget
 
+pytestmark = pytest.mark.slow
+
 HOSTS = struct({"hosts": array(string())})
 MODE = string(enum=["Fast", "Safe"])
 

@@ -11,6 +11,7 @@ def errors(old, new, function=None):
     return one_per_cause(records(Case((old, new), function).check(), "error"))
 
 
+@pytest.mark.slow
 def test_the_fields_that_one_object_loses_are_one_finding_that_names_them_all():
     names = [f"field{letter}" for letter in "abcdefghijkl"]
     step = struct({"size": integer(), "login": LOGIN} | dict.fromkeys(names, string()))
@@ -28,6 +29,7 @@ def test_different_objects_of_one_type_have_a_finding_each():
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("second", "count"), [(SIZE, 1), (struct({"size": integer(), "zone": string()}), 2)])
 def test_an_object_in_two_places_has_one_finding_if_it_loses_the_same_fields(second, count):
     def in_two_places(first, second):

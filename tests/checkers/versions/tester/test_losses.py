@@ -18,6 +18,8 @@ from tests.support.checkers.conversions import (
 )
 from tests.support.checkers.widgets import PRESERVE, boolean, integer, mapping, string, struct, widget
 
+pytestmark = pytest.mark.slow
+
 OPAQUE = struct({"value": PRESERVE, "size": integer()})
 
 

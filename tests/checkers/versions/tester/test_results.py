@@ -2,8 +2,12 @@
 
 from dataclasses import replace
 
+import pytest
+
 from crdkit.checkers.versions.tester.results import one_per_cause
 from tests.support.checkers.conversions import BROKEN, first_record
+
+pytestmark = pytest.mark.slow
 
 
 def test_another_field_is_named_with_what_differs_from_the_first():

@@ -11,6 +11,8 @@ from tests.support.checkers.conversions import (
 )
 from tests.support.checkers.widgets import array, integer, string, struct, widget
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("old", "new", "value"),

@@ -23,6 +23,8 @@ from tests.support.checkers.conversions import (
 )
 from tests.support.checkers.widgets import PRESERVE, array, integer, manifest, string, struct, version, widget
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("name", BROKEN)
 def test_a_broken_conversion_has_an_error(name):

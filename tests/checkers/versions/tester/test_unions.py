@@ -5,6 +5,8 @@ import pytest
 from tests.support.checkers.conversions import SIZE, Case, by_spec, first, found
 from tests.support.checkers.widgets import boolean, integer, string, struct, widget
 
+pytestmark = pytest.mark.slow
+
 MEMBERS = {"git": struct({"url": string(), "depth": integer()}, required=["url"]), "ociArtifact": SIZE}
 SELECTED = {"Git": "git", "OCI": "ociArtifact"}
 SAMPLES = [widget({"type": "Git", "git": {"url": "u"}}), widget({"type": "OCI", "ociArtifact": {}})]

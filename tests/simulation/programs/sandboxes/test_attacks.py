@@ -28,6 +28,8 @@ from tests.support.simulation import private_machine
 from tests.support.simulation.private_machine import FILES, ORDINARY_USER
 from tests.support.simulation.programs import SCRATCH, Object, log, pod
 
+pytestmark = pytest.mark.slow
+
 fcntl = pytest.importorskip("fcntl")
 termios = pytest.importorskip("termios")
 PROJECT = FILES / "project"

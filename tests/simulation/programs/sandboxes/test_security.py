@@ -27,6 +27,8 @@ from tests.support.simulation.programs import (
     wait_for_log,
 )
 
+pytestmark = pytest.mark.slow
+
 needs_root = pytest.mark.usefixtures("owners")
 ROOT = {"runAsUser": 0}
 PRIVILEGED = ROOT | {"privileged": True}

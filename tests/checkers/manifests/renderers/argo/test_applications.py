@@ -11,7 +11,7 @@ from tests.support.checkers.charts import Repository, application, chart
 from tests.support.checkers.repository import commit, config_map, deployed, deployment, git, load, outcome, write
 from tests.support.programs import needs_helm, needs_kustomize
 
-pytestmark = needs_helm
+pytestmark = [pytest.mark.slow, needs_helm]
 FILES = {"c/a.yaml": "port: 81", "c/env/1.yaml": "port: 82", "c/env/2.yaml": "port: 83", "shop.yaml": "port: 84"}
 
 

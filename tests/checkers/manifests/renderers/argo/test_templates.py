@@ -14,6 +14,8 @@ from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.progress import NO_PROGRESS
 from tests.support.programs import needs_helm
 
+pytestmark = pytest.mark.slow
+
 PARAMETERS = {"name": "Feature/New_Cart", "site": {"zone": "eu", "empty": ""}, "ports": [80, 443]}
 STRICT = {"goTemplateOptions": ["missingkey=error"]}
 

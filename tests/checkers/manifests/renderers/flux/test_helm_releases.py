@@ -11,7 +11,7 @@ from tests.support.checkers.charts import Repository, block, chart, flux_source,
 from tests.support.checkers.repository import config_map, deployed, flux, load, obj, outcome, stream, write
 from tests.support.programs import needs_helm, needs_kustomize
 
-pytestmark = needs_helm
+pytestmark = [pytest.mark.slow, needs_helm]
 
 
 def port(**options: Any) -> Any:

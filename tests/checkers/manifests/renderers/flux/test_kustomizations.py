@@ -112,6 +112,7 @@ def test_source_that_is_built_later_is_found() -> None:
     assert substituted() == ["late"]
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_generated_source_is_found() -> None:
     generator = {"name": "settings", "literals": ["N=generated"], "options": {"disableNameSuffixHash": True}}
@@ -206,6 +207,7 @@ def test_path_is_looked_up_from_the_outermost_directory(path: str, spec: dict[st
     assert unrendered(load()) == ([] if built else [f"not in the input: {path}"])
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_transformations() -> None:
     component = {"apiVersion": "kustomize.config.k8s.io/v1alpha1", "kind": "Component", "commonAnnotations": {"c": "d"}}
@@ -232,6 +234,7 @@ def test_transformations() -> None:
     }
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_failure_has_the_same_message_on_every_run() -> None:
     write({"apps/a.yaml": config_map("a"), "flux.yaml": flux("apps", components=["gone"])})
@@ -239,6 +242,7 @@ def test_failure_has_the_same_message_on_every_run() -> None:
     assert (first == second, list(first), "../" in first["apps/a.yaml"]) == (True, ["apps/a.yaml"], False)
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_patch_needs_no_target_and_malformed_entries_are_ignored() -> None:
     patches = [{"patch": stream(config_map("a", b="c"))}, 1]
@@ -252,6 +256,7 @@ def test_kustomization_that_deploys_itself_is_built_once() -> None:
     assert (names("prod"), unrendered(load("prod"))) == (["prod"], [])
 
 
+@pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize(("values", "expected"), [({"ENV": "prod"}, ["x-prod"]), ({}, ["x-prod", "x-test"])])
 def test_path_with_a_variable_is_built_only_with_the_changes(values: dict[str, str], expected: list[str]) -> None:
@@ -296,6 +301,7 @@ def test_encrypted_secret_needs_decryption(spec: dict[str, Any]) -> None:
     assert list(errors(load(follow_releases=True))) == ([] if spec else ["apps/a.yaml"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("url", "is_built"), [("oci://ghcr.io/team/manifests", True), ("oci://ghcr.io/vendor/a", False)]
 )

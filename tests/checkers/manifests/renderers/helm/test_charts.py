@@ -15,7 +15,7 @@ from tests.support.checkers.charts import SERVICE, Repository, chart, flux_sourc
 from tests.support.checkers.repository import commit, config_map, deployed, outcome, stream, write
 from tests.support.programs import needs_helm
 
-pytestmark = needs_helm
+pytestmark = [pytest.mark.slow, needs_helm]
 
 
 def umbrella(repository: str, version: str = "1.0.0", directory: str = "top", name: str = "c") -> None:

@@ -30,6 +30,8 @@ from tests.support.checkers.repository import (
 )
 from tests.support.programs import needs_helm
 
+pytestmark = pytest.mark.slow
+
 METADATA = {"apiVersion": "v2", "name": "shop", "version": "1.0.0"}
 
 

@@ -29,6 +29,8 @@ from tests.support.checkers.repository import (
 )
 from tests.support.programs import needs_helm, needs_kustomize
 
+pytestmark = pytest.mark.slow
+
 COMPONENT = {"apiVersion": "kustomize.config.k8s.io/v1alpha1", "kind": "Component"}
 BASE = {
     "base/kustomization.yaml": COMPONENT | {"kind": "Kustomization", "resources": ["a.yaml"]},

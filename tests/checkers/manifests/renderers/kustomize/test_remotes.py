@@ -124,6 +124,7 @@ def test_a_base_cannot_be_local_or_a_command(reference: str) -> None:
         parse_base(reference)
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_a_private_base_and_component_are_built(host: str) -> None:
     publish("shop", BASE)
@@ -138,6 +139,7 @@ def test_a_private_base_and_component_are_built(host: str) -> None:
     assert ({file for file, _ in manifests.inputs}, manifests.used) == ({"kustomization.yaml"}, ["kustomization.yaml"])
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_a_base_can_have_remote_bases_and_submodules(host: str) -> None:
     publish("shop", BASE)
@@ -154,6 +156,7 @@ def test_a_base_can_have_remote_bases_and_submodules(host: str) -> None:
     assert names(allow_remote=True) == ["b"]
 
 
+@pytest.mark.slow
 @needs_links
 @pytest.mark.parametrize("how", ["include", "home"])
 def test_the_checkout_cannot_configure_a_download(how: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -166,6 +169,7 @@ def test_the_checkout_cannot_configure_a_download(how: str, tmp_path: Path, monk
     assert not (tmp_path / "ran").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("suffix", "message"),
     [
@@ -181,6 +185,7 @@ def test_a_wrong_base_is_an_error(host: str, suffix: str, message: str) -> None:
     assert message in failure().partition(f"cannot fetch {host}/shop{suffix}: ")[2]
 
 
+@pytest.mark.slow
 @needs_links
 @needs_kustomize
 @pytest.mark.parametrize("name", ["link", "../" * 30 + "{token}"])
@@ -193,6 +198,7 @@ def test_a_base_cannot_read_a_local_file(host: str, name: str, tmp_path: Path) -
     assert failure().endswith(f"leads out of {host}/shop")
 
 
+@pytest.mark.slow
 def test_a_base_reads_only_below_its_kustomization_whatever_the_flags(host: str) -> None:
     publish("shop", BASE | {"app/kustomization.yaml": {"resources": ["../common/b.yaml"]}})
     write({"kustomization.yaml": {"resources": [f"{host}/shop/app"]}})
@@ -200,6 +206,7 @@ def test_a_base_reads_only_below_its_kustomization_whatever_the_flags(host: str)
     assert errors(manifests)["kustomization.yaml"].startswith("security; the file '../common/b.yaml'")
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_settings_that_depend_on_the_remote_apply(host: str) -> None:
     publish("shop", BASE)
@@ -209,6 +216,7 @@ def test_settings_that_depend_on_the_remote_apply(host: str) -> None:
     assert names(allow_remote=True) == ["b"]
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_remote_files_are_downloaded_for_kustomizations_and_plugins(repository: Repository) -> None:
     url = f"http://{repository.address}"
@@ -228,6 +236,7 @@ def test_remote_files_are_downloaded_for_kustomizations_and_plugins(repository: 
     assert sorted(repository.requests) == ["/a.yaml", "/patch.yaml", "/x.env"]
 
 
+@pytest.mark.slow
 @needs_kustomize
 @needs_helm
 def test_the_chart_of_a_generator_is_downloaded_only_if_that_is_allowed(repository: Repository) -> None:
