@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -368,3 +369,18 @@ def test_garbage_collection_is_on_after_reading() -> None:
     write({"a.yaml": obj("ConfigMap", "a")})
     assert (crdkit("validate", "a.yaml").exit_code, gc.isenabled()) == (0, True)
     assert (crdkit("validate", "gone.yaml").exit_code, gc.isenabled()) == (2, True)
+
+
+@pytest.mark.slow
+@needs_helm
+@pytest.mark.skipif(os.name != "posix", reason="needs /dev/fd")
+def test_a_pipe_beside_a_chart_is_checked_for_every_version() -> None:
+    config_map = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}"
+    write({"chart/Chart.yaml": "{apiVersion: v2, name: a, version: 1.0.0}", "chart/templates/a.yaml": config_map})
+    reader, writer = os.pipe()
+    with os.fdopen(writer, "w", encoding="utf-8") as pipe:
+        pipe.write("{apiVersion: v1, kind: Secret, metadata: {name: A}}")
+    with os.fdopen(reader, encoding="utf-8"):
+        result = crdkit("validate", "chart", f"/dev/fd/{reader}", "--kube-version=1.33", "--kube-version=1.34")
+    assert (result.exit_code, 'Invalid value: "A"' in result.stdout) == (1, True), result.output
+    assert "(Kubernetes 1.33)" not in result.stdout

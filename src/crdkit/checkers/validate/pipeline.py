@@ -11,6 +11,7 @@ import os
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from difflib import get_close_matches
+from pathlib import Path
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
@@ -71,12 +72,12 @@ def _rendered(
 ) -> Iterator[tuple[KubeVersion, Manifests, Manifests]]:
     """Yield each Kubernetes version with the manifests to check and the existing objects.
 
-    A chart can read the version, so the input is rendered again for each version if it depends on that. Standard input
+    A chart can read the version, so the input is rendered again for each version if it depends on that. A pipe
     can be read only once. ``clusters`` has the values of ``--against`` that name a live cluster.
     """
     others = [source for source in options.against if source not in clusters]
     old_paths = [path for source in others for path in git.with_paths(source, options.paths, is_base=True)]
-    can_read_again = documents.STDIN not in (*options.paths, *old_paths)
+    can_read_again = not any(map(_is_pipe, (*options.paths, *old_paths)))
     must_render = True
     for kube in sorted(set(options.kube_versions)):
         if must_render:
@@ -90,6 +91,14 @@ def _rendered(
                 existing.inputs += live.read_existing(source, current.inputs)
             must_render = can_read_again and (current.depends_on_version or existing.depends_on_version)
         yield kube, current, existing
+
+
+def _is_pipe(location: str) -> bool:
+    """Return whether a location is standard input, or a pipe such as that of a shell's ``<(COMMAND)``."""
+    try:
+        return location == documents.STDIN or Path(location).is_fifo()
+    except OSError:  # A URL can be too long for a file name. An unreadable file is reported when it is loaded.
+        return False
 
 
 def _existing_inputs(existing: Manifests) -> list[Input]:
