@@ -26,6 +26,7 @@ class _Rank(NamedTuple):
     is_named_like_field: bool
     shared_words: int
     has_lines: bool
+    """Whether the value's own line is known."""
     precedence: int
 
 

@@ -159,7 +159,7 @@ class Tree:
         return Cache(checkout.root for checkout in self.checkouts)
 
     def scope(self, file: Path) -> files.Scope:
-        """Return the scope of a file. A file outside the listing gets that of a listed file in the same checkout."""
+        """Return a file's checkout and exclusions. One that is not listed gets those of a file in its checkout."""
         scopes = self.listing.scopes
         if file not in scopes:
             by_checkout = {scope.checkout: scope for scope in reversed(scopes.values())}

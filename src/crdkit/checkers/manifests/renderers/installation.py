@@ -51,7 +51,7 @@ CHART_DIGEST_TRACKING: Final = FluxFeature(
 def has_feature(tree: Tree, overlay: Overlay, feature: FluxFeature, siblings: Inventory | None = None) -> bool:
     """Return whether Flux has a feature in the cluster of an overlay, or else in every cluster of the input.
 
-    ``siblings`` are objects that are being built.
+    ``siblings`` are the objects of the current round, which are not in ``tree.built`` yet.
     """
     installations = []
     for objects in filter(None, (tree.built, siblings)):

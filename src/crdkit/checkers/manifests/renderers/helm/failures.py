@@ -35,8 +35,8 @@ class Explanation(NamedTuple):
 def explain(failure: ProgramError, candidates: Iterable[Alternative], tree: Tree) -> Explanation | None:
     """Return the unknown input that may have caused a failure, or None if the failure is certain.
 
-    That is the input of the first usable alternative that Helm accepts. Failing that, it is the input of the
-    alternative at which each problem of the failure has disappeared at least once.
+    That is the input of the first usable alternative that Helm accepts. Otherwise each alternative rules out the
+    problems that it lacks, and the one that rules out the last problem gives the input.
     """
     remaining = problems(failure)
     explanation = None

@@ -116,7 +116,10 @@ def _release_annotations(tree: Tree, command: Command) -> JsonObject:
 
 
 def _as_installed(crd: Document, owner: JsonObject) -> JsonObject:
-    """Return a CRD without its schemas, and with a status. If it belongs to any release, that becomes ``owner``."""
+    """Return a CRD without its schemas, and with a status.
+
+    If a release manages the CRD, it gets the annotations in ``owner``, as if this release had installed it.
+    """
     installed: JsonObject = without(crd.value, lambda name, _: name in _LARGE_FIELDS)
     if not items_at(installed, "status", "storedVersions"):
         installed["status"] = _initial_status(installed)

@@ -1,6 +1,7 @@
 """Finds the charts in the input, and plans to render each by itself with the value files that lie beside it.
 
-A chart that Flux, Argo CD or another chart deploys is rendered here only with its test values or ``--helm-values``.
+A chart that Flux, Argo CD or another chart deploys is rendered here only with its test values or ``--helm-values``,
+unless the user names its directory. A build with guessed values is dropped if Flux or Argo CD later deploys the chart.
 """
 
 from __future__ import annotations
@@ -99,12 +100,15 @@ def _cause_if_unused(tree: Tree, chart: Chart, place: str) -> Unchecked:
 
 
 def plan_charts(tree: Tree, found: FoundCharts, *, with_owners: bool) -> list[Build]:
-    """Return the builds of the charts in `FoundCharts.with_owners`, or else those of the other charts."""
+    """Return the builds of the charts that may render Flux or Argo CD objects, or else those of the other charts.
+
+    The former are built first, since what they render may deploy the latter.
+    """
+    installable = [chart for chart in found.charts if chart.metadata.get("type") != "library"]
+    charts = [chart for chart in installable if (chart in found.with_owners) == with_owners]
     builds: list[Build] = []
-    dependencies = _dependencies(found) if tree.options.follow_releases else set()
-    for chart in sorted(found.charts, key=lambda chart: chart.file):
-        if chart.metadata.get("type") == "library" or (chart in found.with_owners) != with_owners:
-            continue
+    dependencies = _dependencies(found) if charts and tree.options.follow_releases else set()  # It may download them.
+    for chart in sorted(charts, key=lambda chart: chart.file):
         is_deployed = chart.file in tree.coverage.deployed or chart in dependencies
         try:
             value_sets = _value_sets(tree, found, chart, is_deployed=is_deployed)
