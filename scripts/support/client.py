@@ -79,7 +79,7 @@ class Client:
         """Send a request, and decode the body of the response. Retry once, since a server closes idle connections."""
         try:
             response = self.send(method, path, body, headers)
-        except CONNECTION_ERRORS:
+        except (ConnectionError, ssl.SSLEOFError):
             response = self.send(method, path, body, headers)
         return response._replace(body=self.decode(response.body))
 
