@@ -15,6 +15,7 @@ from crdkit.cli import serving
 from crdkit.options.declarations import OPTIONS, EntryPoint, Option, Options, ServerOptions, options_of
 from crdkit.options.syntax import FLAG
 from crdkit.options.values import DEFAULT_OPTIONS
+from crdkit.simulation.programs.options import resolve_commands
 from crdkit.testing import Server, plugin
 from crdkit.testing.envtest import apiserver_flags, assets
 from tests.support.cli.commands import crdkit
@@ -98,6 +99,8 @@ def check_arrival(option: Option, options: Options) -> None:
     assert expected != DEFAULT_OPTIONS[option.name]
     if isinstance(found, KubeVersion):
         assert str(found) == expected
+    elif option.name == "exec":
+        assert resolve_commands(found) == resolve_commands(expected)
     elif isinstance(found, list | tuple):
         assert str(found[-1]) == expected[0]
     else:
@@ -185,6 +188,20 @@ def test_keywords_change_a_running_server(tmp_path: Path) -> None:
     assert "/namespaces/missing/secrets" in log.read_text()
 
 
+def test_server_looks_up_a_program_only_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("manager").touch(0o700)
+    assert Server(exec={"app": "./manager"})._options["exec"] == {"app": [str(tmp_path / "manager")]}
+
+
+@pytest.mark.slow
+def test_pytest_rejects_a_missing_file(tmp_path: Path) -> None:
+    command = [sys.executable, "-m", "pytest", "-o", "crdkit_audit_policy_file=missing"]
+    result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert f"crdkit_audit_policy_file: {tmp_path / 'missing'} does not exist" in result.stderr
+
+
+@pytest.mark.slow
 def test_run_serves_the_console() -> None:
     result = subprocess.run(
         [sys.executable, "-m", "crdkit", "run", "--ui", "--", "true"], capture_output=True, text=True, check=True

@@ -260,7 +260,7 @@ class ServerOptions(TypedDict, total=False):
         _network(
             "Port to listen on; 0 picks a free one.",
             described_default="6443 for serve, otherwise 0",
-            where=~EntryPoint.ENVTEST,
+            where=~(EntryPoint.ENVTEST | EntryPoint.PYTEST),  # These can start several servers at a time.
             upstream_name="secure-port",
         ),
     ]

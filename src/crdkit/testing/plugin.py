@@ -123,7 +123,11 @@ def _read_setting(config: pytest.Config, option: Option) -> Any:
     if not syntax.path:
         return value
     directory = config.inipath.parent if config.inipath else config.rootpath
-    return [directory / path for path in value] if syntax.collection else directory / value
+    paths = [directory / path for path in (value if syntax.collection else [value])]
+    for path in paths:
+        if syntax.path == "input" and not path.exists():
+            raise pytest.UsageError(f"{option.setting}: {path} does not exist")
+    return paths if syntax.collection else paths[0]
 
 
 def _check_options(given: dict[str, Any]) -> None:

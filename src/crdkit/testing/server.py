@@ -128,9 +128,11 @@ class Server(RecordingClient):
         for name in OPTIONS["http"].excludes:
             if options.get(name) and not tls:
                 raise ValueError(f"{name} needs TLS")
-        self._options = complete({**_PRESET, **options, "http": not tls}, lambda option: option.name)
+        given = {name: value for name, value in options.items() if value is not None}
+        self._options = complete({**_PRESET, **given, "http": not tls}, lambda option: option.name)
         check_plugin_names(self._options)
-        resolve_programs(self._options)  # reports a missing program before the server starts
+        if programs := resolve_programs(self._options):  # The working directory may change before the server starts.
+            self._options["exec"] = dict(programs.commands)
         self._kube = emulated_release(self._options, warnings.warn)
         self._tokens = {token: user.User(owner.name, tuple(owner.groups), owner.uid) for token, owner in users.items()}
         self._cleanup = ExitStack()

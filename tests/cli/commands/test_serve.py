@@ -101,7 +101,7 @@ def test_json_is_one_line(tmp_path: Path) -> None:
 def test_stale_ready_file_is_removed(tmp_path: Path) -> None:
     old = tmp_path / "ready.json"
     old.write_text("{}")
-    assert crdkit("serve", "--ready-file", old, "--data-dir", tmp_path, "--service-resolver", "foo").exit_code == 2
+    assert crdkit("serve", "--service-resolver", "foo", "--ready-file", old, "--data-dir", tmp_path).exit_code == 2
     assert not old.exists()
 
 

@@ -52,6 +52,7 @@ def _remove_stale(ctx: click.Context, _param: click.Parameter, ready_file: Path 
     "--ready-file",
     type=options.FILE,
     callback=_remove_stale,
+    is_eager=True,
     help="Write the JSON output to this file when the server is ready.",
 )
 @server_options(EntryPoint.SERVE)
