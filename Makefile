@@ -4,7 +4,7 @@ BIN    := $(VENV)/bin
 STAMP  := $(VENV)/.installed
 LOCK   := requirements-dev.lock
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile
-# More workers than cores, because tests wait for other processes: those of `make test` a little, the slow ones a lot.
+# More workers than cores, because the slow tests wait for other processes.
 PYTEST := pytest -n 4 --dist worksteal
 # The time limit is for tests that hang. Beside five other tests, a test can take several times as long as alone.
 QUEUE  := pytest -n 6 --dist loadgroup --no-loadscope-reorder --max-worker-restart 2 --timeout 600
@@ -32,7 +32,7 @@ help: ## List the targets
 
 test: $(STAMP) $(if $(COVERAGE),$(VENV)/.coverage) ## Lint, check types and run the tests that are not slow
 	$(MAKE) --no-print-directory --jobs=2 types lint $(VENV)/.cached
-	$(BIN)/$(MEASURE) $(PYTEST) -n 3 -m 'not slow' $(if $(COVERAGE),-p tests.immediate_coverage) --write-passed=$(PASSED)
+	$(BIN)/$(MEASURE) $(PYTEST) -n 2 -m 'not slow' $(if $(COVERAGE),-p tests.immediate_coverage) --write-passed=$(PASSED)
 ifdef COVERAGE
 	@awk '$$1 == "(summary)" {share = $$4} END {print "The tests ran " share "% of the lines, and must run $(FLOOR)%."; exit share < $(FLOOR)}' '$(COVERAGE)'
 endif

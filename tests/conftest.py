@@ -46,7 +46,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     """Do not import a module whose tests are all slow, if those are left out. Some import large clients."""
     if config.getoption("markexpr") == "not slow" and collection_path.match("test_*.py"):
         source = collection_path.read_text(encoding="utf-8")
-        if re.search(r"(?m)^pytestmark = \[?\s*pytest\.mark\.slow\b", source):
+        if re.search(r"(?m)^pytestmark = (\[[^]]*)?pytest\.mark\.slow\b", source):
             return True
     return None
 

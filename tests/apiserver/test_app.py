@@ -12,6 +12,8 @@ from crdkit.testing import User
 from crdkit.testing.server import Server
 from tests.support.apiserver.client import KITES, Client, kite, kite_crd
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def older() -> Iterator[Server]:
@@ -20,7 +22,6 @@ def older() -> Iterator[Server]:
         yield server
 
 
-@pytest.mark.slow
 def test_responses_have_audit_id_date_and_cache_control(client: Client) -> None:
     client.request("GET /version", "Audit-ID: a b c")
     code, headers = client.read_head()

@@ -11,6 +11,8 @@ from crdkit.testing.server import Server
 from scripts.support.waiting import TIMEOUT
 from tests.support.apiserver.client import KITES, Client
 
+pytestmark = pytest.mark.slow
+
 
 def test_large_yaml_body_does_not_block_other_clients(http_server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     labels = "".join(f"    label-{number}: value\n" for number in range(1000))

@@ -12,6 +12,8 @@ import pytest
 from crdkit.testing import Server
 from tests.support.apiserver.client import Client
 
+pytestmark = pytest.mark.slow
+
 RBAC = "rbac.authorization.k8s.io"
 ADMISSION = "admissionregistration.k8s.io"
 EVERYTHING = {"rules": [{"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}]}

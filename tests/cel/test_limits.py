@@ -81,6 +81,7 @@ def test_undercharged_work_is_stopped(schema: dict, expression: str, value: obje
         rule.expression.program().evaluate({"self": rule.adapt(value)}, limits.PER_CALL_LIMIT - 1)
 
 
+@pytest.mark.slow
 def test_comparing_a_set_with_a_huge_value_is_stopped_in_1_36() -> None:
     rule = Rule(INTEGERS | {"x-kubernetes-list-type": "set"}, f"self == {SHARED}", V1_36)
     with pytest.raises(CostLimitExceeded):

@@ -27,6 +27,7 @@ def test_the_time_limit_interrupts_any_work(work):
         work()
 
 
+@pytest.mark.slow
 def test_the_time_limit_needs_no_sigalrm(monkeypatch):
     monkeypatch.setattr(limits, "SYSTEM", Windows())
     with pytest.raises(limits.OutOfTime), limits.enforce(time.monotonic()):

@@ -33,6 +33,7 @@ def test_cases_with_kubectl(run: Run) -> None:
     assert recorded.unexpected(run, recorded.replay_with_retries(run, cases)) == []
 
 
+@pytest.mark.slow
 def test_the_documented_tables_are_current() -> None:
     for path, text in tables.updated_pages().items():
         assert path.read_text(encoding="utf-8") == text, "run make compat-tables"
@@ -49,6 +50,7 @@ def test_the_default_is_the_newest_version_that_was_recorded_in_every_area() -> 
     assert max(complete) == DEFAULT_VERSION
 
 
+@pytest.mark.slow
 def test_the_default_version_has_a_recording_of_every_case() -> None:
     cases = [case for case in load_cases(CASES) if case.applies_to(DEFAULT_VERSION)]
     assert [case.key for case in cases if DEFAULT_VERSION not in case.recorded] == [], "run make record"

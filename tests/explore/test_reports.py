@@ -215,6 +215,7 @@ def test_the_summary_says_how_many_changes_were_only_rejected() -> None:
     assert outcomes.startswith("edits: 1 passed (1 passed because the change was rejected)\n")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "verbs", "only"),
     [

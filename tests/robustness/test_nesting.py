@@ -13,6 +13,8 @@ import pytest
 from crdkit.testing.server import Server
 from tests.support.robustness import BOXES, CRDS, box, crd
 
+pytestmark = pytest.mark.slow
+
 MERGE = "application/merge-patch+json"
 OPERATIONS = "application/json-patch+json"
 APPLY = "application/apply-patch+yaml"
@@ -22,7 +24,6 @@ def nested(levels: int) -> str:
     return '{"a":' * levels + "1" + "}" * levels
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("levels", [250, 500, 1000])
 def test_every_verb_handles_an_object_within_the_limit(server: Server, levels: int) -> None:
     at, content = f"{BOXES}/deep-{levels}", nested(levels)
@@ -110,7 +111,6 @@ with Server() as server:
 """
 
 
-@pytest.mark.slow
 def test_the_deepest_schema_fits_the_stack_size_of_windows() -> None:
     output = subprocess.check_output([sys.executable, "-c", ON_A_SMALL_STACK], cwd=Path(__file__).parents[2], text=True)
     assert output.split() == ["422", "200"]

@@ -11,6 +11,8 @@ from crdkit.simulation import clock
 from crdkit.testing import Server
 from tests.support.simulation.cluster import conditions, start, status
 
+pytestmark = pytest.mark.slow
+
 
 def test_progress_deadline(cluster: Server) -> None:
     start(cluster, "Deployment/web", {"fate": "pending"})
@@ -20,7 +22,6 @@ def test_progress_deadline(cluster: Server) -> None:
     assert conditions(cluster, "Deployment/web")["Progressing"] == "False/ProgressDeadlineExceeded"
 
 
-@pytest.mark.slow
 def test_back_off_doubles_until_the_job_fails_and_expires(cluster: Server) -> None:
     start(cluster, "Job/work", {"fate": "fail"}, spec={"ttlSecondsAfterFinished": 86400})
     cluster.simulation.advance(timedelta(hours=1))
@@ -31,7 +32,6 @@ def test_back_off_doubles_until_the_job_fails_and_expires(cluster: Server) -> No
     assert cluster.list("Job") == cluster.list("Pod") == []
 
 
-@pytest.mark.slow
 def test_nightly_cron_job_runs_once_for_each_night(cluster: Server) -> None:
     cluster.simulation.advance(timedelta(days=30))
     hour = (cluster.simulation.now().hour + 12) % 24

@@ -8,6 +8,8 @@ import pytest
 from crdkit.testing import Server
 from tests.support.simulation.cluster import cluster, simulating_server, start, status
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["cluster", "simulating_server"]
 
 

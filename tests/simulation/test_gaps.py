@@ -12,6 +12,8 @@ from crdkit.simulation.gaps import GAPS
 from crdkit.testing import Server
 from tests.support.simulation.cluster import conditions, messages, start
 
+pytestmark = pytest.mark.slow
+
 REFERENCE = Path(__file__).parents[2] / "docs/reference/simulation.md"
 SPREAD = {"maxSkew": 1, "topologyKey": "zone", "whenUnsatisfiable": "DoNotSchedule"}
 

@@ -63,6 +63,7 @@ def test_unknown_name_raises_attribute_error() -> None:
         _ = crdkit.Server
 
 
+@pytest.mark.slow
 def test_import_loads_no_subpackages() -> None:
     code = "import sys, crdkit; print([name for name in sys.modules if name.startswith('crdkit.')])"
     assert (

@@ -9,6 +9,8 @@ import pytest
 from scripts import public_api
 from tests.support.cli.commands import crdkit
 
+pytestmark = pytest.mark.slow
+
 ADVICE = "read docs/stability.md; if it allows the change, note it in CHANGELOG.md and run python -m scripts.public_api"
 
 

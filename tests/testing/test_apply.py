@@ -10,6 +10,8 @@ import pytest
 from crdkit.testing import ManifestError, Rejected, Server
 from tests.support.testing.kites import CRD, KITE, kite
 
+pytestmark = pytest.mark.slow
+
 
 def kinds(objects: list[dict]) -> list[str]:
     return [obj["kind"] for obj in objects]

@@ -9,6 +9,8 @@ import pytest
 from crdkit.testing import Rejected, Server, WaitTimeout
 from tests.support.testing.kites import CRD, KITE, KITES, kite
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("name", "api_version"),

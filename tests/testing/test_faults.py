@@ -11,6 +11,8 @@ import pytest
 from crdkit.testing import Server
 from tests.support.testing.kites import KITES, kite
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("code", "reason", "retry_after"),

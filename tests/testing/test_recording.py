@@ -12,6 +12,8 @@ from crdkit.apiserver.trace.trace import TraceOverflow
 from crdkit.testing import Server, WaitTimeout
 from tests.support.testing.kites import KITE, KITES, kite
 
+pytestmark = pytest.mark.slow
+
 APPLY = {"Content-Type": "application/apply-patch+yaml"}
 
 

@@ -16,6 +16,8 @@ from crdkit.testing import Rejected, Server
 from scripts.support.waiting import wait_until
 from tests.support.testing.kites import CRD, KITES, kite
 
+pytestmark = pytest.mark.slow
+
 
 def test_kube_version_is_configurable() -> None:
     with Server(tls=False, kube_version="1.33") as server:

@@ -19,6 +19,8 @@ from scripts.support.waiting import TIMEOUT
 from tests.support.apiserver.aggregation import register
 from tests.support.apiserver.extension_server import API, extension_server
 
+pytestmark = pytest.mark.slow
+
 SECRETS = "/api/v1/namespaces/default/secrets"
 WEBSOCKET = {
     "Connection": "Upgrade",

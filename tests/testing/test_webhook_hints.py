@@ -12,6 +12,8 @@ from crdkit.testing import Rejected, Server
 from scripts.support import ROOT
 from tests.support.pytest_process import run_pytest
 
+pytestmark = pytest.mark.slow
+
 CRD: Final = ROOT / "examples/kopf-operator/domains.yaml"
 DOMAIN: Final = {
     "apiVersion": "example.com/v1beta1",
@@ -82,7 +84,6 @@ def test_routed_service_that_is_down_gets_no_remedy(apiserver):
     assert SERVE not in apiserver.request_log()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("installed", ["crd.yaml", "crd.yaml domain.json"], ids=["test", "crdkit_crds"])
 def test_report_has_the_remedy_once(tmp_path: Path, installed: str):
     (tmp_path / "crd.yaml").write_text(CRD.read_text())

@@ -14,6 +14,8 @@ from crdkit.testing import AdmissionRequest, Denied, Rejected, Server
 from scripts.support.waiting import eventually
 from tests.support.testing.kites import CRD, KITES, kite
 
+pytestmark = pytest.mark.slow
+
 
 def test_admission_functions(server: Server, http: httpx2.Client) -> None:
     async def paint(request: AdmissionRequest) -> None:
@@ -98,7 +100,6 @@ def test_failed_assertion_in_a_function_is_raised_when_the_server_stops() -> Non
         use_server()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("version", "is_enabled", "codes"),
     [("1.37", True, [409, 200, 200]), ("1.37", False, [403, 500, 500]), ("1.36", True, [422, 422, 200])],

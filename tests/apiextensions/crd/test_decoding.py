@@ -37,6 +37,7 @@ def test_unknown_fields_are_dropped_and_reported():
     assert spec_field(decoded.value) == {"type": "string"}
 
 
+@pytest.mark.slow
 def test_names_of_unknown_fields_are_quoted():
     sent = widget()
     sent["spec"]['a"b\n'] = 1

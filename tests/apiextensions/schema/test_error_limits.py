@@ -21,6 +21,7 @@ def map_of_lists(items, **keywords):
     return CompiledSchema({"type": "object", "properties": {"spec": spec}}, kube=V1_36)
 
 
+@pytest.mark.slow
 def test_tens_of_thousands_of_errors_are_all_reported():
     errors = map_of_lists(STRING).validate({"spec": {"k": [1] * 60_000}})
     assert [str(error.path) for error in errors] == [f"spec.k[{index}]" for index in range(60_000)]
@@ -42,6 +43,7 @@ def test_many_errors_need_a_worker_thread_and_are_bounded_in_size(items, keyword
     assert 0 < len(schema.validate({"spec": {LONG_KEY: values}})) < 20
 
 
+@pytest.mark.slow
 def test_many_junctor_branches_need_a_worker_thread():
     schema = map_of_lists({**STRING, "allOf": [{"minLength": 1}] * 200})
     with pytest.raises(BudgetExceeded):
@@ -70,6 +72,7 @@ def test_a_rule_error_is_found_after_too_many_warnings(monkeypatch):
     assert [str(error.path) for error in results.errors] == ["spec[b][0]"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("invalid", [{}, {"type": "unknown"}, {"type": "string", "default": 1}])
 def test_errors_in_a_schema_are_bounded(invalid):
     wide = {"type": "object", "properties": {str(index): invalid for index in range(2000)}}

@@ -28,6 +28,7 @@ def same(left: Any, right: Any) -> bool:
     return repr(left) == repr(right)
 
 
+@pytest.mark.slow
 @given(VALUES, st.sampled_from([None, 1]), st.booleans())
 def test_decoders_agree_with_the_scanner(value: Any, indent: int | None, ascii_only: bool) -> None:
     text = stdlib.dumps(value, indent=indent, ensure_ascii=ascii_only)
@@ -37,6 +38,7 @@ def test_decoders_agree_with_the_scanner(value: Any, indent: int | None, ascii_o
     assert same(json.decode_strict(text.encode())[0], slow)
 
 
+@pytest.mark.slow
 @given(
     st.binary(max_size=40)
     | st.text(st.sampled_from('{}[]",:0123456789.eE-+truefalsn\\u \n'), max_size=30).map(str.encode)
@@ -163,6 +165,7 @@ def _escaped(text: str, escapes: set[str]) -> str:
     )
 
 
+@pytest.mark.slow
 @given(
     st.lists(_UNIQUE, min_size=1, max_size=3),
     _SEPARATORS,

@@ -10,6 +10,8 @@ from crdkit.apiserver.storage.memory import MemoryDriver
 from scripts.support.waiting import eventually
 from tests.support.apiserver.objects import CLAIM_SPEC, Objects, pod_spec
 
+pytestmark = pytest.mark.slow
+
 POD_WITH_CLAIM = pod_spec(nodeName="node", volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "a"}}])
 
 

@@ -5,9 +5,13 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
+
 import crdkit
 from crdkit.testing import AdmissionRequest, Denied, Server
 from scripts.support.waiting import wait_until
+
+pytestmark = pytest.mark.slow
 
 CONTROLLER = "system:serviceaccount:kube-system:"
 TEAM = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team"}}

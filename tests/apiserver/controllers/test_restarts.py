@@ -16,6 +16,8 @@ from crdkit.apiserver.storage.sqlite import SqliteDriver
 from scripts.support.waiting import eventually
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln
 
+pytestmark = pytest.mark.slow
+
 NAMESPACES = ("", "v1", "namespaces")
 KILNS = "/registry/example.com/kilns/"
 CRD_KEY = "/registry/apiextensions.k8s.io/customresourcedefinitions/kilns.example.com"

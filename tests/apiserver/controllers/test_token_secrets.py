@@ -9,6 +9,8 @@ import pytest
 
 from crdkit.testing import Server
 
+pytestmark = pytest.mark.slow
+
 ACCOUNT = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "robot"}}
 
 

@@ -54,6 +54,7 @@ async def test_stock_uvicorn_serves_objects_and_errors(url: str) -> None:
     assert await asyncio.to_thread(get, url, "/nope") == (404, b"404 page not found\n")
 
 
+@pytest.mark.slow
 async def test_stock_uvicorn_streams_a_watch(url: str) -> None:
     code, body = await asyncio.to_thread(
         get, url, "/api/v1/namespaces?watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Ddefault"

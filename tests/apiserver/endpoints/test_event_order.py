@@ -5,8 +5,12 @@ from __future__ import annotations
 import json
 import select
 
+import pytest
+
 from crdkit.testing.server import Server
 from tests.support.apiserver.client import KITES, Client, kite
+
+pytestmark = pytest.mark.slow
 
 
 def test_event_is_sent_before_the_response(http_server: Server) -> None:

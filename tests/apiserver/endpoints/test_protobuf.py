@@ -11,6 +11,8 @@ from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apimachinery.scheme.protobuf import envelope
 from tests.support.apiserver.client import KITES, Client
 
+pytestmark = pytest.mark.slow
+
 PROTOBUF = "application/vnd.kubernetes.protobuf"
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 PREFERRED = f"Accept: {PROTOBUF},application/json"

@@ -10,6 +10,8 @@ import pytest
 from scripts.support.server_process import ServerProcess, server_process
 from tests.support.websocket import WebSocketClient
 
+pytestmark = pytest.mark.slow
+
 BROWSER = "Mozilla/5.0 (X11; Linux x86_64)"
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 PROXY = "/api/v1/namespaces/default/services/a/proxy/quit"
@@ -24,7 +26,6 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerProcess]:
         yield server
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("origin", "user_agent", "has_token", "status"),
     [
@@ -64,7 +65,6 @@ def test_a_web_page_can_neither_write_nor_read(server: ServerProcess, method: st
     assert (response.status_code, response.json()["message"]) == (403, "a request from a web page needs credentials")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "headers", "status"),
     [

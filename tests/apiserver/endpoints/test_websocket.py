@@ -17,6 +17,8 @@ from scripts.support.waiting import wait_until
 from tests.support.apiserver.client import KITES, Client, kite
 from tests.support.websocket import NORMAL_CLOSURE, PROTOCOL, Frame, Opcode, WebSocketClient, token_protocol
 
+pytestmark = pytest.mark.slow
+
 WATCH = "/api/v1/namespaces/default/configmaps?watch=true&labelSelector=watched"
 
 
@@ -61,7 +63,6 @@ def test_watch_is_released(http_server: Server, ending: bytes, caplog: pytest.Lo
     assert not caplog.records
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("cause", ["events", "pongs"])
 def test_client_that_stops_reading_is_disconnected(
     http_server: Server, socket: WebSocketClient, cause: str, monkeypatch: pytest.MonkeyPatch
@@ -89,7 +90,6 @@ def test_client_that_stops_reading_is_disconnected(
         pytest.param(b"\x82\xff" + (2**62).to_bytes(8, "big"), bytes(2**20), id="one endless frame"),
     ],
 )
-@pytest.mark.slow
 def test_endless_input_neither_blocks_nor_accumulates(tmp_path: Path, start: bytes, repeated: bytes) -> None:
     with (
         server_process(tmp_path, "--memory", "--http") as server,
@@ -118,7 +118,6 @@ def test_endless_input_neither_blocks_nor_accumulates(tmp_path: Path, start: byt
             sender.join()
 
 
-@pytest.mark.slow
 def test_token_is_never_echoed_or_logged_and_shutdown_closes_the_watch(tmp_path: Path) -> None:
     audit_log = tmp_path / "audit.log"
     with server_process(tmp_path, "--memory", "--access-log", f"--audit-log-path={audit_log}") as server:

@@ -22,6 +22,8 @@ from crdkit.options.values import DEFAULT_OPTIONS
 from tests.support.certificates import REVIEWS, issue, name
 from tests.support.websocket import token_protocol
 
+pytestmark = pytest.mark.slow
+
 
 async def send_request(
     address: str,

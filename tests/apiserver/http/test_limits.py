@@ -17,6 +17,8 @@ from crdkit.testing.server import Server
 from scripts.support.waiting import wait_until
 from tests.support.apiserver.client import Client
 
+pytestmark = pytest.mark.slow
+
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 Connect = Callable[..., Client]
 
@@ -119,7 +121,6 @@ def test_slow_body_times_out(client: Client) -> None:
     assert client.read_response()[0] == 504
 
 
-@pytest.mark.slow
 def test_idle_connections_retain_no_request_data(server: Server, connect: Connect) -> None:
     clients = [connect() for _ in range(10)]
     assert all(client.is_served() for client in clients)
@@ -169,7 +170,6 @@ def test_slow_clients_time_out(connect: Connect, monkeypatch: pytest.MonkeyPatch
     assert idle.is_closed()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("handshake", [False, True])
 def test_unused_connections_are_evicted_first(
     connect: Connect, handshake: bool, monkeypatch: pytest.MonkeyPatch
@@ -184,7 +184,6 @@ def test_unused_connections_are_evicted_first(
     assert all(client.is_closed() for client in silent[:40])
 
 
-@pytest.mark.slow
 def test_least_recently_used_connection_is_evicted(connect: Connect) -> None:
     clients = [connect() for _ in range(20)]
     assert all(client.is_served() for client in (*clients, clients[0]))
@@ -193,7 +192,6 @@ def test_least_recently_used_connection_is_evicted(connect: Connect) -> None:
     assert clients[0].is_served()
 
 
-@pytest.mark.slow
 def test_watches_are_never_evicted(connect: Connect) -> None:
     for _ in range(20):
         client = connect()

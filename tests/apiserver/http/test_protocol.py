@@ -11,6 +11,8 @@ from crdkit.testing.server import Server
 from scripts.support.waiting import wait_until
 from tests.support.apiserver.client import KITES, Client, kite
 
+pytestmark = pytest.mark.slow
+
 
 def test_pipelined_reads_are_served_in_order(client: Client) -> None:
     for number in range(40):

@@ -14,6 +14,8 @@ import pytest
 from crdkit.testing import backend
 from crdkit.testing.server import Server
 
+pytestmark = pytest.mark.slow
+
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 LARGE = 700 * 1024
 
@@ -66,7 +68,6 @@ def test_idle_connections_do_not_delay_shutdown(server: Server, monkeypatch: pyt
             assert b"".join(iter(partial(connection.recv, 4096), b"")).endswith(b"ok")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("count", [1, 8], ids=["all-written", "being-written"])
 def test_slow_reader_receives_the_whole_response(server: Server, count: int) -> None:
     for number in range(count):
@@ -97,7 +98,6 @@ def test_watches_and_silent_connections_do_not_delay_shutdown(server: Server) ->
         assert b"".join(iter(lambda: watch.recv(4096), b"")).endswith(b"0\r\n\r\n")
 
 
-@pytest.mark.slow
 def test_stalled_watch_is_aborted(server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("crdkit.apiserver.http.listener.SHUTDOWN_WRITE_TIMEOUT", 0.1)
     with connected(server) as watch:

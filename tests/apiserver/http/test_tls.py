@@ -58,6 +58,7 @@ def test_invalid_certificate_is_replaced(tmp_path: Path, name: str, damage: str)
     assert load_ca(tmp_path / "ours") == replacement
 
 
+@pytest.mark.slow
 def test_another_host_keeps_the_front_proxy_that_a_running_server_has_published(tmp_path: Path) -> None:
     files = [tmp_path / name for name in ("front-proxy-ca.crt", "front-proxy-client.crt", "ca.crt")]
     GeneratedCertificate(tmp_path, "127.0.0.1").load()

@@ -118,6 +118,7 @@ def value(samples: list[tuple[dict[str, str], float]], **labels: Any) -> list[fl
     return [number for found, number in samples if labels.items() <= found.items()]
 
 
+@pytest.mark.slow
 def test_metrics_can_be_scraped(server: Server) -> None:
     server.request("GET", "/apis/example.com/v1beta1/namespaces/default/kites/a")
     server.request("GET", f"{KITES}/none")
@@ -141,6 +142,7 @@ def test_metrics_can_be_scraped(server: Server) -> None:
     assert metrics["process_resident_memory_bytes"][0][1] > 0
 
 
+@pytest.mark.slow
 def test_crd_with_a_broken_conversion_webhook_is_counted(server: Server) -> None:
     broken = kite_crd()
     broken["metadata"]["name"] = "boats.example.com"
@@ -158,6 +160,7 @@ def test_crd_with_a_broken_conversion_webhook_is_counted(server: Server) -> None
     assert value(scrape(server)["apiserver_request_total"], resource="boats", code="500") == [1]
 
 
+@pytest.mark.slow
 def test_metrics_require_authorization(server: Server) -> None:
     client = Client(server)
     client.token = "alice"

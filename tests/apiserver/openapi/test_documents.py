@@ -110,6 +110,7 @@ def fields(data: bytes) -> dict[int, list[bytes]]:
     return result
 
 
+@pytest.mark.slow
 def test_v2_protobuf_has_yaml_extensions() -> None:
     document = v2_document()
     encoded = fields(gnostic.encode(document))

@@ -22,6 +22,8 @@ from tests.support.apiserver.extension_server import (
 from tests.support.simulation.programs import resource
 from tests.support.websocket import Frame, Opcode, WebSocketClient
 
+pytestmark = pytest.mark.slow
+
 PODS = "/api/v1/namespaces/default/pods"
 
 

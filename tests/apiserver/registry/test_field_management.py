@@ -125,6 +125,7 @@ async def test_apply_without_metadata_has_no_name(api: Api) -> None:
     assert (response.code, response.body["message"]) == (400, message)
 
 
+@pytest.mark.slow
 async def test_status_apply_does_not_create(api: Api) -> None:
     response = await apply(api, "ann", kiln(status={"phase": "x"}), subresource="status")
     assert response.code == 404

@@ -7,6 +7,8 @@ import tracemalloc
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+import pytest
+
 from crdkit.apimachinery.meta.version import V1_36
 from crdkit.apiserver.controllers.manager import CRDControllers
 from crdkit.apiserver.resources.registry import Registry
@@ -14,6 +16,8 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.storage.types import ABSENT
 from tests.support.apiserver.registry import MERGE, Api, kiln
+
+pytestmark = pytest.mark.slow
 
 FEW, MANY = 500, 10_000
 REQUESTS = 10

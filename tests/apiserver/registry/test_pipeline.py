@@ -121,6 +121,7 @@ async def test_update_of_deletion_timestamp_is_ignored(api: Api, timestamp: str 
     assert (await api.request("patch", "a", {"metadata": {"deletionGracePeriodSeconds": 5}}, type=MERGE)).code == 422
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kube", "code"), [(V1_36, 201), (V1_37, 403)])
 async def test_create_under_a_deleted_crd_that_a_finalizer_holds(api: Api, code: int) -> None:
     name = (await api.create_crd()).body["metadata"]["name"]
@@ -131,6 +132,7 @@ async def test_create_under_a_deleted_crd_that_a_finalizer_holds(api: Api, code:
     assert (await api.request("create", body=kiln())).code == code
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("size", "message"),
     [
@@ -149,6 +151,7 @@ async def test_oversized_object(api: Api, size: int, message: str) -> None:
     assert (response.code, response.message) == (500, message)
 
 
+@pytest.mark.slow
 async def test_short_body_with_many_values_is_validated_in_a_thread(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
     await api.create_crd(
         schema={"type": "object", "properties": {"spec": {"type": "array", "items": {"type": "string"}}}}
@@ -168,6 +171,7 @@ async def test_patch_of_an_object_with_many_values_runs_in_a_thread(api: Api, mo
     assert (len(response.body["metadata"]["finalizers"]), calls) == (1501, [("apply", False)])
 
 
+@pytest.mark.slow
 async def test_delete_collection_yields_to_other_requests(api: Api) -> None:
     prefix = "/registry/configmaps/"
     for index in range(3000):
@@ -177,6 +181,7 @@ async def test_delete_collection_yields_to_other_requests(api: Api) -> None:
     assert len((await deletion).body["items"]) == 3000
 
 
+@pytest.mark.slow
 async def test_body_that_defaults_expand_is_decoded_in_a_thread(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
     numbers = {"type": "array", "items": {"type": "integer"}, "default": [1] * 200}
     spec = {"type": "array", "items": {"type": "object", "properties": {"numbers": numbers}}}

@@ -9,6 +9,8 @@ import pytest
 from crdkit.testing import AdmissionRequest, Rejected, Server
 from tests.support.apiserver.registry import kiln, kiln_crd
 
+pytestmark = pytest.mark.slow
+
 CRD_NAME = "kilns.example.com"
 
 

@@ -10,6 +10,8 @@ import pytest
 from crdkit.apimachinery.meta.version import V1_33, V1_36, V1_37
 from tests.support.apiserver.registry import Api
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("kube", [V1_33, V1_36, V1_37])
 async def test_every_kind_handles_an_empty_object_and_has_its_subresources(api: Api) -> None:
@@ -24,7 +26,6 @@ async def test_every_kind_handles_an_empty_object_and_has_its_subresources(api: 
         assert [each.name for each in kind.subresources if resource.endpoint(each.name) is None] == []
 
 
-@pytest.mark.slow
 def test_start_up_loads_no_workload_kinds_and_no_token_or_pattern_library() -> None:
     script = "import sys, crdkit.testing\nwith crdkit.testing.Server(): print(*sys.modules)"
     modules = subprocess.check_output([sys.executable, "-c", script], text=True).split()

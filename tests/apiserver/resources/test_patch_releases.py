@@ -45,6 +45,7 @@ async def test_headless_service_without_affinity(api: Api, warnings: list[str]) 
 IMMUTABLE_START = ["status.startTime: Required value: startTime cannot be removed for unsuspended job"]
 
 
+@pytest.mark.slow
 @by_release("causes", {"1.33.5": IMMUTABLE_START, "1.33.6": [], "1.34.1": IMMUTABLE_START, "1.34.2": []})
 async def test_resuming_a_job_resets_its_start_time(api: Api, causes: list[str]) -> None:
     client = ObjectClient(api, "batch/v1/jobs")
@@ -55,6 +56,7 @@ async def test_resuming_a_job_resets_its_start_time(api: Api, causes: list[str])
     assert causes_of(await client.patch("status", status=resumed)) == causes
 
 
+@pytest.mark.slow
 @by_release(
     "causes", {"1.33.2": ["status.startTime: Required value: startTime is required for finished job"], "1.33.3": []}
 )
@@ -80,6 +82,7 @@ DROPPED = {"partition": 0}
 DEFAULTED = {"partition": 0, "maxUnavailable": 1}
 
 
+@pytest.mark.slow
 @by_release(
     "expected", {"1.34.12": DROPPED, "1.35.0": DEFAULTED, "1.35.3": DEFAULTED, "1.35.4": DROPPED, "1.37.0": DEFAULTED}
 )

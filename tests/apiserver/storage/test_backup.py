@@ -157,6 +157,7 @@ async def create_corrupt_store(directory: Path) -> None:
     file.write_bytes(content)
 
 
+@pytest.mark.slow
 async def test_failed_integrity_check_blocks_writes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(driver_module, "CHECK_AFTER", 0.0)
     await create_corrupt_store(tmp_path / "a")

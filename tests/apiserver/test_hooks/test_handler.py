@@ -11,6 +11,8 @@ import yaml
 from crdkit.testing import Server
 from scripts.support.server_process import server_process
 
+pytestmark = pytest.mark.slow
+
 PODS = "/api/v1/namespaces/default/pods"
 
 
@@ -24,13 +26,11 @@ def connect(server) -> httpx2.Client:
     )
 
 
-@pytest.mark.slow
 def test_is_off_by_default(tmp_path: Path) -> None:
     with server_process(tmp_path, "--memory") as server, connect(server) as http:
         assert http.post("/crdkit/faults", json={"code": 500}).status_code == 404
 
 
-@pytest.mark.slow
 def test_is_for_administrators_even_without_rbac(tmp_path: Path) -> None:
     options = ("--memory", "--fault-injection", "--authorization-mode", "AlwaysAllow")
     with server_process(tmp_path, *options) as server, connect(server) as http:

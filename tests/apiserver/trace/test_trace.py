@@ -40,6 +40,7 @@ def test_loop_is_counted_and_keeps_the_rejection_before_it(trace: Trace) -> None
     assert len(entries) < 60
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [200, 422])
 def test_different_entries_are_omitted_before_an_early_rejection_and_its_success(trace: Trace, code: int) -> None:
     trace.add(request("first", 403))

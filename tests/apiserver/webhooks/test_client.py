@@ -119,6 +119,7 @@ async def test_service_is_resolved(authority, tmp_path):
     assert message.endswith('service "other" has no address: give one with --service-resolver other.prod=HOST:PORT')
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("trust_loopback", "has_bundle", "succeeds"), [(True, False, True), (True, True, False), (False, False, False)]
 )
@@ -170,6 +171,7 @@ async def test_redirects_are_followed(caller, authority, context, code):
     assert second.headers["referer"] == f"https://{server.host}{first.path}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("location", "message"),
     [
@@ -238,6 +240,7 @@ async def test_connection_refused(caller, host, reason):
     assert await failure(caller, ClientConfig(host)) == f'Post "https://{host}/?timeout=30s": {reason}'
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("configured", "server"),
     [
@@ -290,6 +293,7 @@ async def _serve_without_tls(_: asyncio.StreamReader, writer: asyncio.StreamWrit
 UNTRUSTED = "tls: failed to verify certificate: x509: "
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("issued", "reason"),
     [
@@ -367,6 +371,7 @@ async def test_invalid_bundle_entries_are_skipped(caller, authority, context):
     assert response.status == 200
 
 
+@pytest.mark.slow
 async def test_certificate_with_the_subject_of_its_ca(caller, authority, tmp_path):
     async with webhook_server(OK, authority.issue(tmp_path, common=authority.name)) as server:
         assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=30)).status == 200

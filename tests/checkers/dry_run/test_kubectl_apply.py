@@ -118,6 +118,7 @@ def test_real_kubectl(case: Case, apiserver: Server, tmp_path: Path) -> None:
     assert field(apiserver.get(case.manifests[0]["kind"], "a"), case.path) == case.expected
 
 
+@pytest.mark.slow
 @each_case
 def test_fixture(case: Case, apiserver: Server) -> None:
     create(apiserver, case.existing)
@@ -139,6 +140,7 @@ async def test_commands(case: Case, *, annotates: bool) -> None:
     assert (result.message, result.unknown_fields, field(result.object, case.path)) == ("", [], case.expected)
 
 
+@pytest.mark.slow
 def test_fixture_removes_the_fields_that_kubectl_recorded(apiserver: Server) -> None:
     create(apiserver, kubectl_apply.annotated(config_map("a", a="b"), "default"))
     assert apiserver.apply(config_map("a", c="d"))[0]["data"] == {"c": "d"}

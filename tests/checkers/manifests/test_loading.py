@@ -26,6 +26,7 @@ def test_a_fallback_build_gives_way_to_the_build_of_an_owner() -> None:
     assert not manifests.depends_on_version
 
 
+@pytest.mark.slow
 @needs_helm
 @needs_kustomize
 def test_a_chart_that_kustomize_renders_depends_on_the_kubernetes_version() -> None:

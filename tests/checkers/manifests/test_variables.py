@@ -58,6 +58,7 @@ def test_flux_drops_unnecessary_quotes() -> None:
     assert variables.substitute(document('a: "${N}"', Substitution.POST_BUILD), VALUES).value == {"a": 2}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "original",
     [

@@ -89,12 +89,14 @@ def test_server_certificate_is_verified(connect, tmp_path):
     assert is_admin(connect(settings={"certificate-authority-data": "", "insecure-skip-tls-verify": True}))
 
 
+@pytest.mark.slow
 def test_server_name_replaces_the_host(connect):
     assert is_admin(connect(settings=SERVER_NAME))
     with pytest.raises(Unreachable, match=r"not valid for 'other\.example'"):
         user_info(connect(settings={"tls-server-name": "other.example"}))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scheme", ["http", "https", "socks5"])
 async def test_proxy_url(cluster, connect, tmp_path, scheme):
     authorities = base64.b64decode(cluster.settings["certificate-authority-data"]) + new_authority(tmp_path / "proxy")

@@ -41,6 +41,7 @@ def test_server_without_a_scheme(tmp_path, settings, scheme):
     assert context.cluster.server == f"{scheme}://a:1"
 
 
+@pytest.mark.slow
 def test_default_paths(monkeypatch, tmp_path):
     first, second = tmp_path / "a", tmp_path / "b"
     monkeypatch.setenv("KUBECONFIG", f"{first}::{second}")

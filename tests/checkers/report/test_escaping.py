@@ -58,6 +58,7 @@ def test_terminal_text_is_one_line_without_commands(text: str) -> None:
     assert escaping.terminal(line, whole=True) == line
 
 
+@pytest.mark.slow
 @given(TEXTS)
 def test_further_lines_of_a_message_are_indented(text: str) -> None:
     message = escaping.terminal(text, multiline=True)
@@ -86,12 +87,14 @@ def test_no_report_has_a_command(output: Output, text: str, value: str) -> None:
     assert commands(diff_with(value).render(output)) == []
 
 
+@pytest.mark.slow
 @given(TEXTS)
 def test_summary_has_no_command(text: str) -> None:
     assert commands(formats.summary(report_with(text))) == []
     assert commands(formats.unchecked_text(report_with(text))) == []
 
 
+@pytest.mark.slow
 @given(TEXTS)
 def test_finding_is_exactly_one_annotation(text: str) -> None:
     annotation = formats.render(report_with(text), Output.GITHUB)
@@ -110,6 +113,7 @@ def test_text_cannot_change_the_structure_of_markdown(text: str) -> None:
     assert markup(diff_with(text).render(Output.MARKDOWN)) == markup(diff_with("plain").render(Output.MARKDOWN))
 
 
+@pytest.mark.slow
 @given(st.text("ab `\\<*|@", max_size=15).filter(str.strip))
 def test_markdown_shows_text_as_it_is(text: str) -> None:
     assert tokens(escaping.markdown(text))[1:-1] == [("code_inline", text)]
@@ -120,6 +124,7 @@ def test_markdown_delimiters_are_short_enough_for_github() -> None:
     assert "`" * 80 not in escaping.markdown("`" * 300)
 
 
+@pytest.mark.slow
 @given(TEXTS)
 def test_text_cannot_change_the_structure_of_junit(text: str) -> None:
     root = ET.fromstring(formats.render(report_with(text), Output.JUNIT).encode())
@@ -137,6 +142,7 @@ def test_sarif_message_has_no_link(text: str) -> None:
     assert "](" not in re.sub(r"\\.", "_", result["message"]["text"])
 
 
+@pytest.mark.slow
 @given(UNICODE, st.booleans())
 def test_json_keeps_the_value(text: str, indented: bool) -> None:
     document = escaping.json({text: [text]}, indented=indented)

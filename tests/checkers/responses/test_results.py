@@ -10,6 +10,8 @@ import yaml
 from tests.support.checkers.crontabs import make_crd
 from tests.support.cli.commands import validate
 
+pytestmark = pytest.mark.slow
+
 OWNER = "{apiVersion: v1, kind: ConfigMap, name: a, uid: a}"
 DEPLOYMENT = """\
 apiVersion: apps/v1

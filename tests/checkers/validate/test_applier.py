@@ -16,6 +16,8 @@ from tests.support.checkers.crontabs import crontab, make_crd, schema, version
 from tests.support.checkers.manifests import ADMISSION, placed
 from tests.support.checkers.repository import config_map, obj
 
+pytestmark = pytest.mark.slow
+
 RULE = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}
 HOOK = {"name": "a.b.example", "clientConfig": {"url": "https://127.0.0.1:1"}, "rules": [RULE], "sideEffects": "None"}
 

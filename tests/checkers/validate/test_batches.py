@@ -25,6 +25,7 @@ def others(batch: list[Step]) -> list[str]:
     return [f"{step.role.name} {step.key.name} {step.document.file}" for step in batch if step.role is not Role.CHECKED]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("jobs", "count"), [(1, 1), (2, 4), (50, 4)])
 def test_every_object_is_in_one_batch_with_what_it_needs(jobs: int, count: int) -> None:
     ordinary = [make(f"a{number}") for number in range(301) for make in (config_map, crontab)]

@@ -80,6 +80,7 @@ def test_errors_have_lines(settings: Settings, old: str, new: str, line: int, me
     assert message in finding.message
 
 
+@pytest.mark.slow
 def test_updates_keep_generated_fields_and_check_immutable_ones(settings: Settings) -> None:
     assert validate(inputs(JOB), settings, against=inputs(JOB)).findings == []
     (finding,) = validate(inputs(DEPLOYMENT.replace("a: b", "a: c")), settings, against=inputs(DEPLOYMENT)).findings
@@ -93,6 +94,7 @@ def test_update_recomputes_defaults() -> None:
     )
 
 
+@pytest.mark.slow
 def test_update_of_an_exported_object(settings: Settings) -> None:
     service = "{apiVersion: v1, kind: Service, metadata: {name: a}, spec: {clusterIP: 172.20.0.9, ports: [{port: 1}]}}"
     (exported,) = validate(inputs(service), settings).objects.values()

@@ -12,6 +12,8 @@ from crdkit.checkers.validate.validator import validate
 from tests.support.checkers.manifests import placed
 from tests.support.checkers.repository import deployment, obj
 
+pytestmark = pytest.mark.slow
+
 SERVICE = obj("Service", "1a", spec={"ports": [{"port": 80}]})
 
 
@@ -34,7 +36,6 @@ def test_invalid_field_gets_a_note() -> None:
     assert hints(value) == [("note", "metadata.name", "RelaxedServiceNameValidation=true")]
 
 
-@pytest.mark.slow
 def test_each_dropped_field_gets_a_warning() -> None:
     value = pod(hostnameOverride="b", volumes=[{"name": "a", "image": {"reference": "a"}}])
     assert hints(value) == [
@@ -43,7 +44,6 @@ def test_each_dropped_field_gets_a_warning() -> None:
     ]
 
 
-@pytest.mark.slow
 def test_field_may_need_several_gates() -> None:
     kube = V1_34._replace(flipped_gates=frozenset({"DRAResourceClaimDeviceStatus"}))
     device = {"name": "a", "bindsToNode": True}

@@ -10,6 +10,8 @@ from crdkit.testing import Server
 from tests.support.checkers.manifests import placed, policy
 from tests.support.checkers.repository import config_map, namespace, obj
 
+pytestmark = pytest.mark.slow
+
 IN_SHOP = {"namespace": "shop"}
 CLASSES = [
     obj("IngressClass", "a", "networking.k8s.io/v1", spec={"controller": "a.b/c"}),
@@ -24,7 +26,6 @@ def kubeconfig(apiserver: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("KUBECONFIG", str(apiserver.kubeconfig))
 
 
-@pytest.mark.slow
 def test_only_the_objects_that_matter_are_read(apiserver: Server) -> None:
     wanted = obj("ConfigMap", "a", metadata=IN_SHOP)
     limits = [obj("LimitRange", "a", metadata=metadata, spec={"limits": []}) for metadata in ({}, IN_SHOP)]

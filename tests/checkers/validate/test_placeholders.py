@@ -15,6 +15,8 @@ from tests.support.checkers.crontabs import make_crd, schema, version
 from tests.support.checkers.manifests import placed, policy
 from tests.support.checkers.repository import config_map, deployment, namespace, obj
 
+pytestmark = pytest.mark.slow
+
 X, PART = "${X}", "${HOME}/cache"
 CIPHERTEXT = "ENC[AES256_GCM,data:YQ==,iv:YQ==,tag:YQ==,type:str]"
 SOPS = {"mac": CIPHERTEXT}
@@ -48,7 +50,6 @@ def custom(spec: dict[str, Any], *rules: dict[str, str], **keywords: Any) -> lis
     return [make_crd(version(openapi=schema(node))), obj("CronTab", "a", "example.com/v1", spec=spec)]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "message", [{}, {"message": "the value of host in env is wrong"}, {"messageExpression": "'value'"}]
 )
@@ -89,7 +90,6 @@ def test_field_that_no_guess_fits_still_counts_as_present() -> None:
     assert errors(check(*custom({"id": X}, oneOf=[{"required": ["id"]}, {"required": ["url"]}]))) == []
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("message", [{}, {"message": "bad image value"}, {"messageExpression": "'bad image'"}])
 @pytest.mark.parametrize(
     ("expression", "is_reported"),
@@ -265,7 +265,6 @@ def test_valid_object_is_checked_in_part_if_substitution_left_a_variable(values:
     assert (report.findings, "".join(str(causes[0]) for causes in report.partial.values())) == ([], reason)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "extra", [{}, {"fieldPath": ".name"}, {"reason": "FieldValueDuplicate"}, {"reason": "FieldValueForbidden"}]
 )
@@ -282,7 +281,6 @@ def test_policy_reads_what_its_match_conditions_read() -> None:
     assert errors(check(*policy({"expression": "false"}, matchConditions=conditions), *custom({"host": X}))) == []
 
 
-@pytest.mark.slow
 def test_variable_in_the_earlier_manifest_does_not_hide_an_immutable_field() -> None:
     assert errors(check(deployment(X, app="new"), old=deployment(X, app="old"))) == ["spec.selector"]
     name = {"metadata": {"name": "a-${N}"}}

@@ -52,6 +52,7 @@ def test_the_source_of_a_flux_instance_counts() -> None:
     assert findings(helm_release(), instance, named(flux_source("GitRepository", ""), "other")) == []
 
 
+@pytest.mark.slow
 def test_dependencies() -> None:
     assert findings(waiting("a", "b"), waiting("b")) == findings(waiting("a", "b")) == []
     assert findings(waiting("a", "c"), waiting("b")) == ["warning: Kustomization shop/c is not in the input"]

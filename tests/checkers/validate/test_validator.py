@@ -240,6 +240,7 @@ def test_ordinary_objects_do_not_affect_each_other() -> None:
     assert messages(validate(inputs(first, second), Settings())) == [("warning", "also defined at a.yaml:1")]
 
 
+@pytest.mark.slow
 def test_last_definition_of_context_is_used() -> None:
     lax, strict = (
         make_crd(version(openapi=schema({"type": "object", "x-kubernetes-preserve-unknown-fields": True}))),
@@ -252,6 +253,7 @@ def test_last_definition_of_context_is_used() -> None:
     assert [it.severity for it in report.findings] == ["warning"]
 
 
+@pytest.mark.slow
 def test_repeated_objects_get_no_warning_if_they_are_skipped_unnamed_or_in_other_builds() -> None:
     generated = obj("Secret", "") | {"metadata": {"generateName": "a-"}}
     repeated = [

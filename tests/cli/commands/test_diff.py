@@ -93,6 +93,7 @@ def test_errors_that_do_not_ratchet(root):
     assert affected("diff old.json new.json --objects object.json") == {"one": (1, [], False)}
 
 
+@pytest.mark.slow
 def test_cluster(monkeypatch):
     with Server() as server:
         for obj in (OLD, manifest(plural="gadgets"), widget({"size": 9})):

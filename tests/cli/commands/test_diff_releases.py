@@ -12,6 +12,8 @@ from tests.support.checkers.widgets import integer, manifest, string, struct, ve
 from tests.support.cli.diff import run
 from tests.support.programs import needs_helm
 
+pytestmark = pytest.mark.slow
+
 CHART = {"apiVersion": "v2", "name": "chart", "version": "1.0.0"}
 OLD = manifest(version(struct({"a": integer()})))
 NEW = manifest(version(struct({"a": integer(), "b": integer()})))
@@ -106,7 +108,6 @@ def test_ignored_field_does_not_hide_a_failure_of_the_whole_object():
     assert result.stdout.endswith("1 breaking, 0 review, 0 compatible (2 ignored)\n")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments",
     [

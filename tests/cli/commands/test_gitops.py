@@ -15,6 +15,8 @@ from tests.support.checkers.repository import HOST_POD, commit, deployment, flux
 from tests.support.cli.commands import crdkit, validate
 from tests.support.programs import needs_kustomize
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["project"]
 
 CIPHERTEXT = "ENC[AES256_GCM,data:YQ==,iv:YQ==,tag:YQ==,type:str]"
@@ -94,7 +96,6 @@ def test_other_kind_of_a_custom_group_is_skipped_with_a_warning() -> None:
     assert validate(".", "--fail-on=unchecked")["errors"] == ["a.yaml"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "content",
     [
@@ -121,7 +122,6 @@ def test_variables_get_defaults_and_given_values() -> None:
     assert fields("b.yaml") == fields("a.yaml", "--substitute", "N=-1") == ["spec.replicas"]
 
 
-@pytest.mark.slow
 def test_variable_without_a_value_hides_no_other_error() -> None:
     resources = {"limits": {"memory": "${SIZE}Gi"}}
     write({"a.yaml": deployment("${N}", "${APP}", resources=resources)})
@@ -150,7 +150,6 @@ def test_shell_variable_is_left_alone() -> None:
     assert (validate("a.yaml")["findings"], validate("a.yaml")["unchecked"]) == ([], [])
 
 
-@pytest.mark.slow
 def test_flux_kustomization_supplies_variables_to_its_directory() -> None:
     write({"apps/a/a.yaml": block("${N}"), "apps/b/b.yaml": block('"${N}"')})
     write({"flux/a.yaml": flux("apps/a", postBuild={"substitute": {"N": "-1"}})})
@@ -160,7 +159,6 @@ def test_flux_kustomization_supplies_variables_to_its_directory() -> None:
     assert (report["errors"], set(report["reasons"])) == (["apps/a/a.yaml"], {"flux/a.yaml", "flux/b.yaml"})
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("namespace_", "value", "references", "outcome"),
     [
@@ -189,7 +187,6 @@ def test_default_applies_only_if_no_source_can_set_the_variable(
     assert "apps/a.yaml" not in validate(".", "--substitute", "N=3")["reasons"]
 
 
-@pytest.mark.slow
 def test_flux_kustomization_that_does_not_substitute_fails_unless_it_may_be_patched() -> None:
     write({"apps/a.yaml": block("${N:=2}"), "flux.yaml": flux("apps")})
     assert "replicas" in fields(".")[0]
@@ -203,14 +200,12 @@ def test_misspelled_flux_path_is_an_error() -> None:
     assert fields(".") == ["Kustomization aps: the path aps does not exist; did you mean apps?"]
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_flux_kustomization_adds_common_metadata() -> None:
     write({"apps/a.yaml": block("1"), "flux.yaml": flux("apps", commonMetadata={"labels": {"team": "a b"}})})
     assert fields(".") == ["metadata.labels"]
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_flux_directory_without_a_kustomization_is_read_by_kustomize() -> None:
     write(
@@ -224,7 +219,6 @@ def test_flux_directory_without_a_kustomization_is_read_by_kustomize() -> None:
     assert "already registered" in fields(".")[0]
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_pod_security_level_that_another_overlay_lacks_is_named() -> None:
     write({"infra/all.yaml": obj("List", "", items=[namespace("baseline"), obj("ConfigMap", "a")])})
@@ -240,7 +234,6 @@ def test_skipped_kinds_still_affect_other_objects() -> None:
     assert validate(".", "--ignore-kind=CustomResourceDefinition", "--ignore-kind=Namespace")["errors"] == ["pod.yaml"]
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_object_whose_crd_is_ambiguous_is_checked_in_part() -> None:
     for name in "ab":
@@ -260,7 +253,6 @@ def test_object_with_an_accepted_error_is_checked_in_part() -> None:
     )
 
 
-@pytest.mark.slow
 @needs_kustomize
 def test_flux_kustomizations_are_built_as_one_cluster() -> None:
     set_namespace = [{"op": "add", "path": "/spec/targetNamespace", "value": "shop"}]
@@ -325,7 +317,6 @@ def test_create_needs_a_new_name_and_apply_a_fixed_one() -> None:
     assert fields(".", "--method", "client-side", "--against", "a.yaml") == ["metadata.generateName"]
 
 
-@pytest.mark.slow
 def test_against_a_cluster(apiserver: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     apiserver.apply([make_crd(), namespace("baseline"), deployment()])
     monkeypatch.setenv("KUBECONFIG", str(apiserver.kubeconfig))

@@ -192,6 +192,7 @@ def test_defaults_that_make_an_object_too_large_cause_no_traceback():
     assert "defaults would add more than" in run("versions test crd.json --time-limit 5s").output
 
 
+@pytest.mark.slow
 def test_the_fields_beside_a_huge_one_are_tested():
     spec = struct({"huge": OVERSIZED["minItems"], "size": integer()})
     write("crd.json", crd_with(spec, spec))

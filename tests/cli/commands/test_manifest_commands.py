@@ -91,6 +91,7 @@ def test_values_of_fail_on_add_up(values: str, on_warning: int, on_unchecked: in
     assert crdkit("validate", crds, without_crd, *flags).exit_code == on_unchecked
 
 
+@pytest.mark.slow
 def test_output_formats(crds: Path, bad: Path) -> None:
     assert json.loads(crdkit("validate", crds, bad, "-o", "json").stdout)["findings"][0]["line"] == 9
     assert crdkit("validate", crds, bad, "-o", "junit").stdout.startswith("<?xml")

@@ -47,6 +47,7 @@ def test_checking_nothing_fails() -> None:
     assert (result.exit_code, "--crds" in result.stderr) == (2, True)
 
 
+@pytest.mark.slow
 def test_only_used_crds_are_read() -> None:
     write(
         {"crds/invalid.yaml": make_crd(names={"kind": "Other"}, scope="?"), "crds/x.yaml": "[CustomResourceDefinition"}
@@ -67,6 +68,7 @@ def test_crds_from_a_url(url: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert "larger than 9 bytes" in crdkit("validate", f"{url}/bad.yaml").stderr
 
 
+@pytest.mark.slow
 def test_crds_from_a_cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     with Server() as server:
         server.apply(make_crd())
@@ -82,6 +84,7 @@ def test_findings_name_their_versions_unless_they_apply_to_all() -> None:
     assert result.stdout.endswith('in version "resource.k8s.io/v1" (Kubernetes 1.33)\n')
 
 
+@pytest.mark.slow
 @needs_kustomize
 def test_only_top_level_kustomizations_are_rendered() -> None:
     write(KUSTOMIZE)
@@ -102,6 +105,7 @@ def test_chart_is_rendered() -> None:
     assert crdkit("validate", "app").stdout == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("files", [KUSTOMIZE, CHART])
 def test_missing_tool_gives_one_hint(files: dict[str, object], monkeypatch: pytest.MonkeyPatch) -> None:
     write(files)
@@ -113,12 +117,14 @@ def test_missing_tool_gives_one_hint(files: dict[str, object], monkeypatch: pyte
     assert "must be rendered" not in crdkit("validate", "app", "--no-render").stdout
 
 
+@pytest.mark.slow
 def test_options_override_the_configuration_file() -> None:
     write({".crdkit.yaml": "validate: {paths: [bad.yaml], crds: crds, kube-version: 1.34, output: json}"})
     assert json.loads(crdkit("validate").stdout)["checked"] == 1
     assert crdkit("validate", "-o", "text").stdout == BAD
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("configured", "given"), [("unchecked", "warning"), ("warning", "unchecked")])
 def test_fail_on_keeps_the_other_setting_of_the_configuration_file(configured: str, given: str) -> None:
     config_map = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n"
@@ -154,6 +160,7 @@ def test_bad_configuration_is_rejected(content: str, message: str) -> None:
     assert (result.exit_code, message in result.stderr) == (2, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("field", ["apiVersion", "kind", "metadata.name"])
 def test_warns_about_an_existing_object_without_an_identity(field):
     write({"crd.yaml": make_crd(), "new.yaml": crontab(), "old.yaml": crontab() | {field.partition(".")[0]: None}})

@@ -35,6 +35,7 @@ def test_only_the_console_listens_and_only_on_loopback(viewer, session) -> None:
     assert viewer.http.get("/api", headers=session).status_code == 404
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", ["/console/session", *PARTS])
 def test_data_needs_a_session(viewer, session, path) -> None:
     assert viewer.http.get(path, headers=session).headers["cache-control"] == "no-store"
@@ -48,6 +49,7 @@ def test_only_an_unused_link_signs_in(viewer, session) -> None:
         assert viewer.http.post("/console/session", headers=headers).status_code == 401
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("headers", [{"Host": "evil.example"}, {"Origin": "http://127.0.0.1:1"}])
 def test_host_and_origin_are_checked(viewer, session, headers) -> None:
     for path in ("/", *PARTS):

@@ -16,6 +16,8 @@ from crdkit.explore.verdicts.state import Masks, State
 from crdkit.testing import Server
 from crdkit.testing.monitor import MonitoredServer
 
+pytestmark = pytest.mark.slow
+
 RBAC = """
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -81,7 +83,6 @@ def test_an_address_must_belong_to_an_existing_pod(server: Server, journal: Jour
     ]
 
 
-@pytest.mark.slow
 def test_a_derived_object_is_compared_once_the_operator_writes_it(server: Server, journal: Journal) -> None:
     server.apply(STATEFUL_SET)
     server.wait_for("Pod", "db-0", "Ready")
@@ -123,7 +124,6 @@ def test_pods_that_are_meant_to_fail_are_marked(server: Server, journal: Journal
     assert [key.name for key in state(journal).snapshot.scripted] == ["failing"]
 
 
-@pytest.mark.slow
 def test_output_is_cut_into_lines_of_limited_length_and_number(journal: Journal) -> None:
     for data in (b"fir", b"st\n" + b"x" * 100_000, b"\n"):
         journal.add_output(data)
@@ -137,7 +137,6 @@ def test_colors_do_not_hide_the_line_that_logs_an_exception(journal: Journal) ->
     assert journal.output[0][1:] == ("WARN using the default", "create (main.js:7:1)", "TypeError: no size")
 
 
-@pytest.mark.slow
 def test_a_panic_is_kept_with_its_origin_however_much_output_follows(journal: Journal) -> None:
     journal.add_output(b"INFO start\npanic: nil map\n\ngoroutine 1 [running, locked to thread]:\nmain.sc")
     journal.add_output(b"ale()\n\t/src/main.go:9 +0x1d\n")

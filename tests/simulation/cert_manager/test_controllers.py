@@ -17,6 +17,8 @@ from crdkit.testing import Server
 from tests.support.simulation.cert_manager import SELF_SIGNED, Object, certificate, custom, files, settle
 from tests.support.simulation.cluster import conditions, messages, status
 
+pytestmark = pytest.mark.slow
+
 FAST = {"algorithm": "ECDSA"}
 APPLY = "application/apply-patch+yaml"
 

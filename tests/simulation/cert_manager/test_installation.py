@@ -14,6 +14,8 @@ from tests.support.programs import HELM_4, needs_kubectl
 from tests.support.simulation.cert_manager import SELF_SIGNED, Object, certificate, settle
 from tests.support.simulation.cluster import conditions
 
+pytestmark = pytest.mark.slow
+
 NAME = "certificates.cert-manager.io"
 PATH = f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{NAME}"
 SCHEMA = {"type": "object", "description": "Theirs", "x-kubernetes-preserve-unknown-fields": True}
@@ -81,7 +83,6 @@ def test_other_webhooks_are_still_called(cluster: Server, service: str, group: s
         cluster.apply(SELF_SIGNED if group else {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}})
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("helm", [HELM_4])
 def test_helm_finds_our_kinds_and_replaces_their_crds(cluster: Server, helm: str, tmp_path: Path) -> None:
     (tmp_path / "templates").mkdir()
@@ -93,7 +94,6 @@ def test_helm_finds_our_kinds_and_replaces_their_crds(cluster: Server, helm: str
     assert is_replaced(cluster)
 
 
-@pytest.mark.slow
 @needs_kubectl
 def test_run_applies_certificates_and_keeps_them_across_restarts(tmp_path: Path) -> None:
     (tmp_path / "in.yaml").write_text("\n---\n".join(map(json.dumps, (WEB, SELF_SIGNED))))
@@ -106,7 +106,6 @@ def test_run_applies_certificates_and_keeps_them_across_restarts(tmp_path: Path)
     assert first == second
 
 
-@pytest.mark.slow
 @needs_kubectl
 def test_a_webhook_that_has_an_address_is_called(tmp_path: Path) -> None:
     for name, obj in (("hooks.json", webhooks("cert-manager-webhook")), ("issuer.json", SELF_SIGNED)):

@@ -6,6 +6,8 @@ import pytest
 
 from crdkit.testing import Server
 
+pytestmark = pytest.mark.slow
+
 OBJECTS = """
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

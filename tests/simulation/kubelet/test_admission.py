@@ -9,6 +9,8 @@ import pytest
 from crdkit.testing import Server
 from tests.support.simulation.cluster import messages, start, status
 
+pytestmark = pytest.mark.slow
+
 HOST_PORT = {"ports": [{"containerPort": 80, "hostPort": 80}]}
 LACKING = "Node didn't have enough resource:"
 

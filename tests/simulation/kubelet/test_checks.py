@@ -9,6 +9,8 @@ import pytest
 from crdkit.testing import Server
 from tests.support.simulation.cluster import conditions, start, status
 
+pytestmark = pytest.mark.slow
+
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "2Gi"}}}
 MOUNTED = {
     "container": {"volumeMounts": [{"name": "data", "mountPath": "/data"}]},

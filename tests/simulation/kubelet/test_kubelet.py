@@ -13,6 +13,8 @@ from crdkit.testing import Server
 from scripts.workloads.steps import manifest
 from tests.support.simulation.cluster import annotate, conditions, messages, start, status
 
+pytestmark = pytest.mark.slow
+
 
 def container(cluster: Server, pod: str) -> dict[str, Any]:
     return status(cluster, f"Pod/{pod}")["containerStatuses"][0]

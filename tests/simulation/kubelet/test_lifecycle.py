@@ -4,10 +4,14 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from crdkit.simulation.kubelet import lifecycle
 from crdkit.testing import Server
 from scripts.node.projection import project_events
 from tests.support.simulation.cluster import conditions, start, status
+
+pytestmark = pytest.mark.slow
 
 KEPT = {"finalizers": ["example.com/keep"]}
 INIT = {"initContainers": [{"name": "init", "image": "init:1"}]}

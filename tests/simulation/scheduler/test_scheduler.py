@@ -9,6 +9,8 @@ import pytest
 from crdkit.testing import Server
 from tests.support.simulation.cluster import messages, start
 
+pytestmark = pytest.mark.slow
+
 
 def test_replicas_are_spread_over_the_nodes(cluster: Server) -> None:
     start(cluster, "Node/a")
@@ -24,7 +26,6 @@ def test_event_counts_the_nodes_by_their_problem(cluster: Server) -> None:
     assert messages(cluster, "FailedScheduling") == [expected]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("release", "taint"), [("1.34.1", "taint {dedicated: db}"), ("1.34.2", "taint(s)")])
 def test_event_names_the_taint_in_old_releases(release: str, taint: str) -> None:
     with Server(simulate=True, kube_version=release) as cluster:

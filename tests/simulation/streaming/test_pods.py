@@ -13,6 +13,8 @@ from crdkit.testing import Server
 from tests.support.apiserver.client import Client
 from tests.support.simulation.cluster import annotate, cluster, simulating_server, start
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["cluster", "simulating_server"]
 
 POD = "/api/v1/namespaces/default/pods/web"

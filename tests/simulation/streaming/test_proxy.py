@@ -21,6 +21,8 @@ from tests.support.apiserver.webhook_servers import http_response
 from tests.support.simulation.programs import pod, service, workload
 from tests.support.websocket import WebSocketClient
 
+pytestmark = pytest.mark.slow
+
 PREFIX = "/api/v1/namespaces/default"
 
 

@@ -17,6 +17,8 @@ from crdkit.testing import ExecRequest, Server
 from tests.support.simulation.cluster import cluster, simulating_server, start
 from tests.support.websocket import NORMAL_CLOSURE, PROTOCOL, Frame, Opcode, WebSocketClient
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["cluster", "simulating_server"]
 
 V1 = "channel.k8s.io"
@@ -98,7 +100,6 @@ def test_exec_sends_output_after_an_empty_message(web: Server, protocol: str | N
         ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", EXEC_PROTOCOLS)
 def test_exec_reads_stdin(web: Server, protocol: str | None) -> None:
     with connect(web, READ_LINE, protocol) as client:
@@ -222,7 +223,6 @@ def test_port_forward_reports_an_error_for_one_port(web: Server) -> None:
 # Rejected requests
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "protocol", "code"),
     [

@@ -19,6 +19,8 @@ from tests.support.programs import needs_helm
 from tests.support.simulation.programs import CHECKED, operator
 from tests.support.testing.crd_creator import MONITOR
 
+pytestmark = pytest.mark.slow
+
 
 class Supervisor:
     """Counts the waits for an operator, which does ``work`` during each."""
@@ -101,7 +103,6 @@ def test_objects_are_created_at_the_time_of_the_simulation(server: MonitoredServ
     assert server.get("Secret", "shop")["metadata"]["creationTimestamp"] >= earlier["metadata"]["creationTimestamp"]
 
 
-@pytest.mark.slow
 @needs_helm
 def test_a_failed_hook_is_reported_after_the_rest_is_installed(server: MonitoredServer) -> None:
     write(chart("c", hook(JOB), SECRET))
@@ -110,7 +111,6 @@ def test_a_failed_hook_is_reported_after_the_rest_is_installed(server: Monitored
     assert names(server, "Secret") == ["shop"]
 
 
-@pytest.mark.slow
 @needs_helm
 def test_an_upgrade_runs_its_own_hooks_and_holds_back_crds(server: MonitoredServer) -> None:
     write(chart("c", hook(job("install")), hook(job("both"), "pre-install,pre-upgrade"), CRD))

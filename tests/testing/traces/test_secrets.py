@@ -19,6 +19,8 @@ from crdkit.testing.server import backend_of
 from crdkit.testing.traces import reading
 from tests.support.testing.kites import KITES, kite
 
+pytestmark = pytest.mark.slow
+
 SECRETS: Final = "/api/v1/namespaces/default/secrets"
 PASSWORD: Final = "hunter2-xyzzy"
 MERGE: Final = {"Content-Type": "application/merge-patch+json"}

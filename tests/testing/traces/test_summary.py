@@ -16,6 +16,8 @@ from crdkit.testing.traces import stuck, summary
 from scripts.support.waiting import wait_until
 from tests.support.testing.kites import CRD, KITE, KITES, kite
 
+pytestmark = pytest.mark.slow
+
 NOTHING: Final = "The server saw no lasting rejection, dropped field, stuck object or endless writes."
 CONFIG_MAPS: Final = "/api/v1/namespaces/default/configmaps"
 MERGE: Final = {"Content-Type": "application/merge-patch+json"}
@@ -300,7 +302,6 @@ def test_different_edits_are_no_loop(server: Server, http: httpx2.Client) -> Non
     assert server.summary() == NOTHING
 
 
-@pytest.mark.slow
 def test_loop_does_not_push_out_the_rejection_before_it(
     server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -316,7 +317,6 @@ def test_loop_does_not_push_out_the_rejection_before_it(
     assert "old entries that no longer fitted into the trace" in server.summary()
 
 
-@pytest.mark.slow
 def test_summary_is_bounded_and_says_what_it_left_out(server: Server, http: httpx2.Client) -> None:
     for number in range(40):
         http.get(f"{CONFIG_MAPS}/missing-{number}")
@@ -471,7 +471,6 @@ def test_rejection_is_not_resolved_by_another_object_with_the_same_prefix(server
     assert line.startswith("422 create kites.example.com default/test-* ")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("window_bytes", [1, retention.WINDOW_BYTES])
 @pytest.mark.parametrize("field", ["name", "generateName"])
 def test_retry_resolves_a_create_whose_name_was_not_read(
@@ -577,7 +576,6 @@ def test_wait_for_a_misspelled_name(server: Server) -> None:
     )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rejected", "retried", "ending"),
     [(5, (1, 5), f"{CLIENT}, 3 times"), (5, (1, 2, 3, 4), CLIENT), (2, (1, 2, 3), ""), (25, range(1, 27), "")],

@@ -130,6 +130,7 @@ KEYS = st.sampled_from(
 STRING_MAPS = st.dictionaries(KEYS, st.sampled_from(["", "x", "a b", "-", "x" * 63, "x" * 64, "ä"]), max_size=3)
 
 
+@pytest.mark.slow
 @given(STRING_MAPS)
 def test_labels_are_valid_if_all_keys_and_values_are(labels: dict[str, str]) -> None:
     keys_valid = not any(names.label_key(key, V1_36) for key in labels)
@@ -137,6 +138,7 @@ def test_labels_are_valid_if_all_keys_and_values_are(labels: dict[str, str]) -> 
     assert (created(labels=labels) == []) is (keys_valid and values_valid)
 
 
+@pytest.mark.slow
 @given(STRING_MAPS)
 def test_annotation_keys_ignore_case(annotations: dict[str, str]) -> None:
     assert (created(annotations=annotations) == []) is (
@@ -144,6 +146,7 @@ def test_annotation_keys_ignore_case(annotations: dict[str, str]) -> None:
     )
 
 
+@pytest.mark.slow
 @given(st.from_regex(r"[a-z0-9.A\-]{0,6}", fullmatch=True) | st.sampled_from(["a" * 253, "a" * 254, "a\n", "ä"]))
 def test_subdomains_match_the_documented_pattern(name: str) -> None:
     pattern = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*"

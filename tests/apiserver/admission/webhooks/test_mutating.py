@@ -115,6 +115,7 @@ async def test_ill_typed_metadata_is_dropped(api: AdmissionApi) -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("value", ["x", {"a": 1}, None, {}])
 async def test_later_webhooks_see_raw_metadata(api: AdmissionApi, value: Json) -> None:
     api.hooks.handlers |= {"/change": patch(add("/metadata/labels", value)), "/after": allow, "/check": allow}

@@ -103,6 +103,7 @@ async def test_forged_and_malformed_tokens_are_rejected(api: Api, account: Json)
             tokens.authenticate(token, AUDIENCES)
 
 
+@pytest.mark.slow
 async def test_keys_can_come_from_files(api: Api, account: Json, tmp_path: Path) -> None:
     key, private, public = rsa.generate_private_key(65537, 2048), tmp_path / "sa.key", tmp_path / "sa.pub"
     private.write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, NoEncryption()))

@@ -135,6 +135,7 @@ async def test_terminating_owner_keeps_its_dependents(cluster: Cluster) -> None:
     assert await cluster.remaining() == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wrong", [{"uid": GHOST}, {"name": "other"}, {"kind": "ConfigMap", "apiVersion": "v1"}])
 async def test_mismatched_reference_is_dangling(cluster: Cluster, wrong: dict[str, str]) -> None:
     a = await cluster.create("a")

@@ -122,6 +122,7 @@ async def test_empty_embedded_metadata_increments_generation(api: Api) -> None:
     assert (await api.request("patch", "a", {"spec": {"heat": 2}}, type=MERGE)).body["metadata"]["generation"] == 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("subresource", ["", "status"])
 async def test_defaulted_values_cause_no_update(api: Api, subresource: str) -> None:
     template = {"apiVersion": "v1", "kind": "A", "metadata": {"labels": {}}}

@@ -101,6 +101,7 @@ async def test_cached_list_reflects_every_write(api: Api, registry: Registry) ->
     assert names((await api.request("list", namespace="kube-system")).body) == []
 
 
+@pytest.mark.slow
 async def test_write_only_reencodes_its_chunk(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
     await fill(api, *(f"k{number:03}" for number in range(300)))
     await api.request("list")
@@ -121,6 +122,7 @@ async def test_write_only_reencodes_its_chunk(api: Api, monkeypatch: pytest.Monk
     assert max(encoded) < whole / 4
 
 
+@pytest.mark.slow
 async def test_invalidated_chunks_are_freed(api: Api, registry: Registry) -> None:
     await fill(api, *(f"k{number:03}" for number in range(300)))
     for _ in range(2):
@@ -217,6 +219,7 @@ async def test_date_column_with_invalid_values(api: Api, timestamp: Any, cell: A
     assert table.body["rows"][0]["cells"] == ["a", cell]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("query", "kind"),
     [

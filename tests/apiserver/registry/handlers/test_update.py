@@ -172,6 +172,7 @@ async def test_uid_precondition_fails_for_missing_object(api: Api, of: tuple[str
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("of", "code"),
     [((GROUP, "v1", "kilns"), 404), (("", "v1", "configmaps"), 404), (("coordination.k8s.io", "v1", "leases"), 409)],

@@ -55,6 +55,7 @@ def test_invalid_path(path: str) -> None:
         JSONPath(path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", ["[0,0]", ".."])
 def test_exponential_path_exceeds_its_budget(step: str) -> None:
     nested: list[Any] = []

@@ -9,6 +9,8 @@ from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
 from tests.support.apiserver.objects import Objects, pod_spec
 from tests.support.apiserver.registry import GROUP, MERGE, Json, kiln
 
+pytestmark = pytest.mark.slow
+
 NOT_FOUND = (404, 'namespaces "gone" not found')
 POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": pod_spec()}
 

@@ -20,6 +20,7 @@ async def resize(objects, change, **fields):
     return await objects.request("patch", "Pod", "a", {"spec": change}, type=MERGE, subresource="resize")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kube", "node", "cpu", "code"),
     [(V1_35, "a", "2", 200), (V1_37, "a", "2", 403), (V1_37, "a", "1", 200), (V1_37, "", "2", 200)],

@@ -37,6 +37,7 @@ def test_kinds_without_a_schema_are_not_checked():
     assert mistakes("pods", "params.size == 1", paramKind={"apiVersion": "example.com/v1", "kind": "Limit"}) == []
 
 
+@pytest.mark.slow
 def test_mistakes_are_found():
     assert mistakes("deployments pods", "has(object.spec.template.spec.contaners)") == ["undefined field 'contaners'"]
     assert mistakes("deployments", "object.spec.replicas > '1'") == [

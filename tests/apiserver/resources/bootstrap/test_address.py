@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from crdkit.apiserver.resources.bootstrap.address import publish_address
 from crdkit.testing import Server
 from tests.support.apiserver.registry import Api
 
 
+@pytest.mark.slow
 def test_endpoints_hold_the_address_of_the_server(apiserver: Server) -> None:
     port = int(apiserver.url.rpartition(":")[2])
     ports = [{"name": "https", "port": port, "protocol": "TCP"}]

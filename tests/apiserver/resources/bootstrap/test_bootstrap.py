@@ -22,6 +22,7 @@ async def seed_again(registry: Registry) -> None:
     await seed(registry.cache, registry.builtin(), bootstrap_objects(registry.kube, registry.kinds(), registry.options))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kube", [V1_33, V1_36])
 async def test_every_object_is_already_defaulted_and_valid(api: Api) -> None:
     for obj in bootstrap_objects(api.registry.kube, api.registry.kinds(), api.registry.options):

@@ -86,6 +86,7 @@ async def test_empty_field_in_an_atomic_list_takes_ownership(objects: Objects, k
     assert "other" in [entry["manager"] for entry in patched.body["metadata"]["managedFields"]]
 
 
+@pytest.mark.slow
 async def test_empty_field_in_an_atomic_struct_takes_no_ownership(objects: Objects) -> None:
     created = await objects.create("NetworkPolicy", spec={})
     patched = await objects.patch("NetworkPolicy", spec={"podSelector": {"matchExpressions": []}})

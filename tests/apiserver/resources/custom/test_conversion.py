@@ -137,6 +137,7 @@ async def test_garbage_is_collected_only_when_the_webhook_works(api, webhook):
         await collector.stop()
 
 
+@pytest.mark.slow
 async def test_concurrent_lists_convert_each_object_once(api, webhook):
     await create_objects(api, *(f"k{number:03}" for number in range(100)))
     lists = await asyncio.gather(*(api.request("list") for _ in range(5)))
@@ -380,6 +381,7 @@ async def test_objects_stored_in_a_removed_version_cannot_be_read(api):
     ).message == "request to convert CR from an invalid group/version: example.com/v1beta1"
 
 
+@pytest.mark.slow
 async def test_hung_https_webhook_does_not_delay_other_requests(tmp_path, monkeypatch):
     """The waiting readers outnumber the webhook's connection limit."""
     monkeypatch.setattr(transport, "MAX_CONNECTIONS_PER_WEBHOOK", 20)

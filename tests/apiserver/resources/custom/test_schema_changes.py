@@ -17,6 +17,8 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.sqlite import SqliteDriver
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln
 
+pytestmark = pytest.mark.slow
+
 Json = Any
 KEY = "/registry/example.com/kilns/default/a"
 

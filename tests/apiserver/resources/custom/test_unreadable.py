@@ -124,6 +124,7 @@ async def test_watch_ends_without_an_event_after_an_unsafe_deletion(api, webhook
     assert (await api.request("list")).body["items"] == []
 
 
+@pytest.mark.slow
 async def test_list_reports_at_most_100_objects(api):
     for number in range(150):
         await create(api, f"k{number}")

@@ -79,6 +79,7 @@ async def test_equal_write_by_another_server_is_not_our_success(
         await ours
 
 
+@pytest.mark.slow
 async def test_committed_update_is_not_a_conflict(network: Network) -> None:
     base = await write(network.theirs, b"0", ABSENT)
     ours = await network.lose(write(network.ours, b"1", base), response=True)
@@ -127,6 +128,7 @@ async def test_write_that_could_not_be_sent_has_a_known_outcome(network: Network
         await write(network.ours, b"0", ABSENT)
 
 
+@pytest.mark.slow
 async def test_watch_leaves_a_silent_member_with_the_calls(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
     cache = Cache(network.ours)
     await cache.start()

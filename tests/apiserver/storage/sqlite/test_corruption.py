@@ -32,6 +32,7 @@ def execute(store, script):
         connection.executescript(script)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "value"), [("", b"{x"), ("", VICTIM.replace(b"v", b"w")), (TO_FORMAT_1, b"{x"), (TO_FORMAT_1, b"[]")]
 )

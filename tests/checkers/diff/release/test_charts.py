@@ -12,7 +12,7 @@ from tests.support.checkers.widgets import integer, manifest, struct, version
 from tests.support.cli.diff import run
 from tests.support.programs import needs_helm
 
-pytestmark = needs_helm
+pytestmark = [pytest.mark.slow, needs_helm]
 CRD = manifest()
 CHANGED = manifest(version(struct({"a": integer()})))
 LOOKUP = 'lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" ""'
@@ -37,7 +37,6 @@ def chart(path, template="", **metadata):
     write({f"{path}/Chart.yaml": metadata, f"{path}/templates/a.yaml": template})
 
 
-@pytest.mark.slow
 def test_table():
     plurals = write_charts("all", UPGRADES)
     assert predictions("all", plurals) == {title: row.prediction for title, row in UPGRADES.items()}
@@ -53,7 +52,6 @@ def test_two_charts_without_crds_are_an_error():
     assert run("diff a a").exit_code == 2
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("path", [".", "a", "a/templates/a.yaml"])
 def test_unchanged_crd_that_becomes_a_hook_is_deleted(path):
     chart("a", CRD)

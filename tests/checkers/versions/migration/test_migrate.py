@@ -16,6 +16,8 @@ from crdkit.cli.main import main
 from crdkit.testing.server import Server
 from tests.support.kubeconfigs import write_kubeconfig
 
+pytestmark = pytest.mark.slow
+
 Json = Any
 NAME = "kilns.example.com"
 
@@ -62,7 +64,6 @@ def create_kilns(api: client.Client, count: int) -> None:
         api.call("POST", "/apis/example.com/v1beta1/namespaces/default/kilns", body)
 
 
-@pytest.mark.slow
 def test_rewrites_objects_and_trims_stored_versions(server, api, monkeypatch):
     monkeypatch.setattr(client, "PAGE_SIZE", 2)
     server.apply(crd("v1beta1"))
@@ -85,7 +86,6 @@ def test_skips_a_crd_that_is_not_established(server, api):
     assert run(server) == (0, "nothing to migrate\n", "")
 
 
-@pytest.mark.slow
 def test_failed_write_keeps_stored_versions(server, api):
     server.apply(crd("v1beta1"))
     create_kilns(api, 1)
@@ -128,7 +128,6 @@ def renaming_crd(stored: str) -> Json:
     return manifest
 
 
-@pytest.mark.slow
 def test_loses_fields_only_when_forced(server, api):
     kilns = "/apis/example.com/v1beta1/namespaces/default/kilns"
     server.apply(renaming_crd("v1beta1"))

@@ -39,6 +39,7 @@ def test_an_object_in_two_places_has_one_finding_if_it_loses_the_same_fields(sec
     assert len(errors(in_two_places(image, image), in_two_places(SIZE, second))) == count
 
 
+@pytest.mark.slow
 def test_a_crash_comes_before_a_rejection_and_a_loss():
     def convert(spec):
         if spec.get("size") == 0:

@@ -29,6 +29,7 @@ async def test_existing_pods_are_reported_and_can_still_be_labelled(objects):
     assert (await objects.patch("Pod", spec=pod_spec({"image": "app:2"}))).code == 403
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "allowed_in", "rejected_in", "reason"),
     [

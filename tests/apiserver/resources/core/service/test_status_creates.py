@@ -6,6 +6,8 @@ import pytest
 
 from crdkit.testing import Server
 
+pytestmark = pytest.mark.slow
+
 PATH = "/api/v1/namespaces/default/services/web"
 MERGE = "application/merge-patch+json"
 
