@@ -22,7 +22,7 @@ export PATH := $(TOOLS)/bin:$(PATH)
 # Tests that start server processes or third-party clients.
 INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/explore tests/soak tests/test_benchmarks.py
 
-.PHONY: help run test test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables record control-plane bench bench-parts lock clean
+.PHONY: help run test test-quick test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables record control-plane bench bench-parts lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
@@ -31,7 +31,9 @@ help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
 
 test: $(STAMP) $(if $(COVERAGE),$(VENV)/.coverage) ## Lint, check types and run the tests that are not slow
-	$(MAKE) --no-print-directory --jobs=2 types lint $(VENV)/.cached
+	$(MAKE) --no-print-directory --jobs=3 lint types test-quick
+
+test-quick: $(STAMP)
 	$(BIN)/$(MEASURE) $(PYTEST) -n 2 -m 'not slow' $(if $(COVERAGE),-p tests.immediate_coverage) --write-passed=$(PASSED)
 ifdef COVERAGE
 	@awk '$$1 == "(summary)" {share = $$4} END {print "The tests ran " share "% of the lines, and must run $(FLOOR)%."; exit share < $(FLOOR)}' '$(COVERAGE)'
@@ -160,12 +162,6 @@ $(BIN)/python:
 
 $(VENV)/.served: $(BIN)/python pyproject.toml
 	$(PIP) --editable .
-	touch $@
-
-# Fill the caches of bytecode and of Hypothesis while mypy runs. Each of pytest's workers would otherwise do that work.
-$(VENV)/.cached: $(STAMP)
-	-$(BIN)/pytest --collect-only -qq -m 'not slow' >/dev/null
-	$(BIN)/python -c 'from hypothesis import strategies; strategies.text().validate()'
 	touch $@
 
 $(VENV)/.coverage: $(STAMP)

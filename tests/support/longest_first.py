@@ -1,4 +1,4 @@
-"""A pytest plugin that puts the longest tests at the front of the queue of ``--dist loadgroup``.
+"""A pytest plugin that puts the longest tests at the front of the queue of pytest-xdist.
 
 Those mostly wait for other processes. The short tests then use the cores in the meantime, and no worker starts a long
 test while the others are finishing. ``pytest --durations=20`` shows when the list needs a change.
@@ -32,9 +32,10 @@ _DIVISIBLE: Final = ("tests/explore/", "tests/compat/", "tests/docs/test_example
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    if hasattr(config, "workerinput"):
+        items.sort(key=_rank)
     if not config.getoption("loadgroup", default=False):  # pytest-xdist sets this in its workers.
         return
-    items.sort(key=_rank)
     for item in items:
         module = item.nodeid.partition("::")[0]
         if not module.startswith(_DIVISIBLE):

@@ -38,6 +38,7 @@ def mismatches(vectors: list[files.Vector], kube: KubeVersion) -> dict[str, obje
     return found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_results_match_kube_apiserver(path: Path) -> None:
     vectors = load(path)
