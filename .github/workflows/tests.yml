@@ -34,18 +34,16 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: ${{ matrix.python }}
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
       - run: make ${{ matrix.make }}
 
-  # Every test, with all programs, on one Python. The job smoke runs tests/smoke.
+  # Every test, with all programs, on the oldest and the newest Python. The job smoke runs tests/smoke.
   all-tests:
     runs-on: ubuntu-24.04
     timeout-minutes: 40
     strategy:
       fail-fast: false
       matrix:
+        python: ["3.11", "3.14"]
         tests:
           - tests/compat tests/differential
           - tests/docs tests/explore
@@ -58,7 +56,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: ${{ matrix.python }}
       - uses: actions/setup-go@v6
         with:
           go-version-file: examples/go-operator/go.mod

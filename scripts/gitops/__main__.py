@@ -64,7 +64,7 @@ def report(case: Case, real: Result) -> bool:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m scripts.gitops", description=__doc__)
     parser.add_argument("prefixes", nargs="*", default=[""], metavar="PREFIX", help="start of GROUP/CASE")
-    parser.add_argument("--record", action="store_true", help="store the real results for make test")
+    parser.add_argument("--record", action="store_true", help="store the real results for tests/gitops")
     options = parser.parse_args()
     cases = load_cases()
     selected = [case for case in cases if case.id.startswith(tuple(options.prefixes))]

@@ -20,6 +20,7 @@ from tests.support.requirements import Requirement
 
 def test_plain(): pass
 
+@pytest.mark.slow
 def test_slow(): pass
 
 @Requirement.HELM.skip_unless(os.getenv("HAS_HELM"))
