@@ -9,9 +9,7 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from crdkit.options.syntax import (
-    parse_switches,
-)
+from crdkit.options.syntax import parse_switches
 from crdkit.testing import Rejected, Server
 from scripts.support.waiting import wait_until
 from tests.support.testing.kites import CRD, KITES, kite

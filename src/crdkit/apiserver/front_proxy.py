@@ -18,9 +18,7 @@ from crdkit.apiserver.directories import (
 from crdkit.apiserver.http.tls import GeneratedCertificate, ProvidedCertificate
 from crdkit.apiserver.settings import LOOPBACK, Settings
 from crdkit.options.declarations import Options
-from crdkit.options.syntax import (
-    optional_path,
-)
+from crdkit.options.syntax import optional_path
 
 
 class FrontProxy:

@@ -54,9 +54,7 @@ from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.client_config import Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.options.declarations import Options
-from crdkit.options.syntax import (
-    optional_path,
-)
+from crdkit.options.syntax import optional_path
 
 if TYPE_CHECKING:
     from crdkit.apiserver.cluster_components import Routes

@@ -17,9 +17,7 @@ from crdkit.apiserver.controllers.namespaces import DELETION_GRACE_SECONDS
 from crdkit.apiserver.http.tls import ServingCertificate
 from crdkit.apiserver.trace.trace import Trace
 from crdkit.options.declarations import Options
-from crdkit.options.syntax import (
-    optional_path,
-)
+from crdkit.options.syntax import optional_path
 
 if TYPE_CHECKING:
     from crdkit.apiserver.cluster_components import ClusterComponents

@@ -28,10 +28,7 @@ from crdkit.explore.traces.histories import normalized_id
 from crdkit.explore.traces.trace import Exploration, StepOutline
 from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.verdict import encoded_scalars
-from crdkit.options.syntax import (
-    parse_commands,
-    parse_routes,
-)
+from crdkit.options.syntax import parse_commands, parse_routes
 from crdkit.simulation.programs.options import resolve_commands, resolve_routes
 from crdkit.simulation.supervision.command import forwarded_signals
 from crdkit.simulation.supervision.runtime import isolation_error

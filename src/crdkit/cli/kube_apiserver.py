@@ -11,9 +11,7 @@ import click
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cli.commands.serve import serve
-from crdkit.options.syntax import (
-    split_lists,
-)
+from crdkit.options.syntax import split_lists
 from crdkit.testing.envtest import apiserver_flags, etcd, go_flags
 from crdkit.testing.envtest.stand_in import StandIn
 

@@ -24,14 +24,8 @@ from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_na
 from crdkit.apiserver.run import Address
 from crdkit.apiserver.settings import LOOPBACK, Settings
 from crdkit.options.declarations import OPTIONS, Options, ServerOptions
-from crdkit.options.syntax import (
-    Syntax,
-)
-from crdkit.options.values import (
-    check_keywords,
-    complete,
-    emulated_release,
-)
+from crdkit.options.syntax import Syntax
+from crdkit.options.values import check_keywords, complete, emulated_release
 from crdkit.simulation.programs.options import resolve_programs
 from crdkit.testing.backend import Backend
 from crdkit.testing.client import DEFAULT_TIMEOUT

@@ -9,10 +9,7 @@ from crdkit.apimachinery.meta.version import SUPPORTED, V1_33, V1_34, V1_35, V1_
 from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apimachinery.scheme.runtime_config import configure
-from crdkit.options.syntax import (
-    parse_runtime_config,
-    parse_switches,
-)
+from crdkit.options.syntax import parse_runtime_config, parse_switches
 
 
 def configured(kube, gates="", apis=""):

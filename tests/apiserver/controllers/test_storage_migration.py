@@ -23,9 +23,7 @@ from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
-from crdkit.options.syntax import (
-    parse_runtime_config,
-)
+from crdkit.options.syntax import parse_runtime_config
 from scripts.support.waiting import eventually
 from tests.support.apiserver.conversion_doubles import FakeWebhook, conversion
 from tests.support.apiserver.registry import CRDS, MERGE, Api, kiln

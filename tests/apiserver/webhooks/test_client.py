@@ -16,9 +16,7 @@ from crdkit.apiserver.webhooks.caller import CallFailed, WebhookResponse
 from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
-from crdkit.options.syntax import (
-    parse_services,
-)
+from crdkit.options.syntax import parse_services
 from scripts.support.certificate_authority import CertificateAuthority
 from scripts.support.waiting import eventually
 from tests.support.apiserver.webhook_servers import ReceivedRequest, WebhookServer, http_response, webhook_server

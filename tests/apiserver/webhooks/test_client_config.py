@@ -8,9 +8,7 @@ import pytest
 
 from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.apiserver.webhooks.services import ServiceResolver
-from crdkit.options.syntax import (
-    parse_services,
-)
+from crdkit.options.syntax import parse_services
 
 
 @pytest.mark.parametrize(

@@ -7,10 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.options.syntax import (
-    parse_commands,
-    parse_routes,
-)
+from crdkit.options.syntax import parse_commands, parse_routes
 from crdkit.simulation.programs.options import Route, resolve_commands, resolve_routes, split_pattern
 
 

@@ -18,10 +18,7 @@ from crdkit.explore.runs.journal import Journal
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError, Release
 from crdkit.explore.traces.ignore import Ignore
-from crdkit.options.syntax import (
-    parse_commands,
-    parse_routes,
-)
+from crdkit.options.syntax import parse_commands, parse_routes
 from crdkit.simulation.programs.options import resolve_routes
 from crdkit.simulation.supervision.environment import isolated_environment
 from crdkit.simulation.supervision.restartable import RestartableCommand

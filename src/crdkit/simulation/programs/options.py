@@ -14,9 +14,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.options.declarations import Options
-from crdkit.options.syntax import (
-    CommandLine,
-)
+from crdkit.options.syntax import CommandLine
 from crdkit.options.values import reading_option
 from crdkit.system import SYSTEM
 

@@ -8,11 +8,7 @@ from typing import Final
 
 from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_names
 from crdkit.options.declarations import EntryPoint, Option, options_of
-from crdkit.options.syntax import (
-    BOOLEANS,
-    FLAG,
-    split_lists,
-)
+from crdkit.options.syntax import BOOLEANS, FLAG, split_lists
 from crdkit.options.values import DEFAULT_OPTIONS
 from crdkit.testing.envtest.go_flags import Flags
 

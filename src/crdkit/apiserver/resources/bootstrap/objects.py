@@ -19,9 +19,7 @@ from crdkit.apiserver.registry.field_management import APISERVER_MANAGER
 from crdkit.apiserver.resources.apiregistration.automanaged import ON_START, automanaged_api_service
 from crdkit.apiserver.resources.apiregistration.availability import LOCAL_CONDITION
 from crdkit.options.declarations import Options
-from crdkit.options.syntax import (
-    parse_networks,
-)
+from crdkit.options.syntax import parse_networks
 
 SYSTEM_NAMESPACES: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
 RECORDED: Final = Path(__file__).with_name("recorded.txt")

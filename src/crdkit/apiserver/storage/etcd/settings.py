@@ -8,10 +8,7 @@ from urllib.parse import urlsplit
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.options.declarations import Options
-from crdkit.options.syntax import (
-    optional_path,
-    split_lists,
-)
+from crdkit.options.syntax import optional_path, split_lists
 from crdkit.options.values import InvalidOption, reading_option
 
 ROOT: Final = "/registry"

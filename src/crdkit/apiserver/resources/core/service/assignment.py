@@ -31,10 +31,7 @@ from crdkit.apiserver.resources.core.service.spec import (
     uses_health_check,
     uses_node_ports,
 )
-from crdkit.options.syntax import (
-    parse_networks,
-    parse_port_range,
-)
+from crdkit.options.syntax import parse_networks, parse_port_range
 
 _ANY_NETWORK: Final = (IPv4Network("0.0.0.0/0"), IPv6Network("::/0"))
 """Offline validation does not know the cluster's ranges."""
