@@ -5,7 +5,7 @@ STAMP  := $(VENV)/.installed
 LOCK   := requirements-dev.lock
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile
 # More workers than cores, because the slow tests wait for other processes.
-PYTEST := pytest -n 4 --dist worksteal
+PYTEST := pytest --strict-config -n 4 --dist worksteal
 # The time limit is for tests that hang. Beside five other tests, a test can take several times as long as alone.
 QUEUE  := pytest -n 6 --dist loadgroup --no-loadscope-reorder --max-worker-restart 2 --timeout 600
 PASSED := build/passed-tests.txt

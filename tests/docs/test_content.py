@@ -2,7 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
 
 import crdkit.testing
 from crdkit.apimachinery.meta.version import SUPPORTED
@@ -22,6 +29,14 @@ def test_quick_start_shows_the_test_of_the_shirt_operator() -> None:
     files = {block.filename: block.source for block in code_blocks(ROOT / "docs/quick-starts/operator.md")}
     for name in ("pytest.ini", "test_chart.py"):
         assert files[name] == (ROOT / "examples/shirt-operator" / name).read_text()
+
+
+@pytest.mark.slow
+def test_an_example_runs_in_a_clone_without_the_plugins_for_development(tmp_path: Path) -> None:
+    shutil.copy(ROOT / "pyproject.toml", tmp_path)
+    (tmp_path / "test_example.py").write_text("def test(): pass")
+    command = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "test_example.py"]
+    assert subprocess.call(command, cwd=tmp_path, env=os.environ | {"PYTEST_ADDOPTS": ""}) == 0
 
 
 def test_every_lint_rule_is_documented() -> None:
