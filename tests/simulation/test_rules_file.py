@@ -18,6 +18,7 @@ RULES = """
 """
 
 
+@pytest.mark.slow
 def test_rules_apply_and_survive_a_reset(tmp_path: Path) -> None:
     (tmp_path / "rules.yaml").write_text(RULES)
     with Server(simulation_rules=tmp_path / "rules.yaml") as server:
