@@ -71,10 +71,11 @@ def pytest_collection_finish() -> None:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def _unmeasured_subprocesses() -> Iterator[None]:
-    """Keep a pytest that a test starts from measuring coverage as if it were this worker."""
+def _independent_subprocesses() -> Iterator[None]:
+    """Keep a pytest that a test starts from taking our options, or measuring coverage as if it were this worker."""
     with pytest.MonkeyPatch.context() as patch:
         patch.delenv("SLIPCOVER_ENABLED", raising=False)
+        patch.delenv("PYTEST_ADDOPTS", raising=False)
         yield
 
 
