@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import signal
 import subprocess
@@ -12,9 +13,12 @@ import psutil
 import pytest
 
 from scripts.support.waiting import wait_until
+from tests.support.checkers.hooks import chart, hook, job
+from tests.support.checkers.repository import write
 from tests.support.cli.commands import crdkit
 from tests.support.explore.kites import CRDKIT, PROGRAM, run_explore, write_files
-from tests.support.programs import require_user_namespaces
+from tests.support.programs import needs_helm, require_user_namespaces
+from tests.support.simulation.programs import shell
 
 pytestmark = [
     pytest.mark.slow,
@@ -249,6 +253,22 @@ def test_no_process_or_temporary_directory_survives(number: int) -> None:
     wait_until(lambda: not any(map(is_alive, descendants)))
     assert not directory.exists()
     assert process.returncode == (130 if number == signal.SIGINT else -number)
+
+
+@needs_helm
+def test_ctrl_c_during_a_hanging_hook_leaves_nothing_behind(tmp_path_factory: pytest.TempPathFactory) -> None:
+    require_user_namespaces()
+    write_files(Path())
+    write(chart("chart", hook(job(container=shell("touch started; sleep 600")))))
+    temporary = tmp_path_factory.mktemp("temporary")
+    command = [*CRDKIT, "explore", "chart", "install.yaml", "kite.yaml", "--jobs=1", "--exec=shell:*=sh -c"]
+    with subprocess.Popen(command, stderr=subprocess.PIPE, env=os.environ | {"TMPDIR": str(temporary)}) as process:
+        wait_until(Path("started").exists, seconds=120)
+        descendants = psutil.Process(process.pid).children(recursive=True)
+        process.send_signal(signal.SIGINT)
+        _, errors = process.communicate()
+    wait_until(lambda: not any(map(is_alive, descendants)))
+    assert (process.returncode, errors, list(temporary.iterdir())) == (130, b"", [])
 
 
 def is_alive(process: psutil.Process) -> bool:

@@ -12,6 +12,7 @@ import time
 from collections.abc import Iterator
 from contextlib import suppress
 from multiprocessing.connection import wait
+from tempfile import TemporaryDirectory
 from typing import Final
 
 from crdkit.explore.runs import worker
@@ -28,12 +29,12 @@ _STOP_SECONDS: Final = 8.0
 class WorkerProcess:
     """A worker process, and the job that it is performing."""
 
-    def __init__(self, setup: Setup) -> None:
+    def __init__(self, setup: Setup, directory: str) -> None:
         context = multiprocessing.get_context("forkserver")
         context.set_forkserver_preload(_PRELOADED)
         self.connection, remote = context.Pipe()
         self.process = context.Process(  # type: ignore[attr-defined, unused-ignore]  # Windows has no fork server.
-            target=worker.main, args=(remote, setup, dict(os.environ)), name="crdkit explore worker"
+            target=worker.main, args=(remote, setup, dict(os.environ), directory), name="crdkit explore worker"
         )
         # The fork server starts as "python -c", and would take a project's operator.py for the standard module.
         os.putenv("PYTHONSAFEPATH", "1")
@@ -58,6 +59,8 @@ class Pool:
     def __init__(self, setup: Setup) -> None:
         self._setup = setup
         self._workers: list[WorkerProcess] = []
+        self._directory = TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True)
+        """Holds the workers' temporary files, since a worker that is killed cannot remove them."""
 
     @property
     def busy(self) -> list[WorkerProcess]:
@@ -68,7 +71,7 @@ class Pool:
         """Give a job to an idle worker, or to a new one."""
         process = next((process for process in self._workers if not process.job), None)
         if process is None:
-            process = WorkerProcess(self._setup)
+            process = WorkerProcess(self._setup, self._directory.name)
             self._workers.append(process)
         process.job = job
         process.open = {history.id: history for history in job.histories}
@@ -90,9 +93,10 @@ class Pool:
     def close(self) -> None:
         """Stop all workers, with their clusters and operators."""
         for process in self._workers:
-            process.process.terminate()
+            # The worker ends at its next pause. An exception from a signal handler could leave an object half built.
+            process.connection.close()
         deadline = time.monotonic() + _STOP_SECONDS
         for process in self._workers:
             process.process.join(max(0.0, deadline - time.monotonic()))
             process.process.kill()
-            process.connection.close()
+        self._directory.cleanup()

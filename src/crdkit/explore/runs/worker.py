@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import gc
 import os
-import signal
-import sys
+import tempfile
 import traceback
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
@@ -60,24 +59,18 @@ class JobEnded(NamedTuple):
 Message = Question | Trace | JobEnded
 
 
-def main(connection: Connection, setup: Setup, environment: dict[str, str]) -> None:
-    """Perform the jobs that arrive over a connection, until it is closed."""
+def main(connection: Connection, setup: Setup, environment: dict[str, str], directory: str) -> None:
+    """Perform the jobs that arrive over a connection, until it is closed. Temporary files go into ``directory``."""
+    tempfile.tempdir = directory
     os.environ.clear()  # The operator must get the user's variables, and not those of the fork server.
     os.environ.update(environment)
     os.setsid()  # Ctrl-C would otherwise kill the operators, which would look like crashes.
-    signal.signal(signal.SIGTERM, _exit)
     gc.freeze()  # As in a server process, collections need not scan the imported modules.
     gc.set_threshold(*GC_THRESHOLDS)
     with suppress(EOFError, ConnectionError), ExitStack() as cleanup:
-        cleanup.callback(signal.signal, signal.SIGTERM, signal.SIG_DFL)
         worker = Worker(connection, setup, cleanup)
         while True:
             connection.send(worker.perform(connection.recv()))
-
-
-def _exit(_number: int, _frame: object) -> None:
-    signal.signal(signal.SIGTERM, signal.SIG_IGN)  # A second signal must not interrupt the cleanup.
-    sys.exit(0)
 
 
 class Worker:
