@@ -20,6 +20,7 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.manifests.identity import display_name, group_kind
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.result import Manifests
+from crdkit.checkers.manifests.tree import Unrendered
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
@@ -77,7 +78,7 @@ def _rendered(
     """
     others = [source for source in options.against if source not in clusters]
     old_paths = [path for source in others for path in git.with_paths(source, options.paths, is_base=True)]
-    can_read_again = not any(map(_is_pipe, (*options.paths, *old_paths)))
+    pipe = next(filter(_is_pipe, (*options.paths, *old_paths)), None)
     must_render = True
     for kube in sorted(set(options.kube_versions)):
         if must_render:
@@ -89,7 +90,11 @@ def _rendered(
             existing = loading.load(old_paths, replace(reading, is_base=True), progress, library)
             for source in clusters:
                 existing.inputs += live.read_existing(source, current.inputs)
-            must_render = can_read_again and (current.depends_on_version or existing.depends_on_version)
+            must_render = current.depends_on_version or existing.depends_on_version
+        if must_render and pipe and len(set(options.kube_versions)) > 1:
+            cause = Unchecked(Reason.NEEDS_FILE, message=f"the charts were rendered only for Kubernetes {kube}")
+            current.unrendered.append(Unrendered("<stdin>" if pipe == documents.STDIN else pipe, "", cause))
+            must_render = False
         yield kube, current, existing
 
 
