@@ -36,7 +36,7 @@ _INSTALLING: Final = EntryPoint.RUN | EntryPoint.PYTEST
 
 
 class Option(NamedTuple):
-    """What the entry points know about an option. `OPTIONS` fills in ``name`` and ``syntax`` from its field."""
+    """Describes an option to the entry points. `OPTIONS` fills in ``name`` and ``syntax`` from its field."""
 
     heading: str
     help: str

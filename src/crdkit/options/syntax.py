@@ -19,7 +19,7 @@ class Syntax(NamedTuple):
     """How the value of an option is written on a command line, in pytest's configuration and in Python."""
 
     placeholder: str
-    """What stands for the value in the help. It is empty for a flag that takes no value."""
+    """The placeholder for the value in the help. It is empty for a flag that takes no value."""
     types: tuple[type, ...] = (str,)
     """The types of the Python value, or of its items."""
     parse: Callable[[Any], Any] = str

@@ -153,9 +153,8 @@ class ExternalChangeComparison(Comparison):
         if key not in self.expected.objects or difference.rule is DifferenceRule.EXTRA:
             return False
         names = list(map(namespace_of if neighbor.differs_in == "namespace" else name_of, neighbor.custom_resources))
-        if (
-            difference.rule is DifferenceRule.RECREATED
-        ):  # The samples may take the place of an object that the neighbor had.
+        if difference.rule is DifferenceRule.RECREATED:
+            # The samples may take the place of an object that the neighbor had.
             old = self.previous.first(key)
             is_new = bool(old) and uid_of(old) != uid_of(self.actual.first(key))
             return is_new and not _mentions_any(old["metadata"], names)

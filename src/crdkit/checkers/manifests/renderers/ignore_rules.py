@@ -19,7 +19,7 @@ _IGNORED_BY_DEFAULT: Final = (
     *(".travis.yml", ".gitlab-ci.yml", "appveyor.yml", ".drone.yml", "cloudbuild.yaml", "codeship-services.yml"),
     *("codeship-steps.yml", ".goreleaser.yml", ".sops.yaml", ".flux.yaml"),
 )
-"""What a source leaves out if it has no patterns of its own."""
+"""The files that a source leaves out if it has no patterns of its own."""
 
 
 class _Pattern(NamedTuple):

@@ -1,4 +1,4 @@
-"""Plans the builds of plain manifests, and tells manifests from other YAML, such as a CI configuration.
+"""Plans the builds of plain manifests, and distinguishes manifests from other YAML, such as a CI configuration.
 
 `has_objects` does the same for a file that was skipped, which is reported as not checked only if it has an object.
 """

@@ -27,7 +27,7 @@ from crdkit.checkers.sandbox.processes import Command, ProcessError
 _WORKSPACE: Final = "$WORKSPACE"
 """Stands for the temporary directory in a cached message."""
 _DEBUG_ADVICE: Final = "Use --debug flag to render out invalid YAML"
-"""What Helm adds to its errors. crdkit has no such flag."""
+"""The advice that Helm adds to its errors. crdkit has no such flag."""
 _DENIED: Final = re.compile(r": (?:permission denied|operation not permitted)\b")
 """How Go words the errors with which the kernel enforces the sandbox."""
 _DENIED_ADVICE: Final = (

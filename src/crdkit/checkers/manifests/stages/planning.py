@@ -44,7 +44,7 @@ class FileBuilds(NamedTuple):
 
 @record
 class PlanningHistory:
-    """What has been planned so far, so that nothing is built twice and a cycle ends."""
+    """Records the builds planned so far, so that nothing is built twice and a cycle ends."""
 
     owners: dict[tuple[GroupKind, str], list[Document]] = field(default_factory=dict)
     """The HelmReleases, Applications and ApplicationSets, by kind and name."""

@@ -49,7 +49,7 @@ class _WaitingOwner(NamedTuple):
 
 @record(frozen=False)
 class _State:
-    """What one round passes to the next."""
+    """The state that one round passes to the next."""
 
     results: list[BuildResult] = field(default_factory=list)
     waiting: list[_WaitingOwner] = field(default_factory=list)

@@ -19,7 +19,7 @@ from crdkit.checkers.manifests.tree import Tree
 
 
 class PostRenderers(NamedTuple):
-    """What a HelmRelease asks Flux to do with the objects that Helm has rendered."""
+    """The changes that a HelmRelease asks Flux to make to the objects that Helm has rendered."""
 
     kustomizations: Sequence[JsonObject]
     """The patches and images to apply, in order."""

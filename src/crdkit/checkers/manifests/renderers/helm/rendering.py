@@ -64,7 +64,7 @@ class Release:
     has_defaults: bool = True
     """Whether the chart's values.yaml applies."""
     version_metadata: str = ""
-    """What Flux puts after a ``+`` in the chart's version."""
+    """The text that Flux puts after a ``+`` in the chart's version."""
     post_renderers: PostRenderers | None = None
 
 
