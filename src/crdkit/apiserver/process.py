@@ -19,7 +19,7 @@ Job = Callable[[Server, Address], Coroutine[Any, Any, T]]
 Extension = Callable[[Server, Address], AbstractAsyncContextManager[None]]
 """Runs beside a server: the context is entered once the server has started, and left before it stops."""
 
-GC_THRESHOLDS: Final = (10_000, 5, 200)
+_GC_THRESHOLDS: Final = (10_000, 5, 200)
 """A collection pauses every request, so full collections are made rare."""
 SWITCH_INTERVAL: Final = 0.0005
 """Seconds that a worker thread keeps the GIL while the event loop waits for it. Each request waits several times."""
@@ -67,14 +67,19 @@ async def _serve(settings: Settings, job: Job[T]) -> T | None:
         await server.stop(seconds=settings.shutdown_timeout)
 
 
+def tune_gc() -> None:
+    """Enable Python's garbage collector with the thresholds for a server, and exempt the objects that exist now."""
+    gc.freeze()
+    gc.set_threshold(*_GC_THRESHOLDS)
+    gc.enable()
+
+
 async def _warm_up_and_tune_gc(settings: Settings) -> None:
     """Load the code that the first writes will need, then tune Python's garbage collector for short pauses.
 
     Objects that survive start-up are frozen with `gc.freeze`, so that later collections need not scan them.
     """
-    gc.freeze()
-    gc.set_threshold(*GC_THRESHOLDS)
-    gc.enable()
+    tune_gc()
     await warm_up(settings.kube)
     gc.unfreeze()
     gc.collect()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import os
 import tempfile
 import traceback
@@ -11,7 +10,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from multiprocessing.connection import Connection
 from typing import NamedTuple
 
-from crdkit.apiserver.process import GC_THRESHOLDS
+from crdkit.apiserver.process import tune_gc
 from crdkit.explore.runs import external_changes, faults, procedures
 from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
 from crdkit.explore.runs.cluster import Cluster
@@ -65,8 +64,7 @@ def main(connection: Connection, setup: Setup, environment: dict[str, str], dire
     os.environ.clear()  # The operator must get the user's variables, and not those of the fork server.
     os.environ.update(environment)
     os.setsid()  # Ctrl-C would otherwise kill the operators, which would look like crashes.
-    gc.freeze()  # As in a server process, collections need not scan the imported modules.
-    gc.set_threshold(*GC_THRESHOLDS)
+    tune_gc()
     with suppress(EOFError, ConnectionError), ExitStack() as cleanup:
         worker = Worker(connection, setup, cleanup)
         while True:
