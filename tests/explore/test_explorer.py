@@ -256,18 +256,23 @@ def test_no_process_or_temporary_directory_survives(number: int) -> None:
 
 
 @needs_helm
-def test_ctrl_c_during_a_hanging_hook_leaves_nothing_behind(tmp_path_factory: pytest.TempPathFactory) -> None:
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_during_a_hanging_hook_leaves_nothing_behind(
+    number: int, tmp_path_factory: pytest.TempPathFactory
+) -> None:
     require_user_namespaces()
     write_files(Path())
     write(chart("chart", hook(job(container=shell("touch started; sleep 600")))))
     temporary = tmp_path_factory.mktemp("temporary")
     command = [*CRDKIT, "explore", "chart", "install.yaml", "kite.yaml", "--jobs=1", "--exec=shell:*=sh -c"]
-    with subprocess.Popen(command, stderr=subprocess.PIPE, env=os.environ | {"TMPDIR": str(temporary)}) as process:
+    environment = os.environ | {"TMPDIR": str(temporary)}
+    with subprocess.Popen(command, stderr=subprocess.PIPE, env=environment, start_new_session=True) as process:
         wait_until(Path("started").exists, seconds=120)
         descendants = psutil.Process(process.pid).children(recursive=True)
-        process.send_signal(signal.SIGINT)
+        os.killpg(process.pid, number)
+        process.wait()
+        wait_until(lambda: not any(map(is_alive, descendants)), seconds=30)
         _, errors = process.communicate()
-    wait_until(lambda: not any(map(is_alive, descendants)))
     assert (process.returncode, errors, list(temporary.iterdir())) == (130, b"", [])
 
 

@@ -31,4 +31,5 @@ def test_a_worker_that_is_starting_ends_by_itself(
     (worker,) = workers.busy
     time.sleep(seconds)
     workers.close()
+    worker.process.join()
     assert worker.process.exitcode == 0

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import multiprocessing
 import os
-import time
 from collections.abc import Iterator
 from contextlib import suppress
 from multiprocessing.connection import wait
 from tempfile import TemporaryDirectory
 from typing import Final
+
+import psutil
 
 from crdkit.explore.runs import worker
 from crdkit.explore.runs.setup import Setup
@@ -40,6 +41,8 @@ class WorkerProcess:
         os.putenv("PYTHONSAFEPATH", "1")
         self.process.start()
         os.putenv("PYTHONSAFEPATH", os.environ.get("PYTHONSAFEPATH", ""))
+        self.handle = psutil.Process(self.process.pid)
+        """Follows the worker even if a signal to the process group has ended the fork server, unlike ``process``."""
         remote.close()
         self.job: Job | None = None
         self.open: dict[str, History] = {}
@@ -95,8 +98,10 @@ class Pool:
         for process in self._workers:
             # The worker ends at its next pause. An exception from a signal handler could leave an object half built.
             process.connection.close()
-        deadline = time.monotonic() + _STOP_SECONDS
-        for process in self._workers:
-            process.process.join(max(0.0, deadline - time.monotonic()))
-            process.process.kill()
-        self._directory.cleanup()
+        try:
+            psutil.wait_procs([process.handle for process in self._workers], _STOP_SECONDS)
+        finally:  # A second Ctrl-C only shortens the wait.
+            for process in self._workers:
+                with suppress(psutil.NoSuchProcess):
+                    process.handle.kill()
+            self._directory.cleanup()
