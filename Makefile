@@ -7,7 +7,7 @@ PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-
 # More workers than cores, because the slow tests wait for other processes.
 PYTEST := pytest --strict-config -n 4 --dist worksteal
 # The time limit is for tests that hang. Beside five other tests, a test can take several times as long as alone.
-QUEUE  := pytest -n 6 --dist loadgroup --no-loadscope-reorder --max-worker-restart 2 --timeout 600
+QUEUE  := pytest --strict-config -n 6 --dist loadgroup --no-loadscope-reorder --max-worker-restart 2 --timeout 600
 PASSED := build/passed-tests.txt
 # make test COVERAGE=FILE lists the lines that the tests did not run, and fails if they ran less than FLOOR percent.
 # It does not follow subprocesses, unlike make coverage.

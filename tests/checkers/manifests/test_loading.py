@@ -29,7 +29,6 @@ def test_a_fallback_build_gives_way_to_the_build_of_an_owner() -> None:
 @pytest.mark.slow
 @needs_helm
 @needs_kustomize
-@pytest.mark.slow
 def test_a_chart_that_kustomize_renders_depends_on_the_kubernetes_version() -> None:
     write({"kustomization.yaml": {"helmCharts": [{"name": "a", "releaseName": "a"}]}})
     write({"charts/a/Chart.yaml": {"apiVersion": "v2", "name": "a", "version": "1.0.0"}})
