@@ -20,6 +20,7 @@ from crdkit.explore.runs import worker
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message
 from crdkit.explore.traces.histories import History
+from crdkit.simulation.supervision.restartable import kill_processes
 
 _PRELOADED: Final = ["crdkit.explore.runs.worker", "crdkit.simulation.components", "crdkit.testing.simulation"]
 """The modules that the fork server imports once, so that each new worker need not import them again."""
@@ -94,14 +95,9 @@ class Pool:
             yield process, message
 
     def close(self) -> None:
-        """Stop all workers, with their clusters and operators."""
+        """Stop all workers, with their clusters and operators, and remove their temporary files."""
         for process in self._workers:
             # The worker ends at its next pause. An exception from a signal handler could leave an object half built.
             process.connection.close()
-        try:
-            psutil.wait_procs([process.handle for process in self._workers], _STOP_SECONDS)
-        finally:  # A second Ctrl-C only shortens the wait.
-            for process in self._workers:
-                with suppress(psutil.NoSuchProcess):
-                    process.handle.kill()
-            self._directory.cleanup()
+        with self._directory:
+            kill_processes([process.handle for process in self._workers], _STOP_SECONDS)

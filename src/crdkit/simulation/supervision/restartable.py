@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import tempfile
 import threading
+import time
 from abc import ABC, abstractmethod
 from collections.abc import Coroutine, Sequence
 from contextlib import ExitStack, suppress
@@ -25,6 +26,19 @@ from crdkit.simulation.supervision.runtime import Runtime
 from crdkit.simulation.supervision.specs import SERVICE_ACCOUNT, Mount
 
 _MAX_OUTPUT_BYTES: Final = 1024 * 1024
+
+
+def kill_processes(processes: Sequence[psutil.Process], grace_seconds: float = 0) -> None:
+    """Send SIGKILL to the processes that do not end within a grace period. Ctrl-C ends that period early."""
+    deadline = time.monotonic() + grace_seconds
+    try:
+        # psutil.wait_procs can fail with EINVAL for a process that its parent is reaping.
+        while time.monotonic() < deadline and any(process.is_running() for process in processes):
+            time.sleep(0.01)
+    finally:
+        for process in processes:
+            with suppress(psutil.NoSuchProcess):
+                process.kill()
 
 
 class Restartable(ABC):
@@ -60,9 +74,7 @@ class Restartable(ABC):
         for pid in self.process_ids():
             with suppress(psutil.NoSuchProcess):
                 processes += psutil.Process(pid).children(recursive=True)
-        for process in processes:
-            with suppress(psutil.NoSuchProcess):
-                process.kill()
+        kill_processes(processes)
 
     def usage(self) -> usage.Usage:
         """Return the CPU seconds that the processes have used, and whether one has or waits for a CPU."""
