@@ -9,5 +9,5 @@ Local files are listed in a `Tree`, and then go through five stages. Each is a m
 5. `accounting`, from all results to `Manifests`: give a reason for each file that no build has used.
 
 A result can contain Flux or Argo CD objects that deploy more, so `stages.rounds` repeats stages 2 to 4 until there are
-none left. The package `renderers` has what the stages need to know about each tool.
+none left. Such an object is called an owner. The package `renderers` has the code that is specific to each tool.
 """

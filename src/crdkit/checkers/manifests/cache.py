@@ -78,7 +78,7 @@ class Cache:
             self.root = Path(_temporary_directory().name)
 
     def path(self, section: str, *key: bytes) -> Path:
-        """Return the place of an entry, which depends on every byte of its key."""
+        """Return the path for a key in the subdirectory ``section``, and create that subdirectory."""
         digest = hashlib.sha256()
         for part in key:
             digest.update(b"%d:" % len(part))
@@ -87,7 +87,7 @@ class Cache:
         return self.root / section / digest.hexdigest()
 
     def entry(self, *key: bytes) -> CacheEntry:
-        """Return the entry for the result that some inputs give."""
+        """Return the entry for a result. ``key`` must include every input that the result depends on."""
         return CacheEntry(self.path("results", *key))
 
     def read_yaml(self, text: bytes) -> documents.ParsedYaml:
@@ -128,7 +128,7 @@ def of_working_directory() -> Cache:
 
 @cache
 def installation() -> bytes:
-    """Return a value that changes when crdkit is upgraded, without the time that reading its version takes."""
+    """Return a cache key that changes when crdkit is upgraded. This is faster than reading the package's version."""
     return os.fsencode(f"{__file__} {Path(__file__).stat().st_mtime_ns}")
 
 
@@ -155,7 +155,7 @@ def _is_in_checkout(directory: Path, checkouts: Iterable[Path]) -> bool:
 
 
 def _make_directory(path: Path) -> bool:
-    """Create a directory that only the user can read, since renderings contain Secrets. Return if it is writable."""
+    """Create a directory and return whether it is writable. It is private, since renderings contain Secrets."""
     try:
         for directory in (*reversed(path.parents), path):  # With parents=True, the umask would decide their modes.
             if not directory.is_dir():

@@ -99,6 +99,7 @@ def _crd(spec: JsonObject, name: str, names_field: str, scope: str, added: JsonO
 
 
 def _version(version: JsonObject, added: JsonObject) -> JsonObject:
+    """Return the CRD version for a version of an XRD, with the ``added`` spec fields and Crossplane's status fields."""
     given = mapping_at(version, "schema", "openAPIV3Schema")
     properties: JsonObject = {"apiVersion": _STRING, "kind": _STRING, "metadata": {"type": "object"}}
     for name, fields in (("spec", added), ("status", _STATUS)):

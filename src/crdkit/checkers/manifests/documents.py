@@ -88,7 +88,7 @@ class Document:
     duplicates: tuple[DuplicateKey, ...] = ()
     origin: Origin = PLAIN
     is_stored: bool = False
-    """Whether the object is a CRD that has been validated, in the form in which a server stores it."""
+    """Whether the object is an already validated CRD, in the form in which a server stores it."""
     unresolved: frozenset[str] | None = None
     """The variables that substitution left without a value, or None if the object was not substituted."""
     values: Sequence[Document] = ()
@@ -98,11 +98,11 @@ class Document:
     owner: Document | None = None
     """The Flux or Argo CD object that deploys this one."""
     assumptions: tuple[Assumption, ...] = ()
-    """Why the object may have errors that the deployed one lacks."""
+    """The guesses, such as made-up Helm values, that may give the object errors which the deployed one lacks."""
     is_kept: bool = False
     """Whether the object is only ever created, and never updated, like the CRDs in a chart's ``crds``."""
     release_digest: bytes = b""
-    """Identifies the chart and the values that the object was rendered with."""
+    """A hash of the chart and the values that the object was rendered with. It is set only for a comparison."""
     release_namespace: str = ""
     """The namespace of the object's Helm release, which exists before the release is installed."""
     is_in_base: bool = False
@@ -110,7 +110,7 @@ class Document:
 
     @property
     def is_approximate(self) -> bool:
-        """Whether the object was rendered with placeholders for what a missing chart would supply."""
+        """Whether the object was rendered with placeholders for a missing dependency of its chart."""
         return any(assumption.uses_placeholders for assumption in self.assumptions)
 
     @property
@@ -173,13 +173,19 @@ def read_yaml(text: bytes) -> ParsedYaml:
 
 
 def parse(data: bytes, file: str, line: int = 1, reader: YamlReader = read_yaml) -> list[Input]:
-    """Return the documents and parse errors in the content of a file, or in its YAML documents from ``line`` on."""
+    """Return the documents and parse errors in the content of a file, or in one of its `pieces`.
+
+    ``line`` is the line of the file at which ``data`` starts. Any piece but the first is parsed as YAML.
+    """
     found = scan_bytes(data, file, reader) if line == 1 else _yaml_documents(data, file, line, reader)
     return [Input(file, document) for document in found]
 
 
 def pieces(data: bytes, size: int) -> list[tuple[bytes, int]]:
-    """Cut a file between its YAML documents into pieces of at least ``size`` bytes, each with its first line."""
+    """Split YAML between documents into pieces of at least ``size`` bytes, and return each with its first line number.
+
+    The last piece may be smaller. JSON is not split.
+    """
     return [(data, 1)] if data.lstrip().startswith(_JSON_START) else split(data, min_size=size)
 
 
@@ -209,7 +215,10 @@ def to_utf8(data: bytes) -> bytes:
 
 
 def scan_bytes(data: bytes, file: str, reader: YamlReader = read_yaml) -> Iterator[ScanResult]:
-    """Parse a file's content as JSON or YAML. Yield each object, with a `DocumentError` for each malformed one."""
+    """Parse a file's content as JSON or YAML. Yield each object, with a `DocumentError` for each malformed one.
+
+    Malformed JSON gives a single error and no objects, unless it is valid YAML and the file is not named ``*.json``.
+    """
     data = to_utf8(data)
     if data.lstrip().startswith(_JSON_START):
         try:

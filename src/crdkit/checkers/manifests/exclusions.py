@@ -38,13 +38,17 @@ class Exclusions(NamedTuple):
 
     patterns: tuple[str, ...] = ()
     apply_to_named: bool = False
-    """Whether a pattern can exclude a named path, as it should in ``validate * --exclude tests``, or a base outside."""
+    """Whether the patterns also apply to the paths that the user named, as in ``validate * --exclude tests``.
+
+    They then apply outside those paths too, as to a kustomize base. Otherwise they apply only below those paths.
+    """
     working_directory: Path = Path()
 
     def matcher(self, named: Path, root: Path) -> ExclusionMatcher:
         """Compile the patterns for the files that are found through a path that the user has ``named``.
 
-        Directories above ``root`` are never matched. All paths are real. Raises `NoInput` for a malformed pattern.
+        Directories above ``root`` are never matched. Both paths must be absolute, with the links in their directories
+        resolved. Raises `NoInput` for a malformed pattern.
         """
         if not self.patterns:
             return ExclusionMatcher(None, root)
@@ -66,7 +70,7 @@ class Exclusions(NamedTuple):
 
 
 def test_directory(file: str) -> str:
-    """Return the outermost directory in a file's path that is named like one of tests or examples, or else ""."""
+    """Return a file's path up to its first directory of tests or examples, such as ``a/e2e``, or "" if it has none."""
     directories = Path(_without_root(file)).parts[:-1]
     for count, name in enumerate(directories, 1):
         if _TEST_DIRECTORY.fullmatch(name):

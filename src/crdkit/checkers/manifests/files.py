@@ -23,7 +23,7 @@ _NO_EXCLUSIONS: Final = Exclusions()
 
 
 class Checkout(NamedTuple):
-    """The directory tree that the files of an untrusted author may refer to."""
+    """The directory tree, usually a git repository, that links and references in untrusted files must not leave."""
 
     root: Path
     is_repository: bool
@@ -40,7 +40,7 @@ class Checkout(NamedTuple):
             if os.path.islink(directory):  # noqa: PTH114 (tolerates long names)
                 is_local = directory.is_relative_to(working_directory)
                 if root or (is_local and not real(directory).is_relative_to(working_directory)):
-                    break  # A stranger's link may lead to another repository.
+                    break  # A committed link may lead to another repository.
                 directory = real(directory)  # The user's own link, such as /tmp on macOS, may lead into a checkout.
                 root = next(filter(_has_git, (directory, *directory.parents)), None)
             elif _has_git(directory):
@@ -84,7 +84,7 @@ def _verified_target(path: Path) -> Path | None:
         target = Path(os.path.realpath(path, strict=True))
         return target if target.samefile(path) else None
     except (FileNotFoundError, NotADirectoryError, PermissionError):
-        # Nothing can be opened by this name, or it is a pipe in /dev/fd. But `locate` may give it one that works.
+        # The path cannot be opened, or is a pipe in /dev/fd. But the path that `locate` makes of it may be readable.
         located = locate(path)
         if located != path:
             return _verified_target(located) if locate(located) == located else None
@@ -114,18 +114,19 @@ class Listing:
 
     def __init__(self, paths: Iterable[str], exclusions: Exclusions = _NO_EXCLUSIONS) -> None:
         self.found: dict[Path, str] = {}
-        """The name of each file as the user would write it, by `locate`."""
+        """The name of each file as the user would write it, keyed by its path from `locate`."""
         self.skipped: dict[str, Unchecked] = {}
         self.hidden: dict[Path, Scope] = {}
         """The skipped files and directories whose names start with a dot."""
         self.scopes: dict[Path, Scope] = {}
         self._exclusions = exclusions
         self.directories: dict[Path, Scope] = {}
-        """The directories that were listed, by `real`."""
+        """The scope of each directory that was listed, keyed by its resolved path."""
         self._links: list[tuple[str, Scope]] = []
         for path in paths:
             self._add_path(path)
-        for link, scope in self._links:  # Last, so that files keep their own names. The list grows meanwhile.
+        # Links to directories come last, so that a file is listed under its direct path if it has one.
+        for link, scope in self._links:  # The loop may append to the list.
             try:
                 scope.checkout.check(link)
             except NoInput:
@@ -175,7 +176,7 @@ class Listing:
                 self.hidden[locate(entry)] = scope
 
     def _add_entry(self, entry: Path, scope: Scope, *, is_matched: bool = False) -> None:
-        """Add a file or a directory. One that ``is_matched`` by a pattern may be below a link."""
+        """Add a file or a directory, or skip it. An entry that ``is_matched`` by a glob pattern may be below a link."""
         name = str(entry)
         if self._exclusions.patterns and scope.is_excluded(locate(entry)):
             self.skipped[name] = Unchecked(Reason.EXCLUDED)
@@ -265,7 +266,7 @@ def is_file(path: Path) -> bool:
 
 
 def locate(file: str | Path) -> Path:
-    """Return the identity of a file: its name in its real directory, which stays the same if the file is a link."""
+    """Return the path that identifies a file: links in its directory are resolved, but the file itself is not."""
     return real(Path(file).parent) / Path(file).name
 
 

@@ -21,7 +21,7 @@ _RELEASE_MARKERS: Final = (b"toolkit.fluxcd.io", b"argoproj.io")
 
 
 class RevisionCopy(NamedTuple):
-    """The copy of a revision, with the place of each ``REVISION:PATH`` and of the working directory in it."""
+    """The temporary copy of a revision. ``places`` has the path of each ``REVISION:PATH`` in the copy."""
 
     places: dict[str, Path]
     working_directory: Path
@@ -71,6 +71,9 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
 
     As in git, PATH is relative to the root of the repository unless it starts with a dot. With ``may_be_new``, a path
     is left out if only the working tree has it, or if it is in a submodule that cannot be read.
+
+    The whole revision is written if the paths contain a link, a chart, a kustomization, or a Flux or Argo CD object,
+    since these can refer to other files.
     """
     source = locations[0]
     repository = _repository()
@@ -95,7 +98,7 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
         repository.write([entry for entry in own_entries if entry in chosen], directory)
         submodules.write([entry for entry in submodules.files if entry in chosen], directory)
 
-    (directory / ".git").mkdir()  # This marks the extent of the checkout.
+    (directory / ".git").mkdir()  # `Checkout.around` then takes the directory for the root of a repository.
     try:
         write(selected)
         if any(entry.mode == LINK_MODE for entry in selected) or _has_release(directory, selected):
@@ -135,7 +138,7 @@ def _paths(root: Path, tree: str) -> frozenset[PurePosixPath]:
 
 
 def merge_base_warning(revision: str) -> str:
-    """Return a warning if a revision from `with_paths` stands for an unknown merge base, and so for itself, or ""."""
+    """Return a warning if ``REVISION...`` has no merge base with HEAD, so that REVISION itself is read, or else ""."""
     if not revision.endswith(_MERGE_BASE) or _merge_base(revision.removesuffix(_MERGE_BASE)):
         return ""
     is_shallow = _look_up(revision, "rev-parse", "--is-shallow-repository") == "true"
@@ -193,7 +196,7 @@ def _is_also_revision(path: str) -> bool:
 
 
 def _merge_base(revision: str) -> str:
-    """Return the commit at which HEAD has left a revision, or "" if that is unknown, as in a shallow clone."""
+    """Return the merge base of a revision and HEAD, or "" if git finds none, as in a shallow clone."""
     return _look_up(revision, "merge-base", "--end-of-options", revision, "HEAD")
 
 

@@ -30,7 +30,7 @@ MAX_OUTPUT_BYTES: Final = 128 << 20
 _BATCH_BYTES: Final = 32 << 20
 _MAX_COPY_BYTES: Final = 4 << 30
 _MAX_HEADER_BYTES: Final = 128
-"""The length of the line before each object in the output of ``git cat-file``."""
+"""An upper bound for the length of the line before each object in the output of ``git cat-file``."""
 
 
 class GitError(Exception):
@@ -105,7 +105,7 @@ class GitRepository:
         self._start(["-C", str(self.root), "init", "--quiet", "--template="], self._offline)
 
     def entries(self, tree: str) -> list[Entry]:
-        """Return the entries of a tree at any depth, apart from any that is forged to be in ``.git``."""
+        """Return the entries of a tree at any depth, without the paths in ``.git`` that a malicious tree may have."""
         output = self.download("ls-tree", "-r", "-l", "-z", "--full-tree", tree)
         entries = []
         for line in filter(None, os.fsdecode(output).split("\0")):
@@ -145,16 +145,17 @@ class GitRepository:
 
     @cached_property
     def _git_directory(self) -> str:
-        """The repository that git finds in the root, which it does only if the user may trust its owner."""
+        """The absolute path of the git directory. Git looks it up, so that its check of the owner applies."""
         return os.fsdecode(self.run("rev-parse", "--absolute-git-dir")).removesuffix("\n")
 
     @cached_property
     def _offline(self) -> dict[str, str]:
+        """The environment variables for a git command without credentials or network access."""
         return self._without_checkout(variables.for_git()) | {"GIT_ALLOW_PROTOCOL": "none"}
 
     @cached_property
     def _online(self) -> dict[str, str] | None:
-        """The variables for downloads, with those that the user's configuration names, as in a credential helper.
+        """The environment for downloads, with any variable that git's configuration uses, as in a credential helper.
 
         The configuration says which programs a download runs. So this is None if it includes a file of the checkout.
         """
@@ -167,7 +168,7 @@ class GitRepository:
         return self._without_checkout(variables.for_download(_VARIABLE.findall(" ".join(settings))))
 
     def _without_checkout(self, environment: dict[str, str]) -> dict[str, str]:
-        """Return variables without those that would make git read the user's configuration from the checkout."""
+        """Return an environment without the variables, such as HOME, that point to configuration in a checkout."""
         return {
             name: value
             for name, value in environment.items()
@@ -192,6 +193,7 @@ class GitRepository:
         stdin: bytes = b"",
         max_bytes: int = MAX_OUTPUT_BYTES,
     ) -> bytes:
+        """Run git from the root of the file system with `_SETTINGS`, and return its output. Raises `GitError`."""
         program = processes.which("git")
         if program is None:
             raise GitError("git cannot be run: it is not installed")

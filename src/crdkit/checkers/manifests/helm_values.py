@@ -16,11 +16,11 @@ from crdkit.checkers.manifests.documents import Document
 
 _WORD: Final = re.compile(r"[A-Za-z][a-z]*+")
 _MIN_DISTINCT_LENGTH: Final = 3
-"""Shorter values, such as 0, are equal by chance."""
+"""The length from which a value is evidence in itself. Shorter values, such as 0, are often equal by chance."""
 
 
 class _Rank(NamedTuple):
-    """How likely a value is the cause of an error. Later fields decide only between equals."""
+    """A sort key for how likely a value is the cause of an error. Later fields only break ties."""
 
     is_equal: bool
     is_named_like_field: bool
@@ -33,10 +33,10 @@ class _Rank(NamedTuple):
 def find(
     values: Sequence[Document], field: FieldPath, invalid_value: Json, *, is_exact: bool = False
 ) -> tuple[str, int] | None:
-    """Return the file and line of the Helm value or key that has given a field its invalid value.
+    """Return the file and line of the Helm value or key that has given a field its invalid value, or None.
 
-    If ``invalid_value`` is None, look for a value that is named like the field. Among several, take the one whose path
-    is most like the field's, and then the last. Unless ``is_exact``, the value may be a substring of the invalid one.
+    ``values`` is in increasing precedence. If ``invalid_value`` is None, look for a value with the field's name. Unless
+    ``is_exact``, the value may be a substring of the invalid one. Among several, the highest `_Rank` wins.
     """
     wanted = None if invalid_value is None else _text(invalid_value)
     field_words = _words(field)
@@ -70,11 +70,12 @@ def _text(value: Json) -> str:
 
 
 def _words(path: FieldPath) -> list[str]:
+    """Return a path's words in lower case and without a final "s": ``podLabels`` gives "pod" and "label"."""
     return [word.lower().removesuffix("s") for word in _WORD.findall(str(path))]
 
 
 def at(values: Sequence[Document], keys: Sequence[str]) -> tuple[str, int] | None:
-    """Return the file and line of the last value at a path of keys and indexes."""
+    """Return the file and line of a path of keys and indexes in the last of ``values`` that sets it, or None."""
     for document in reversed(values):
         for path, _ in scalars(document.value):
             if list(map(str, path[: len(keys)])) == keys:

@@ -26,7 +26,7 @@ def is_installed(document: Document) -> bool:
 
 
 def order(hook: Document) -> tuple[int, str]:
-    """Return the key by which Helm sorts hooks. Equal ones stay in the order of its output, which is by kind."""
+    """Return the weight and the name, by which Helm sorts hooks. Ties keep the order of Helm's output, by kind."""
     return integer(hook, WEIGHT), string_at(hook.value, "metadata", "name")
 
 

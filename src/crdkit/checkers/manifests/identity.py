@@ -64,7 +64,10 @@ def object_key(value: JsonObject, *, namespaced: bool = True) -> ObjectKey:
 
 
 def display_name(value: JsonObject, *, namespaced: bool = False) -> str:
-    """Return an object's name for reports (``CronTab default/nightly``), or "" if it has neither kind nor name."""
+    """Return an object's name for reports (``CronTab default/nightly``), or "" if it has neither kind nor name.
+
+    With ``namespaced``, a missing namespace is shown as ``default``.
+    """
     kind = string_at(value, "kind")
     name = string_at(value, "metadata", "name")
     if not (kind or name):
@@ -80,7 +83,10 @@ def display_name(value: JsonObject, *, namespaced: bool = False) -> str:
 
 
 def needs_operator(manifest: JsonObject, kube: KubeVersion) -> bool:
-    """Return whether a manifest is a custom resource, other than the certificates and kopf peering of an operator."""
+    """Return whether a manifest is a custom resource, and so may need an operator to be running.
+
+    The kinds of cert-manager and kopf do not count: certificates and peerings are part of an operator's installation.
+    """
     group = group_kind(manifest).group
     if group in ("cert-manager.io", "kopf.dev"):
         return False

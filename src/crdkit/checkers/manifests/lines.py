@@ -36,7 +36,7 @@ def _start(node: Any) -> _Position:
 
 
 def _item(node: Any, step: PathStep) -> _Position | None:
-    """Find the item of a YAML list that an index or a `Key` selects."""
+    """Find an item of a YAML list by its index, or by a `Key` that equals the item's ``name`` or ``type``."""
     items = []
     if isinstance(step, int):
         items = node.value[step : step + 1]

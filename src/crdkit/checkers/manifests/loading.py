@@ -1,4 +1,8 @@
-"""Reads manifests for all commands, the console and the pytest fixture, and accounts for every file."""
+"""Reads and renders manifests for all commands, the console and the pytest fixture.
+
+Local paths go through the stages that `crdkit.checkers.manifests` lists. So does a git revision, after it has been
+copied to a temporary directory. The content of a URL or a cluster is only parsed.
+"""
 
 from __future__ import annotations
 
@@ -48,7 +52,7 @@ def load(
 def _load_files(
     paths: Sequence[str], options: ReadOptions, progress: Progress, crds: CrdLookup | None, working_directory: Path
 ) -> Manifests:
-    """Take the files at some local paths through the stages."""
+    """Discover and render the files at some local paths, and record whether each was used or skipped."""
     try:
         tree = Tree(paths, options, crds, progress, working_directory)
         found = discovery.discover(tree)
@@ -61,6 +65,7 @@ def _load_files(
 
 
 def _combined(parts: Iterable[Manifests]) -> Manifests:
+    """Merge the manifests of several locations, and add the CRDs that Crossplane would create for them."""
     result = Manifests()
     for part in parts:
         result.inputs += part.inputs
@@ -77,7 +82,10 @@ def _combined(parts: Iterable[Manifests]) -> Manifests:
 def _load_revision(
     locations: Sequence[str], options: ReadOptions, progress: Progress, crds: CrdLookup | None
 ) -> Manifests:
-    """Load some ``REVISION:PATH`` of one revision from a temporary copy, and name the files as git does."""
+    """Load several ``REVISION:PATH`` of one revision from a temporary copy, and name each file in that form.
+
+    Submodules that are needed but unreadable are listed as unrendered, unless they are excluded.
+    """
     revision = locations[0].partition(":")[0]
     with tempfile.TemporaryDirectory(prefix="crdkit-") as temporary:
         root = files.real(temporary)

@@ -33,7 +33,7 @@ _PROGRAM_FLAGS: Final = ("--enable-alpha-plugins", "--enable-exec", "--helm-comm
 
 
 class Sandbox(enum.StrEnum):
-    """Whether the kernel confines Helm and kustomize: if it can, always, or never."""
+    """The value of ``--sandbox``: the kernel confines Helm and kustomize where possible, always, or never."""
 
     AUTO = "auto"
     REQUIRED = "required"
@@ -60,23 +60,26 @@ class ReadOptions:
     """Variables as ``NAME=VALUE``."""
     jobs: int = 1
     follow_releases: bool = False
-    """Whether to render all that would be deployed: releases, Applications, and charts with the repository's values."""
+    """Whether to render HelmReleases, Applications and ApplicationSets, and charts with the repository's value files.
+
+    Only validation sets this. Flux Kustomizations are built without it too.
+    """
     fail_on_unchecked: bool = False
-    """Whether what is not checked is an error. Even files that git ignores are then searched for objects."""
+    """Whether unchecked input is an error. Even files that git ignores are then searched for objects."""
     is_update: bool = False
     """Whether the objects will be compared with existing ones, so that Helm would upgrade its releases."""
     installed_crds: tuple[documents.Document, ...] | None = field(default=None, compare=False)
     """The CRDs that the cluster has before a chart is installed or upgraded, if they are known."""
     is_base: bool = False
-    """Whether this is the state before a change, which may lack the paths and files that the change adds."""
+    """Whether the input is the old side of a comparison, which may lack the paths and files that the change adds."""
     tolerates_failed_builds: bool = False
-    """Whether a build whose input is rejected counts as unchecked, and not as an error."""
+    """Whether an invalid chart or kustomization counts as unchecked, and not as an error."""
     notices: set[str] = field(default_factory=set, compare=False)
-    """Collects what the user must learn about the whole run. The copies of these options share the set."""
+    """The messages about the whole run, which are added during reading. Copies of these options share the set."""
 
     @property
     def reports_skipped_objects(self) -> bool:
-        """Whether to report the files with objects that were not read. By default, only validation does."""
+        """Whether to search hidden files and templates for objects, so that they can be reported as not checked."""
         return self.follow_releases or self.fail_on_unchecked
 
     @property

@@ -11,18 +11,18 @@ from crdkit.checkers.report.unchecked import Unchecked
 
 
 class Overlay(NamedTuple):
-    """Identifies the objects that are deployed together: a kustomization, a chart or a tree of Flux Kustomizations."""
+    """A kustomization, a chart or a tree of Flux Kustomizations, whose objects are checked as their own cluster."""
 
     path: str = ""
     """The directory, relative to the working directory. Plain manifests have none."""
     variant: str = ""
-    """Distinguishes several builds of one directory, such as those of a chart with different value files."""
+    """The name that distinguishes several builds of one directory, such as the value files of a chart."""
     is_left_out: bool = False
     """Whether the objects lie below a kustomization but are not part of it, and so must not affect its objects."""
 
     @property
     def is_plain(self) -> bool:
-        """Whether the objects could be meant for any cluster."""
+        """Whether the objects belong to no kustomization or chart, and so could be meant for any cluster."""
         return not self.path or self.is_left_out
 
 
@@ -35,11 +35,11 @@ class Substitution(enum.Enum):
     POSSIBLE = enum.auto()
     NEVER = enum.auto()
     POST_BUILD = enum.auto()
-    """Only if the object's Flux Kustomization has ``postBuild``."""
+    """A Flux Kustomization deploys the object, and replaces variables if it has ``postBuild``."""
 
 
 class Tool(enum.Enum):
-    """The tool that deploys an object. A ``CHART`` may be installed by Helm or by another tool."""
+    """The tool that deploys an object. ``CHART`` stands for a chart that Helm or another tool may install."""
 
     UNKNOWN = enum.auto()
     CHART = enum.auto()
@@ -53,24 +53,28 @@ class Origin(NamedTuple):
     """How an object was produced. The default is that of a plain manifest."""
 
     label: str = ""
-    """Names what the object was rendered from in reports, such as ``chart with ci/a.yaml``."""
+    """The name in reports of the source that the object was rendered from, such as ``chart with ci/a.yaml``."""
     overlay: Overlay = NO_OVERLAY
     substitution: Substitution = Substitution.POSSIBLE
     ancestors: tuple[Path, ...] = ()
-    """The directories and the files of releases on the way to this one, for detecting cycles."""
+    """A path for each Flux or Argo CD object in the chain that deploys this one, outermost first, to detect cycles.
+
+    The path is the directory that a Flux Kustomization builds, or the file of an object of another kind.
+    """
     tool: Tool = Tool.UNKNOWN
     sync_options: tuple[str, ...] = ()
-    """How the tool applies all objects, in the terms of Argo CD, such as ``ServerSideApply=true``."""
+    """The options with which the tool applies objects, written as in Argo CD, such as ``ServerSideApply=true``."""
 
 
 PLAIN: Final = Origin()
 
 
 class Assumption(NamedTuple):
-    """Something that crdkit has made up or does not know, and on which an error in an object may therefore depend.
+    """A guess on which an error in an object may depend, such as a made-up Helm value. ``cause`` is the reason for it.
 
-    ``alternative`` is the object under another assumption. The errors that it has too are certain. With
-    ``uses_placeholders``, parts of the object are empty, so most of its errors are not worth a warning.
+    ``alternative`` is the same object under a different guess. An error that both have does not depend on the guess.
+    With ``uses_placeholders``, placeholders stood in for a missing chart dependency, and the errors that they may cause
+    are not reported.
     """
 
     cause: Unchecked

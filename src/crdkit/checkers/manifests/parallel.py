@@ -35,8 +35,8 @@ def run_all(
 ) -> list[_Result]:
     """Call each task, and return the results in order. Each task counts as one step of ``progress``.
 
-    If `can_fork`, up to ``jobs`` processes take over, ``at_once`` or when the first tasks have proved slow enough.
-    Results and exceptions must therefore be picklable.
+    Tasks run in this process until their duration shows that forking is worthwhile. If `can_fork`, up to ``jobs``
+    workers then run the rest, or all tasks with ``at_once``. Results and exceptions must therefore be picklable.
     """
     results: list[_Result] = []
     started = time.monotonic()
@@ -73,7 +73,7 @@ def _run_forked(tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Pro
                 results.append(result)
                 progress.advance()
     except KeyboardInterrupt:
-        # Only a terminal sends a signal to the workers too.
+        # Ctrl-C in a terminal reaches the workers too, but a signal sent to this process alone does not.
         for worker in set(active_children()) - other_children:
             assert worker.pid is not None
             with suppress(ProcessLookupError):

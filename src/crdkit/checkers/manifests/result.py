@@ -28,15 +28,15 @@ class Manifests:
     unrendered: list[Unrendered] = field(default_factory=list)
     charts: list[RenderedChart] = field(default_factory=list)
     notes: list[tuple[str, str]] = field(default_factory=list)
-    """Messages about a git revision as a whole, each with its location."""
+    """The warnings about git revisions, each as a ``REVISION:PATH`` and a message."""
     revisions: list[str] = field(default_factory=list)
     """The prefix, such as ``main:``, that the names of the files of each git revision have."""
     depends_on_version: bool = False
     """Whether another Kubernetes version could give other objects."""
     kube: KubeVersion = DEFAULT
-    """The `ReadOptions.kube` with which they were read."""
+    """The Kubernetes version for which the manifests were rendered."""
     fail_on_unchecked: bool = False
-    """The `ReadOptions.fail_on_unchecked` with which they were read."""
+    """Whether unchecked input is reported as an error."""
 
     @property
     def warnings(self) -> list[Finding]:
@@ -70,7 +70,7 @@ class Manifests:
         report.findings += [error for error in report.unchecked_errors() if error not in reported]
 
     def distinct(self) -> list[Input]:
-        """Return the inputs without the objects that an earlier overlay or chart already has with the same spec."""
+        """Return the inputs without the objects that repeat one of an earlier overlay in all but their metadata."""
         seen: dict[ObjectKey, list[Document]] = {}
         result = []
         for item in self.inputs:

@@ -1,4 +1,4 @@
-"""Reads manifests from files, directories, URLs and clusters."""
+"""Reads manifests from files, directories, URLs and clusters as they are. `loading` also renders local ones."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ def fetch_objects(source: str, api_version: str, kind: str, plural: str) -> Iter
 
 @contextlib.contextmanager
 def connect(source: str, wanted: str) -> Iterator[Client]:
-    """Provide a client for ``cluster:[CONTEXT]``, and turn its errors into a `NoInput` about listing ``wanted``."""
+    """Provide a client for ``cluster:[CONTEXT]``. Its errors become a `NoInput` that names the ``wanted`` resource."""
     from crdkit.checkers.remote import client, kubeconfig  # noqa: PLC0415 (most runs read only files)
 
     try:

@@ -24,20 +24,20 @@ _MAX_SUBMODULES: Final = 1000
 _MAX_FILES: Final = 1_000_000
 _MAX_PATH_BYTES: Final = 64 << 20
 _MAX_DIRECTORY_BYTES: Final = 4000
-"""A revision can name a longer path, but no checkout has one, and resolving it needs quadratic memory."""
+"""The limit for a submodule's path. No checkout has a longer one, and resolving it needs quadratic memory."""
 _MAX_GIT_FILE_BYTES: Final = 4 << 20
 _UPDATE: Final = "'git submodule update --init --recursive'"
 _CHECK_OUT: Final = f"check out that revision once, and run {_UPDATE} there"
 _INCOMPLETE: Final = f"some of its files are missing; {_CHECK_OUT}"
 _NOT_FETCHED: Final = "from promisor remote"
-"""Is in the error with which git ends if an object is missing, and the checkout is a partial clone."""
+"""Part of git's error message for an object that is missing from a partial clone."""
 
 
 class Submodules(GitRepository):
     """The submodules among the ``entries`` of a revision of the repository in ``root``, and those nested in them.
 
-    ``files`` has their files and links, with paths from the root. ``missing`` says why each of the others cannot be
-    read, and what would fetch it. Raises `GitError` if there are too many submodules or files.
+    ``files`` has the files and links of the readable submodules, with paths from the root. ``missing`` has the reason
+    and advice for each unreadable submodule. Raises `GitError` if there are too many submodules or files.
     """
 
     def __init__(self, root: Path, entries: Iterable[Entry]) -> None:
@@ -51,7 +51,7 @@ class Submodules(GitRepository):
             for directory in {Path(self._git_directory), files.real(common_directory)}:  # They differ in a worktree.
                 self._object_directories += _object_directories(files.real(directory / "modules"))
         path_bytes = 0
-        for submodule in submodules:  # The list grows meanwhile.
+        for submodule in submodules:  # The loop appends nested submodules.
             listed = self._list(submodule)
             path_bytes += len(listed) * len(bytes(submodule.path)) + sum(len(bytes(entry.path)) for entry in listed)
             if path_bytes > _MAX_PATH_BYTES:
@@ -115,7 +115,7 @@ class Submodules(GitRepository):
         return is_inside and files.real(directory) == directory and os.path.isdir(directory)  # noqa: PTH112
 
     def _advice(self, submodule: Entry) -> str:
-        """Return what would make the commit of a submodule available."""
+        """Return advice for the user on how to get the missing commit of a submodule."""
         directory = self.root / submodule.path
         if not self._is_plain_directory(directory):
             return _CHECK_OUT
@@ -147,7 +147,7 @@ class _WorkingTree(GitRepository):
         read = {parent for path in (*listing.directories, *used) for parent in (path, *path.parents)}
         empty = {}
         parents = [self.root]
-        for parent in parents:  # The list grows meanwhile.
+        for parent in parents:  # The loop appends the submodules that are checked out.
             for directory, object_id in self._recorded(parent).items():
                 if directory not in read:
                     continue
@@ -166,7 +166,10 @@ class _WorkingTree(GitRepository):
 
 
 def not_checked_out(listing: files.Listing, used: Collection[Path], notices: set[str]) -> dict[Path, str]:
-    """Return the empty submodules of the working tree that were listed, with advice. Stale ones get ``notices``."""
+    """Return the directories of a listing that are submodules and are not checked out, each with advice.
+
+    A message is added to ``notices`` for each listed or ``used`` submodule that is not at its recorded commit.
+    """
     checkouts = {scope.checkout for scope in (*listing.directories.values(), *listing.scopes.values())}
     if checkouts:
         checkouts.add(files.Checkout.around("."))  # A named path may be inside one of its submodules.
@@ -203,7 +206,10 @@ def _git_directory_of(directory: Path) -> Path:
 
 
 def _head(git_directory: Path) -> str:
-    """Return the ID of the commit that is checked out, or "" if it is unknown. Git would read the configuration."""
+    """Return the ID of the commit that is checked out, or "" if it is unknown.
+
+    The files are read directly, since git would load the submodule's untrusted configuration.
+    """
     head = _read(git_directory / "HEAD")
     if not head.startswith("ref: "):
         return head

@@ -26,7 +26,7 @@ _PIECE_BYTES: Final = 64 << 10
 _Arguments = ParamSpec("_Arguments")
 _Value = TypeVar("_Value")
 RENDERING_FAILED: Final = "rendering failed"
-"""The detail of the reason for skipping the files of a build that has failed."""
+"""The `Unchecked.detail` for the files of a failed build."""
 
 
 class CrdLookup(Protocol):
@@ -37,7 +37,7 @@ class CrdLookup(Protocol):
 
 
 class Unrendered(NamedTuple):
-    """An object or a directory, by its file and ``name``, that deploys more than was rendered."""
+    """An object or a directory that deploys objects which were not rendered, such as a release of a remote chart."""
 
     file: str
     name: str
@@ -51,7 +51,7 @@ class Unrendered(NamedTuple):
 
 
 class RenderedChart(NamedTuple):
-    """A chart that was rendered by itself, with its Chart.yaml as ``file``, and the ``overlay`` of its objects."""
+    """A chart that was rendered on its own, and not for a Flux or Argo CD object. ``file`` is its Chart.yaml."""
 
     file: str
     name: str
@@ -59,17 +59,17 @@ class RenderedChart(NamedTuple):
 
 
 class Coverage:
-    """The files that were used or skipped in one run, and the objects whose builds lack something."""
+    """The files that were used or skipped in one run, and the objects that deploy more than was rendered."""
 
     def __init__(self) -> None:
         self.used: set[Path] = set()
         self.deployed: set[Path] = set()
-        """The files that Flux or Argo CD builds, which therefore need no build of their own."""
+        """The files that Flux or Argo CD builds or ignores, which therefore need no build of their own."""
         self.uncertain: dict[Path, Unchecked] = {}
         """The directories whose files may not be deployed as they are, such as test data or the input of a plugin."""
         self.unrendered: list[Unrendered] = []
         self.excluded: list[str] = []
-        """The excluded files that a program has rendered all the same."""
+        """The files that match ``--exclude``, but that a build has read. Their objects are dropped."""
         self.skipped: dict[Path, Unchecked] = {}
 
     def skip(self, paths: Iterable[Path], cause: Unchecked) -> None:
@@ -82,12 +82,12 @@ class Coverage:
         self.skipped |= dict.fromkeys(paths, Unchecked(Reason.OTHER_FINDING, RENDERING_FAILED))
 
     def mark(self, document: Document, cause: Unchecked) -> None:
-        """Record why some of what an object deploys is not checked."""
+        """Add an object to ``unrendered``, with the reason why the objects that it deploys are not fully checked."""
         self.unrendered.append(Unrendered.of(document, cause))
 
 
 class Inventory:
-    """Objects by kind, in the order in which they were added."""
+    """An index of objects by kind and by name. Lookups return them in the order in which they were added."""
 
     def __init__(self, objects: Iterable[Document] = ()) -> None:
         self._by_kind: defaultdict[str, list[Document]] = defaultdict(list)
@@ -111,7 +111,10 @@ class Inventory:
 
 
 class Tree:
-    """The files at some paths. Each is identified by `files.locate`, and parsed at most once."""
+    """The files at the paths that the user named, and the state of reading and rendering them.
+
+    A file is identified by its name in its resolved directory (`files.locate`), and is parsed at most once.
+    """
 
     def __init__(
         self,
@@ -131,7 +134,7 @@ class Tree:
         self.built = Inventory()
         """The output of the builds so far."""
         self.working_directory = files.real(working_directory)
-        """The working directory, or its place in the copy of a revision."""
+        """The working directory, or its counterpart in the temporary copy of a git revision."""
         self._parsed: dict[Path, list[Input]] = {}
         self.memo: dict[object, Any] = {}
         """The values that are computed only once in a run, mostly through `once_per_tree`."""
@@ -159,7 +162,7 @@ class Tree:
         return Cache(checkout.root for checkout in self.checkouts)
 
     def scope(self, file: Path) -> files.Scope:
-        """Return a file's checkout and exclusions. One that is not listed gets those of a file in its checkout."""
+        """Return a file's checkout and exclusions. An unlisted file gets those of a listed one in its checkout."""
         scopes = self.listing.scopes
         if file not in scopes:
             by_checkout = {scope.checkout: scope for scope in reversed(scopes.values())}
@@ -214,7 +217,7 @@ class Tree:
 
     @property
     def _read_yaml(self) -> documents.YamlReader:
-        """The parser. Only validation caches, since a fixture that reads a few files should leave nothing behind."""
+        """The YAML parser. Only validation caches its results, so that the pytest fixture leaves no files behind."""
         return self.cache.read_yaml if self.options.follow_releases else documents.read_yaml
 
     def _report_name(self, path: Path) -> str:

@@ -23,19 +23,23 @@ VARIABLE: Final = re.compile(r"\$\{ *+#?(?P<name>[A-Za-z_]\w*+) *+(?P<operation>
 UNKNOWN: Final = "${?}"
 """The value of a variable that is set in the cluster, but not readable in the input. Its default does not apply."""
 OTHERS: Final = "*"
-"""The name that stands for all variables that are not listed."""
+"""The key, in a mapping of variables, whose value applies to all variables that the mapping lacks."""
 _TOKEN: Final = re.compile(rf"\$\$|{VARIABLE.pattern}")
 _MALFORMED: Final = re.compile(r"\$\{(?!#?\w++[:=,^/#%}])[^\s}]{0,20}+\}?")
 _UNKNOWN_VALUE: Final = re.compile(rf"{VARIABLE.pattern}|ENC\[AES256_GCM,[^\]\[]*+\]")
 _FIRST_STAND_IN: Final = 31_613
-"""Valid as a port and as a node port."""
+"""The first of the numbers that `StandIns` uses. It is valid as a port and as a node port."""
 _ENCRYPTED: Final = "encrypted"
 _DEFAULT: Final = re.compile(r":?[=-]")
 _SWITCH: Final = "kustomize.toolkit.fluxcd.io/substitute"
 
 
 def may_have_variables(document: Document) -> bool:
-    """Return whether an object contains ``${``, and neither its origin nor a label rules out substitution."""
+    """Return whether substitution could change an object.
+
+    The object must contain ``${``, or ``$$`` if a Flux Kustomization deploys it. Its origin, or Flux's label or
+    annotation, can disable substitution.
+    """
     substitution = document.origin.substitution
     if substitution is Substitution.NEVER:
         return False
@@ -76,7 +80,10 @@ def substitute(document: Document, values: Mapping[str, str]) -> Document:
 
 
 def _expand(text: str, values: Mapping[str, str], unresolved: set[str]) -> str:
-    """Return a text with its variables replaced, and add those that stay to ``unresolved``."""
+    """Return a text with its variables replaced, and add the names of the remaining ones to ``unresolved``.
+
+    Defaults are the only supported operation. Others, such as ``${NAME^^}`` or ``${#NAME}``, stay in the text.
+    """
 
     def replacement(match: re.Match[str]) -> str:
         name = match["name"]
@@ -119,10 +126,11 @@ def _is_well_formed(text: str, *, is_item: bool) -> bool:
 
 
 class StandIns:
-    """Replaces unknown values with made-up ones before Helm runs, and puts them back in its output.
+    """Replaces unknown values with made-up ones before Helm runs, and turns those into ``${NAME}`` in its output.
 
-    Unknown are the variables in ``names`` and the values that SOPS has encrypted. Each stand-in is a distinct number,
-    which survives template functions such as ``int``, followed by ``suffix``.
+    The unknown values are the variables in ``names`` and the values that SOPS has encrypted. A stand-in is a number,
+    which survives template functions such as ``int``, followed by ``suffix``. Each variable has its own number. All
+    encrypted values share one, which becomes ``${encrypted}``.
     """
 
     def __init__(self, names: frozenset[str] = frozenset(), suffix: str = "") -> None:
@@ -172,7 +180,10 @@ class StandIns:
 
 
 def _is_quoted(template: str, document: Document) -> bool:
-    """Return whether a string is quoted in the text that is substituted. Flux keeps only the necessary quotes."""
+    """Return whether a string is quoted in the YAML that is substituted, so that the result stays a string.
+
+    Flux keeps only the quotes that YAML needs. For other objects, the quotes in the source file count too.
+    """
     keeps_quotes = document.origin.substitution is not Substitution.POST_BUILD
     if keeps_quotes and any(f"{quote}{template}{quote}".encode() in document.source.data for quote in "\"'"):
         return True

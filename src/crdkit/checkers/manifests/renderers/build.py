@@ -1,6 +1,7 @@
-"""Defines a build, which describes one thing to render, and its outcome.
+"""Defines `Build`, which describes a chart, a kustomization or plain manifests to render, and its `Outcome`.
 
-A build is only data. The two types here need no program; `helm` and `kustomize` define the types that run one.
+A build is only data. `ReadyBuild` and `FailedBuild` need no program. The packages `helm` and `kustomize` define the
+subclasses that do.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ class CertainFailure(DocumentError):
 
 
 class Output(NamedTuple):
-    """The objects that a program has rendered, and why there may be more."""
+    """The objects that Helm or kustomize has rendered. ``unchecked`` says why objects may be missing."""
 
     objects: Sequence[Document] = ()
     unchecked: Sequence[Unchecked] = ()
@@ -40,7 +41,7 @@ class Build:
     file: Path
     """The file against which a failure is reported."""
     sources: Sequence[Path] = ()
-    """The files that the build uses. Any that are not in the listing must have passed `Checkout.check`."""
+    """The files that the build uses. Any that are not in `Tree.listing` must have passed `Checkout.check`."""
     ignored: Sequence[Path] = ()
     """The files that Flux or Argo CD sees and leaves out, and which therefore get no build of their own."""
     origin: Origin = PLAIN
@@ -50,13 +51,13 @@ class Build:
     is_fallback: bool = False
     """Whether the build is dropped if Flux or Argo CD turns out to deploy ``file``."""
     unchecked: Sequence[Unchecked] = ()
-    """Why the output will lack objects."""
+    """The reasons, known before rendering, why the output will lack objects."""
     assumption: Unchecked | None = None
-    """Why a failure of the build, or an error in any of its objects, may not occur in a cluster."""
+    """The reason, if any, why a failure of the build or an error in its objects may not occur in a cluster."""
 
     @property
     def is_unused(self) -> bool:
-        """Whether the objects are probably not deployed, as those in test data are not."""
+        """Whether the objects are probably not deployed, for example because they are test data."""
         return self.assumption is not None and self.assumption.reason is Reason.NOT_DEPLOYED
 
 
@@ -76,12 +77,12 @@ class FailedBuild(Build):
 
 
 def failed_build(file: Path, sources: Sequence[Path], message: str) -> Build:
-    """Return a build that only reports an error."""
+    """Return a build that only reports an error, at the first line of ``file``."""
     return FailedBuild(file=file, sources=sources, cause=DocumentError(message, 1))
 
 
 def failure(owner: Document, message: str, field: FieldPath = METADATA / "name") -> Build:
-    """Return a build that reports why an object cannot deploy others, at the line of one of its fields."""
+    """Return a build that only reports an error in a Flux or Argo CD object, at the line of one of its fields."""
     error = owner.error(field, message)
     return FailedBuild(file=files.locate(owner.file), cause=DocumentError(message, 1), located_error=error)
 

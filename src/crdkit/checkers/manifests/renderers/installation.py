@@ -49,9 +49,10 @@ CHART_DIGEST_TRACKING: Final = FluxFeature(
 
 
 def has_feature(tree: Tree, overlay: Overlay, feature: FluxFeature, siblings: Inventory | None = None) -> bool:
-    """Return whether Flux has a feature in the cluster of an overlay, or else in every cluster of the input.
+    """Return whether a feature is on in the installations of Flux in an overlay, which stands for one cluster.
 
-    ``siblings`` are the objects of the current round, which are not in ``tree.built`` yet.
+    If the overlay has none, the feature must be on in all installations of the input. Without any, it is on.
+    ``siblings`` are the objects that have just been rendered, which are not in ``tree.built`` yet.
     """
     installations = []
     for objects in filter(None, (tree.built, siblings)):
@@ -61,7 +62,7 @@ def has_feature(tree: Tree, overlay: Overlay, feature: FluxFeature, siblings: In
 
 
 def _written(tree: Tree, feature: FluxFeature) -> Iterator[Document]:
-    """Yield the installations of Flux in files that have not been built yet."""
+    """Yield the FluxInstances and the Deployments of a feature's controller as the files have them, unrendered."""
     for document in tree.objects(*_files_with(tree, b"fluxcd")):
         identity = document.value.get("kind"), string_at(document.value, "metadata", "name")
         if identity == ("Deployment", feature.controller) or identity[0] == "FluxInstance":
@@ -85,7 +86,7 @@ def _is_on(installation: Document, feature: FluxFeature) -> bool:
 
 
 def argo_kustomize_flags(tree: Tree) -> list[str]:
-    """Return the flag for kustomize that ``kustomize.buildOptions`` has in the configuration of Argo CD, if any."""
+    """Return `NO_LOAD_RESTRICTIONS` if Argo CD's ``kustomize.buildOptions`` has it. Other flags there are ignored."""
     options = _argo_settings(tree).get(b"kustomize.buildOptions", b"")
     return [NO_LOAD_RESTRICTIONS] if b"LoadRestrictionsNone" in options else []
 

@@ -27,6 +27,7 @@ _RENDERED: Final[dict[str, tuple[str, ...]]] = {
     "helm.toolkit.fluxcd.io": ("HelmRelease",),
     "kustomize.toolkit.fluxcd.io": ("Kustomization",),
 }
+"""The kinds that deploy further objects which crdkit can render, by API group."""
 _NOT_RENDERED: Final[dict[str, tuple[str, ...]]] = {
     "addons.cluster.x-k8s.io": ("ClusterResourceSet", "HelmChartProxy"),
     "config.projectsveltos.io": ("ClusterProfile", "Profile"),
@@ -47,13 +48,13 @@ _NOT_RENDERED: Final[dict[str, tuple[str, ...]]] = {
     "template.openshift.io": ("Template",),
     "work.open-cluster-management.io": ("ManifestWork",),
 }
-"""The kinds that deploy further objects, by API group."""
+"""The kinds that deploy further objects which crdkit cannot render, by API group."""
 
 
 class _TestTool(NamedTuple):
-    """A test tool, and the ``fields`` of its definitions that name its input.
+    """A test tool, and the ``fields`` that name input files in its test definitions, such as a Chainsaw Test.
 
-    It also reads the files that match ``steps`` beside a definition of one of the ``step_kinds``.
+    If a definition has one of the ``step_kinds``, the files beside it that match the glob ``steps`` are input too.
     """
 
     name: str
@@ -80,7 +81,10 @@ _HELMFILE: Final = re.compile(rb"^(?:releases|helmfiles): *+$", re.MULTILINE)
 
 
 def skip_inputs(tree: Tree, paths: Sequence[Path]) -> set[Path]:
-    """Return the paths that are the input of other tools, and record that. Also mark the directories of test data."""
+    """Record the input files of other tools as skipped, and return them. A file that the user named is not skipped.
+
+    Also record helmfiles as unrendered, and directories of test data as probably not deployed.
+    """
     contents = {path: tree.content(path) for path in paths if str(path) != documents.STDIN}
     skipped: set[Path] = set()
     for path, content in contents.items():
@@ -119,7 +123,7 @@ def _test_inputs(tree: Tree, path: Path, paths: Sequence[Path]) -> Iterator[_Inp
 
 
 def _unless_mixed(tree: Tree, definition: Path) -> list[Path]:
-    """Return the file of a tool's definition, unless it also has an object that could be applied."""
+    """Return a list with a helmfile or a test definition, or an empty list if the file also has a manifest."""
     for document in tree.objects(definition):
         if plain.is_manifest(document.value) and group_kind(document.value).group not in _TEST_TOOLS:
             return []
@@ -145,7 +149,10 @@ def _declared_names(test: JsonObject, tool: _TestTool) -> Iterator[str]:
 
 
 def _matching(file: Path, patterns: Iterable[str], paths: Sequence[Path]) -> list[Path]:
-    """Return the paths that are, or are below, those that some patterns relative to a file match."""
+    """Return the paths that match a pattern, or lie in a directory that it names. Patterns are relative to ``file``.
+
+    A pattern that names an ancestor of the file's directory is ignored.
+    """
     found = []
     for pattern in patterns:
         if "\0" in pattern:
@@ -163,7 +170,10 @@ def is_base_of_bundle(manifest: JsonObject) -> bool:
 
 
 def unrendered(inputs: Iterable[Input], *, were_followed: bool = False) -> list[Unrendered]:
-    """Return the objects whose deployments are not rendered. Unless they ``were_followed``, Flux and Argo CD count."""
+    """Return an entry for each object that deploys others which were not rendered.
+
+    ``were_followed`` says that the caller has handled the objects of Flux and Argo CD, which are then left out.
+    """
     tables = [_NOT_RENDERED] if were_followed else [_NOT_RENDERED, _RENDERED]
     found = []
     for document in documents.objects(inputs):

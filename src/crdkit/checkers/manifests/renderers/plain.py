@@ -1,6 +1,6 @@
 """Plans the builds of plain manifests, and distinguishes manifests from other YAML, such as a CI configuration.
 
-`has_objects` does the same for a file that was skipped, which is reported as not checked only if it has an object.
+`has_objects` examines the files that were skipped, which are reported as not checked only if they have an object.
 """
 
 from __future__ import annotations
@@ -30,13 +30,16 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
 _SECOND_FIELD: Final = re.compile(rb"apiVersion|^metadata:", re.MULTILINE)
-"""Matches another field of an object. Other files, such as ``.vscode/tasks.json``, often have a ``kind`` too."""
+"""A second sign of an object, since other files, such as ``.vscode/tasks.json``, often have a ``kind`` too."""
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
 
 def plan(tree: Tree, path: Path, origin: Origin = PLAIN) -> Build:
-    """Return the fallback build that reads a file as it is, without the documents that are templates for ytt."""
+    """Return the build that reads a file as it is, which is dropped if Flux or Argo CD turns out to deploy the file.
+
+    Documents that are ytt templates are left out, unless the user named the file.
+    """
     inputs = tree.read(path)
     build = ReadyBuild(file=path, sources=[path], origin=origin, inputs=inputs, is_fallback=True)
     if path in tree.named or str(path) == documents.STDIN or not _YTT_FILE.search(tree.content(path)):
@@ -51,7 +54,10 @@ def _line(document: ScanResult) -> int:
 
 
 def _ytt_lines(content: bytes) -> set[int]:
-    """Return the lines of the documents that ytt would change. The comments before a separator are about the next."""
+    """Return the line numbers of the documents with a ytt annotation (``#@``).
+
+    Comments just before a ``---`` belong to the next document.
+    """
     found: set[int] = set()
     comments = b""
     for text, first_line in documents.split(content):
@@ -132,7 +138,7 @@ def _has_manifest_or_template_name(path: Path) -> bool:
 
 
 def _contains_object(tree: Tree, path: Path) -> bool:
-    """Return whether a file outside the listing has a Kubernetes object, or cannot be read and so may have one."""
+    """Return whether a skipped file has a Kubernetes object, or cannot be read and so may have one."""
     try:
         content = tree.content(path)
     except NoInput:
@@ -144,7 +150,7 @@ def _contains_object(tree: Tree, path: Path) -> bool:
 
 
 def _files_to_search(tree: Tree, entry: Path) -> Iterable[Path]:
-    """Return the files at or below a hidden path that are searched for objects."""
+    """Return the files to search at or below a hidden path. Files that git ignores need ``fail_on_unchecked``."""
     if not tree.options.fail_on_unchecked:
         return repositories.hidden_files(tree).get(entry, [])
     scope = tree.listing.hidden[entry]

@@ -25,7 +25,7 @@ from crdkit.checkers.sandbox.executables import Executable
 from crdkit.checkers.sandbox.processes import Command, ProcessError
 
 _WORKSPACE: Final = "$WORKSPACE"
-"""Stands for the temporary directory in a cached message."""
+"""The placeholder for the temporary directory in a cached message."""
 _DEBUG_ADVICE: Final = "Use --debug flag to render out invalid YAML"
 """The advice that Helm adds to its errors. crdkit has no such flag."""
 _DENIED: Final = re.compile(r": (?:permission denied|operation not permitted)\b")
@@ -92,9 +92,9 @@ class Workspace:
     needs: Sequence[Path] = ()
     """The installed files that the scripts run."""
     copies: Mapping[str, Path] = field(default_factory=dict)
-    """More files, for a program whose inputs are unknown. Its output is then not cached."""
+    """The files to copy from disk if the inputs are unknown, as with a kustomize plugin. They disable the cache."""
     names: Mapping[str, str] = field(default_factory=dict)
-    """The text that stands for some of the directories in error messages."""
+    """The name to show in error messages for a directory of the workspace, such as the URL of a remote base."""
 
     def write(self, directory: Path) -> None:
         """Create the files in an empty directory. Raises `OSError`."""
@@ -197,7 +197,10 @@ def _resolved(command: Sequence[Argument], directory: Path) -> list[str]:
 
 
 def _with_advice(tree: Tree, program: Executable, failure: ProgramError) -> ProgramError:
-    """Add advice to a failure that the sandbox may have caused. Without ``stderr``, no caller tries other input."""
+    """Return a failure with advice added if the sandbox may have caused it.
+
+    If the program is broken or was denied access, ``stderr`` is dropped, so that callers do not blame the input.
+    """
     if program.problem:
         return ProgramError(f"{failure}; {program.problem} ({_SHELL_ADVICE})", 1)
     if program.is_script and not failure.stderr:
@@ -217,7 +220,10 @@ def _unconfined(arguments: Sequence[str]) -> Iterator[Command]:
 
 
 def _run_in_workspace(tree: Tree, program: Executable, command: Sequence[Argument], workspace: Workspace) -> Rendered:
-    """Return what a program prints. Raises `ProgramError` if it has crashed or could not run, which is not cached."""
+    """Write a workspace and run a program on it. Return its output, or its error output if it rejects the input.
+
+    Raises `ProgramError` if the program has crashed or could not run, so that such a failure is not cached.
+    """
     with processes.cleanup_before_termination(), executables.temporary_directory() as directory:
         try:
             workspace.write(directory)
@@ -260,7 +266,7 @@ def _repeatable_message(stderr: str, temporary: str) -> str:
     """Return a program's error output without the parts that differ from run to run.
 
     These are times, process IDs, addresses, the random names in its ``temporary`` directory, and the order in which
-    Helm lists the violations of a schema. A baseline could otherwise never accept the message.
+    Helm lists the violations of a schema. The message could otherwise never match a baseline of accepted findings.
     """
     message = _LOG_HEADER.sub("", stderr).replace(_DEBUG_ADVICE, "")
     message = _LOGGED_ERROR.sub(_plain_error, message)
@@ -282,7 +288,7 @@ def _sorted_list(match: re.Match[str]) -> str:
 
 
 def _plain_error(match: re.Match[str]) -> str:
-    """Return an error that klog has formatted in the form that upstream kubectl prints."""
+    """Rewrite an error that klog has formatted as ``error: ...``, which is how upstream kubectl prints it."""
     text = match["lines"] or match["quoted"]
     if match["quoted"]:
         with suppress(json.JsonError):  # A few of Go's escapes are not JSON's. Such a text stays quoted.

@@ -24,7 +24,7 @@ _USUAL_BRANCHES: Final = ("", "HEAD", "main", "master", "develop", "trunk")
 _NETWORK_URL: Final = re.compile(r"(?!file:)[^/:]{2,}+:")
 _LIST_FILES: Final = ("ls-files", "-z", "-co", "--exclude-standard")
 _OWN_BRANCHES: Final = "--format=%(if)%(HEAD)%(then)%(refname:lstrip=2)%(end) %(symref:lstrip=3)"
-"""Makes ``git branch`` print the current branch and the default branch of each remote."""
+"""The flag that makes ``git branch`` print the current branch and the default branch of each remote."""
 
 
 class Repository:
@@ -41,16 +41,19 @@ class Repository:
         name = _name(url)
         remotes = [_name(word) for word in _git(tree, checkout.root, "remote", "-v") if _NETWORK_URL.match(word)]
         self.is_own = is_git and name in remotes
-        """Whether it is a remote of the checkout."""
+        """Whether the repository is a git remote of the checkout."""
         self._may_be_other = bool(is_git and url and remotes) and not self.is_own and "${" not in url
         own_names = [checkout.root.name.lower(), *(remote[-1] for remote in remotes)]
         self.is_other = self._may_be_other and name[-1] not in own_names
-        """Whether it is neither the checkout nor, by its name, a fork or a mirror of it."""
+        """Whether the repository is neither the checkout nor, by its name, a fork or a mirror of the checkout.
+
+        Both this and ``is_own`` are false in case of doubt, as when the checkout has no remotes.
+        """
         if url.startswith("oci://") and remotes and "${" not in url:  # An artifact may be made from the checkout.
             words = {word for remote in remotes for word in remote} | set(own_names)
             self.is_other = not any(word in url.lower() for word in words)
         self.other_revision: Unchecked | None = None
-        """Set if its files may differ from those of the checkout."""
+        """The reason to report if the revision may differ from the checkout, as a tag may. Otherwise None."""
         branches = (*_USUAL_BRANCHES, *_git(tree, checkout.root, "branch", "--all", _OWN_BRANCHES))
         if revision.removeprefix("refs/heads/") not in branches:
             self.other_revision = Unchecked(Reason.OTHER_REPOSITORY, revision)
@@ -62,7 +65,7 @@ class Repository:
         return roots(self._tree, self._file)[0]
 
     def find(self, path: str) -> tuple[Path, Path]:
-        """Return the root of the repository in the checkout, and the place of a path in it.
+        """Return the root of the repository in the checkout, and the local path for a path in the repository.
 
         Raises `NoInput` if the path is wrong, and `NotChecked` if it is or may be in another repository.
         """
@@ -148,7 +151,7 @@ def roots(tree: Tree, file: Path) -> list[Path]:
 
 
 def directories(tree: Tree, file: Path, pattern: str) -> list[Path]:
-    """Return the directories of the input that match a path with ``*``, from the outermost root that has any."""
+    """Return the input's directories that match a glob pattern, below the first of a file's `roots` that has any."""
     pattern = os.path.normpath(pattern.lstrip("/") or ".")
     if pattern.startswith("..") or "\0" in pattern:
         return []

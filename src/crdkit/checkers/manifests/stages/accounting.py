@@ -17,7 +17,7 @@ from crdkit.checkers.manifests.tree import RenderedChart, Tree, Unrendered
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _ONLY_FOR_OBJECTS: Final = (Reason.NOT_DEPLOYED, Reason.NEEDS_VALUES, Reason.OTHER_FINDING)
-"""The reasons that give way to `Reason.NO_OBJECTS` if a file has no object."""
+"""The reasons for skipping a file that are replaced with `Reason.NO_OBJECTS` if the file has no object."""
 
 
 def account(tree: Tree, results: Sequence[BuildResult]) -> Manifests:
@@ -69,7 +69,7 @@ def _unrendered(tree: Tree, results: Sequence[BuildResult], inputs: list[Input])
             else:
                 yield Unrendered(tree.name(build.file), build.origin.label or tree.name(build.file), cause)
     yield from other_tools.unrendered(inputs, were_followed=tree.options.render)
-    if tree.working_directory == files.real("."):  # The copy of a revision has no index.
+    if tree.working_directory == files.real("."):  # False for the copy of a git revision, which has no git index.
         for path, advice in submodules.not_checked_out(tree.listing, tree.coverage.used, tree.options.notices).items():
             yield Unrendered(tree.name(path), tree.name(path), Unchecked(Reason.NO_SUBMODULE, "", advice))
 

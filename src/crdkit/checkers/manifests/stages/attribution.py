@@ -24,7 +24,7 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 
 class BuildResult(NamedTuple):
-    """The objects and errors of a build as they are reported, and why there may be more objects."""
+    """A build's objects and errors with their files and lines. ``unchecked`` says why objects may be missing."""
 
     build: Build
     outcome: Outcome
@@ -38,13 +38,17 @@ class BuildResult(NamedTuple):
 
 
 def attribute(tree: Tree, build: Build, outcome: Outcome) -> BuildResult:
-    """Return the result of a build. If the build has an assumption, its errors count as not checked."""
+    """Return the result of a build, without the objects of excluded files.
+
+    If the build has an ``assumption``, as one of test data does, its errors may not occur in a cluster. They are then
+    listed as ``unchecked`` instead, except for a `CertainFailure` of a build that may be deployed.
+    """
     if not isinstance(outcome, Output):
         return _failed_result(tree, build, outcome)
     tree.coverage.used.update(build.sources)
     result = BuildResult(build, outcome, [], [*build.unchecked, *outcome.unchecked])
     scope = tree.scope(build.file)
-    may_be_excluded = bool(tree.options.exclude and build.origin.label)  # A program reads excluded files too.
+    may_be_excluded = bool(tree.options.exclude and build.origin.label)  # Renderers ignore --exclude.
     for file, document in _located_objects(tree, build, outcome.objects):
         if may_be_excluded and scope.is_excluded(files.locate(file)):
             tree.coverage.excluded.append(file)
@@ -69,7 +73,7 @@ def _located_objects(tree: Tree, build: Build, rendered: Sequence[Document]) -> 
 
 
 def _with_origin(document: Document, build: Build) -> Document:
-    """Return an object with the origin, the owner and the assumption of its build."""
+    """Return an object with its build's origin, assumption and owner (the Flux or Argo CD object that deploys it)."""
     if build.origin == PLAIN and not build.assumption:
         return document
     assumptions = document.assumptions

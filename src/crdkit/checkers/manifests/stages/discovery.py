@@ -18,7 +18,7 @@ MARKER_FILES: Final = frozenset({CHART, *FILE_NAMES})
 
 
 class Discovery(NamedTuple):
-    """The files of a tree, by how they are built. Those of tools that crdkit does not run are left out."""
+    """The files of a tree, by how they are built. The input of other tools, such as helmfile, is left out."""
 
     charts: FoundCharts
     kustomizations: FoundKustomizations
@@ -28,7 +28,10 @@ class Discovery(NamedTuple):
 
 
 def discover(tree: Tree) -> Discovery:
-    """Give each file to the first tool that recognizes it. Raises `NoInput` if a file is unreadable."""
+    """Assign each file to a chart, another tool, a kustomization or the plain files, in that order of preference.
+
+    If rendering is turned off, all files are plain. Raises `NoInput` if a file is unreadable.
+    """
     paths = list(tree.listing.found)
     if not tree.options.render:
         tree.read_all(paths)

@@ -1,7 +1,7 @@
 """Stage 2: returns the builds for the files that were discovered, or for what an owner deploys.
 
 An owner is an object that deploys others: a Flux Kustomization or HelmRelease, or an Argo CD Application or
-ApplicationSet.
+ApplicationSet. A fallback build renders a file on its own, and is dropped if an owner turns out to deploy the file.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ class FileBuilds(NamedTuple):
 
     outside_flux: list[Build]
     flux_with_owners: list[Build]
-    """Flux points to these, and they contain owners that deploy further files."""
+    """The builds that a Flux Kustomization points to, and whose files contain owners other than HelmReleases."""
     flux_without_owners: list[Build]
 
 
@@ -73,7 +73,10 @@ def _has_owners(tree: Tree, build: Build) -> bool:
 
 
 def plan_owner(tree: Tree, owner: Document, history: PlanningHistory) -> list[Build]:
-    """Return the builds of what an owner deploys. They inherit the assumption under which the owner was rendered."""
+    """Return the builds of the objects that an owner deploys. An error in the owner becomes a failed build.
+
+    If the owner's spec depends on an assumption, such as a made-up Helm value, the builds inherit that assumption.
+    """
     builds = []
     try:
         for build in _builds_of(tree, owner, history):
@@ -121,11 +124,11 @@ def _is_repeat(tree: Tree, owner: Document, earlier: Document) -> bool:
     if owner.is_unused:
         return True
     overlays = {owner.origin.overlay, earlier.origin.overlay}
-    if group_kind(owner.value) == helm_releases.KIND:  # Its source and its values depend on its place.
+    if group_kind(owner.value) == helm_releases.KIND:  # Its source and values depend on its overlay and file.
         return len(overlays) == 1 and owner.file == earlier.file
     if len(overlays) == 1 or any(overlay.is_plain for overlay in overlays):
         return True
-    # The earlier one is gone if it came from a fallback build, which this one's build has replaced.
+    # Owners in different overlays are distinct, unless the earlier one came from a fallback build that was dropped.
     return earlier not in tree.built.named(earlier.value["kind"], string_at(earlier.value, "metadata", "name"))
 
 

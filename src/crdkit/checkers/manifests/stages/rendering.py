@@ -1,4 +1,4 @@
-"""Stage 3: runs Helm or kustomize for each build that needs it, in several processes if that is slow."""
+"""Stage 3: runs Helm or kustomize for each build that needs it, in parallel if the builds take long enough."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from crdkit.checkers.report.unchecked import NotChecked
 
 
 def render(tree: Tree, builds: Sequence[Build]) -> list[Outcome]:
-    """Return the outcome of each build, in order."""
+    """Return the outcome of each build, in order. A `ReadyBuild` holds its own objects, so its output is empty."""
     runs = [partial(_run_program, tree, build) for build in builds if isinstance(build, ChartBuild | KustomizeBuild)]
     tree.progress.begin("Rendering", len(runs))
     program_outcomes = iter(parallel.run_all(runs, tree.options.jobs, tree.progress))

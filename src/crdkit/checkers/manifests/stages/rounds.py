@@ -57,7 +57,7 @@ class _State:
 
 
 def build_all(tree: Tree, discovery: Discovery) -> list[BuildResult]:
-    """Return the results of all builds. Whatever may contain an owner is built before what that may deploy."""
+    """Return the results of all builds. Files that may contain owners are built before the files they may deploy."""
     state = _State()
     builds = planning.plan_files(tree, discovery)
     # HelmReleases wait for all plain files and kustomizations, which may have their sources and values.
@@ -68,7 +68,7 @@ def build_all(tree: Tree, discovery: Discovery) -> list[BuildResult]:
     _build(tree, state, remaining, up_to=_Priority.HELM_RELEASE)
     _build(tree, state, plan_charts(tree, discovery.charts, with_owners=False), up_to=_Priority.HELM_RELEASE)
     for index, result in enumerate(state.results):
-        build = _with_assumption(tree, result.build)  # A later Application may have named its directory.
+        build = _with_assumption(tree, result.build)  # A later owner may have marked its directory as uncertain.
         if build.assumption != result.build.assumption:
             state.results[index] = attribute(tree, build, result.outcome)
     return state.results
@@ -95,7 +95,11 @@ def _is_chart_with_crds(build: Build) -> bool:
 
 
 def _with_assumption(tree: Tree, build: Build) -> Build:
-    """Give a fallback build an assumption if its directory may not be deployed as it is, as test data is not."""
+    """Return a build, with an ``assumption`` if it is a fallback in a directory that may not be deployed as it is.
+
+    Test data is an example. Errors in such a build count as not checked. Directories above a path that the user named
+    are not considered.
+    """
     if build.is_fallback and not build.assumption:
         for place in (build.file, *build.file.parents):
             if cause := tree.coverage.uncertain.get(place):
@@ -127,7 +131,10 @@ def _run_round(tree: Tree, state: _State, builds: list[Build]) -> None:
 
 
 def _as_applied(tree: Tree, result: BuildResult, siblings: Inventory) -> list[Input]:
-    """Return a result's objects after the changes that Flux or Argo CD makes. ``siblings`` are those of the round."""
+    """Return a result's objects after the changes that Flux or Argo CD makes, such as substituting variables.
+
+    ``siblings`` has all objects of the current round, which are not in ``tree.built`` yet.
+    """
     build = result.build
     if build.owner and build.origin.tool is Tool.KUSTOMIZE_CONTROLLER:
         return kustomizations.as_applied(tree, build.owner, build.origin.overlay, result.inputs, siblings)
@@ -137,7 +144,7 @@ def _as_applied(tree: Tree, result: BuildResult, siblings: Inventory) -> list[In
 
 
 def _exact_objects(results: Iterable[BuildResult]) -> Iterator[Document]:
-    """Yield the objects of some results, apart from those with placeholders for a missing chart."""
+    """Yield the objects of some results, except those rendered with placeholders for a missing chart dependency."""
     for result in results:
         yield from (document for document in documents.objects(result.inputs) if not document.is_approximate)
 
@@ -171,6 +178,9 @@ def _drop_fallbacks(tree: Tree, state: _State, new_results: Sequence[BuildResult
 
 
 def _is_replaced(tree: Tree, result: BuildResult, replaced: set[Path]) -> bool:
-    """Return whether a result is a fallback for a replaced file. A failed one gives way even to a failed build."""
+    """Return whether a result is from the fallback build of a ``replaced`` file.
+
+    A fallback build that has failed is replaced even if the owner's build of the file has failed too.
+    """
     paths = tree.coverage.deployed if result.has_failed else replaced
     return result.build.is_fallback and result.build.file in paths

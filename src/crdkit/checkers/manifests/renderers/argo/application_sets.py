@@ -39,7 +39,11 @@ _NAME_OR_LABEL: Final = re.compile(r"\{\{ *\.?(?:name|nameNormalized|metadata\.l
 
 
 def plan(tree: Tree, owner: Document, origin: Origin) -> Iterable[Build]:
-    """Yield a build with an ApplicationSet's Applications, and a failed build for each invalid or repeated name."""
+    """Yield a build whose objects are the Applications that the ApplicationSet ``owner`` generates.
+
+    Each invalid or repeated name gives a failed build instead of an Application. If a template fails, one failed build
+    is all that is yielded.
+    """
     applications: list[JsonObject] = []
     try:
         for generator in items_at(owner.value, "spec", "generators"):
@@ -67,7 +71,11 @@ def plan(tree: Tree, owner: Document, origin: Origin) -> Iterable[Build]:
 
 
 def _generate(tree: Tree, owner: Document, generator: Json) -> list[JsonObject]:
-    """Return the Applications of one generator. If it cannot run, only their paths are looked up."""
+    """Return the Applications of one generator.
+
+    If the generator cannot run offline, record the ApplicationSet as not fully checked, check that the source paths in
+    its template exist, and return no Applications.
+    """
     templates = Templates(tree, owner.value["spec"])
     template = _template(owner.value["spec"], generator)
     run = generators.Generators(tree, files.locate(owner.file), templates)
@@ -98,7 +106,10 @@ def _generate(tree: Tree, owner: Document, generator: Json) -> list[JsonObject]:
 
 
 def _mark_uncertain(tree: Tree, owner: Document, source: JsonObject, pattern: str, cause: Unchecked) -> None:
-    """Record that the directories that match a path are deployed with unknown settings."""
+    """Record that a plugin or Helm deploys the directories that match a glob pattern, with unknown settings.
+
+    Those directories are still built on their own, but their errors are then warnings.
+    """
     for directory in repositories.directories(tree, files.locate(owner.file), pattern):
         if source.get("plugin") is not None:
             tree.coverage.uncertain[directory] = cause
@@ -107,7 +118,7 @@ def _mark_uncertain(tree: Tree, owner: Document, source: JsonObject, pattern: st
 
 
 def _require_path(tree: Tree, owner: Document, source: JsonObject, pattern: str) -> None:
-    """Warn if a path matches nothing."""
+    """Record the ApplicationSet as not fully checked if a glob pattern is not found in a source's repository."""
     file = files.locate(owner.file)
     url = string_at(source, "repoURL")
     try:
@@ -125,7 +136,10 @@ def _with_known_parameters(source: Json, parameters: JsonObject) -> str:
 
 
 def _predictable_part(path: str) -> str:
-    """Return a path with ``*`` from the first action that can give any number of directories, such as an ``if``."""
+    """Return a path that ends with ``*`` in place of the first action that may give any number of directories.
+
+    Only a cluster's name or label is known to give one: ``a/{{name}}/{{values.x}}/b`` becomes ``a/{{name}}/*``.
+    """
     for action in _ACTION.finditer(path):
         if not _NAME_OR_LABEL.fullmatch(action[0]):
             return f"{path[: action.start()].rstrip()}*"
@@ -133,13 +147,13 @@ def _predictable_part(path: str) -> str:
 
 
 def _glob_pattern(path: str) -> str:
-    """Return a path with ``*`` for each action, or an empty string if it could be anywhere."""
-    pattern = _ACTION.sub("*", path).removesuffix("/*")  # The last part may be empty.
+    """Return a path with ``*`` for each action, or "" if the path does not begin with a literal name."""
+    pattern = _ACTION.sub("*", path).removesuffix("/*")  # An action at the end may render as "".
     return "" if pattern.lstrip("./")[:1] in ("", "*") else pattern
 
 
 def _template(spec: JsonObject, generator: Json) -> JsonObject:
-    """Return the template of an ApplicationSet, with what a generator's own template sets."""
+    """Return the template of an ApplicationSet, overridden by the fields of a generator's own ``template``."""
     own = mapping_at(generator, generators.type_of(generator), "template")
     return generators.overridden(mapping_at(spec, "template"), _without_empty_fields(own))
 

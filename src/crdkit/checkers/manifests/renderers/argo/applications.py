@@ -38,7 +38,10 @@ _HELM_SYNC_HOOKS: Final = ("install", "upgrade", "delete")
 
 
 def plan(tree: Tree, owner: Document, origin: Origin) -> Iterable[Build]:
-    """Yield a build for each source of an Application, and one for the Namespace that it creates, if any."""
+    """Yield a build for each source of the Application ``owner``, and one for its managed Namespace, if any.
+
+    The objects for another destination cluster get their own variant of the overlay, and so are checked separately.
+    """
     spec = owner.value["spec"]
     cluster = string_at(spec, "destination", "name") or string_at(spec, "destination", "server").rstrip("/")
     if cluster and cluster not in OWN_CLUSTER:
@@ -132,6 +135,7 @@ def _is_read(tree: Tree, path: Path) -> bool:
 
 
 def _read(tree: Tree, paths: Sequence[Path]) -> Iterator[Input]:
+    """Yield the documents in some files, with an error in place of each kustomization."""
     for file, document in (item for path in paths for item in tree.read(path)):
         if isinstance(document, Document) and group_kind(document.value).group == "kustomize.config.k8s.io":
             message = "Argo CD reads this directory as plain manifests, and would try to apply the kustomization"
@@ -141,7 +145,7 @@ def _read(tree: Tree, paths: Sequence[Path]) -> Iterator[Input]:
 
 
 def _managed_namespace(application: Document) -> Document | None:
-    """Return the Namespace that an Application creates with labels, which may enforce Pod Security."""
+    """Return the Namespace of ``CreateNamespace=true`` if it has labels, which may enforce Pod Security, or None."""
     policy = value_at(application.value, "spec", "syncPolicy")
     labels = value_at(policy, "managedNamespaceMetadata", "labels")
     name = string_at(application.value, "spec", "destination", "namespace")
@@ -153,7 +157,11 @@ def _managed_namespace(application: Document) -> Document | None:
 
 
 def _tool(source: ApplicationSource, directory: Path, kustomization: Path | None) -> str:
-    """Return ``helm``, ``kustomize`` or ``directory``. Raises `NoInput` if the settings are for a missing file."""
+    """Return the type of a source: ``helm``, ``kustomize`` or ``directory``.
+
+    The source's settings decide, or else the files in its directory. Raises `NoInput` if the settings select a tool
+    whose Chart.yaml or kustomization is missing.
+    """
     available = {"kustomize": kustomization is not None, "helm": files.is_file(directory / charts.CHART)}
     if source.has_settings("directory"):
         return "directory"
@@ -177,7 +185,10 @@ def _is_selected(options: Json, directory: Path, path: Path) -> bool:
 
 
 def as_applied(tree: Tree, application: Document, inputs: list[Input]) -> list[Input]:
-    """Give an Application's namespace to its objects that have none, and mark those that Argo CD never applies."""
+    """Return an Application's objects, with its destination namespace set on each object that has no namespace.
+
+    An object that Argo CD never applies stays in the result, with an `Assumption` that turns its errors into warnings.
+    """
     application = variables.substitute(application, tree.options.variables)
     namespace = string_at(application.value, "spec", "destination", "namespace")
     later_keys: set[ObjectKey] = set()

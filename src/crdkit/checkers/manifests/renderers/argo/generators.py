@@ -37,13 +37,14 @@ def type_of(generator: Json) -> str:
 
 
 class Generators:
-    """The generators of the ApplicationSet in a ``file``."""
+    """Runs the generators of an ApplicationSet. ``file`` is its manifest, from which the repository is found."""
 
     def __init__(self, tree: Tree, file: Path, templates: Templates) -> None:
         self._tree = tree
         self._file = file
         self._templates = templates
         self.unsupported: Unchecked | None = None
+        """The reason why the parameters are incomplete, once a generator was found that cannot run offline."""
         self.matched_patterns: dict[str, bool] = {}
         """Whether each path of a git generator has matched anything."""
 
@@ -51,7 +52,7 @@ class Generators:
         """Return one set of parameters for each Application.
 
         A generator that needs a cluster or a service sets `unsupported`, and gives one set with only its ``values``.
-        Raises `NoInput` or `DocumentError` if Argo CD would fail, or `NotChecked`.
+        Raises `NoInput` or `DocumentError` if Argo CD would fail, and `NotChecked` if the result cannot be computed.
         """
         generators = {"list": self._list, "git": self._git, "matrix": self._matrix, "merge": self._merge}
         name = type_of(generator)
@@ -124,10 +125,11 @@ class Generators:
             yield self._styled(content) | self._path_parameters(spec, *posixpath.split(path))
 
     def _styled(self, parameters: JsonObject) -> JsonObject:
-        """Return nested parameters as they are for Go templates, and with dotted names for the older templates."""
+        """Return nested parameters as they are for Go templates, and with dotted names without ``goTemplate``."""
         return parameters if self._templates.is_go else flattened(parameters)
 
     def _path_parameters(self, spec: JsonObject, directory: str, file_name: str) -> JsonObject:
+        """Return the git generator's ``path`` parameters for a directory, and for a file in it if one is named."""
         directory = directory or "."
         parts: JsonObject = {"basename": posixpath.basename(directory)}
         if file_name:
@@ -161,6 +163,10 @@ class Generators:
         return found
 
     def _combined(self, outer: JsonObject, inner: JsonObject) -> JsonObject:
+        """Merge a parameter set of a matrix's first generator (``outer``) with one of its second.
+
+        In a conflict, ``outer`` wins with Go templates. Without them, a conflict raises `NoInput`.
+        """
         if self._templates.is_go:
             return overridden(inner, outer)
         outer = flattened(outer)
@@ -176,7 +182,7 @@ class Generators:
         if len(children) < 2 or not keys:
             raise NoInput("a merge generator needs mergeKeys and at least two generators")
         merged, *overrides = (_by_keys(self.parameters(child), keys) for child in children)
-        if self.unsupported:  # It is not known which sets are overridden.
+        if self.unsupported:  # Any set may be overridden, so keep only the parameters that no override has.
             names = {name for override in overrides for item in override.values() for name in flattened(item)}
             return [
                 {name: text for name, text in flattened(item).items() if name not in names} for item in merged.values()
@@ -188,7 +194,7 @@ class Generators:
 
 
 def overridden(base: JsonObject, override: JsonObject) -> JsonObject:
-    """Return a mapping with the entries of another in place of its own. Mappings in both are merged in turn."""
+    """Return the recursive merge of two mappings, in which the values of ``override`` win."""
     result = dict(base)
     for name, value in override.items():
         is_nested = isinstance(value, dict) and isinstance(base.get(name), dict)
@@ -202,6 +208,7 @@ def _check_count(parameter_sets: Sequence[JsonObject]) -> None:
 
 
 def _by_keys(parameter_sets: Sequence[JsonObject], keys: Sequence[str]) -> dict[bytes, JsonObject]:
+    """Index parameter sets by the values of their merge keys. Raises `NoInput` if two sets have the same values."""
     result = {}
     for parameters in parameter_sets:
         key = json.encode({name: parameters.get(name) for name in keys})
@@ -221,7 +228,7 @@ def _normalized(name: str) -> str:
 
 
 def _parse(content: bytes, name: str) -> list[JsonObject]:
-    """Return the mapping in a file, or each one in its list. Raises `NoInput`."""
+    """Return the parameter sets in the first YAML document, a mapping or a list of mappings. Raises `NoInput`."""
     parts = [part for part, _ in documents.split(content) if part.strip()]
     try:
         values = [yaml.read(part, strict_merges=False).value for part in parts]

@@ -1,4 +1,7 @@
-"""Matches the two sorts of glob patterns that Argo CD and git use. A malformed pattern matches nothing."""
+"""Matches the glob patterns of Argo CD and git, in which ``*`` either matches slashes or stops at them.
+
+A malformed pattern raises no error.
+"""
 
 from __future__ import annotations
 

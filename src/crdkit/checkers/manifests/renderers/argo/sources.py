@@ -30,7 +30,7 @@ _GLOB: Final = frozenset("*?[")
 _VARIABLE: Final = re.compile(r"\$\{?((?:ARGOCD|KUBE)_\w++)\}?")
 _UNESCAPED_COMMA: Final = re.compile(r"(?<!\\),")
 _COMMIT: Final = "abcdef0"
-"""Stands for the variables of the build environment that describe the commit."""
+"""The made-up value of each build environment variable that is unknown offline, such as ``ARGOCD_APP_REVISION``."""
 
 
 class ApplicationSource:
@@ -51,12 +51,12 @@ class ApplicationSource:
         return Repository(self._tree, self._file, string_at(source, "repoURL"), string_at(source, "targetRevision"))
 
     def has_settings(self, tool: str) -> bool:
-        """Return whether the source has settings for ``helm``, ``kustomize`` or ``directory``, and so selects it."""
+        """Return whether the source has settings for a tool: ``helm``, ``kustomize`` or ``directory``."""
         settings = self.spec.get(tool)
         return isinstance(settings, dict) and any(settings.values())
 
     def override(self, directory: Path) -> None:
-        """Merge in the parameters from the hidden files in the source's directory."""
+        """Merge ``.argocd-source.yaml`` and ``.argocd-source-APP.yaml`` from the source's directory into `spec`."""
         for name in (".argocd-source.yaml", f".argocd-source-{self.name}.yaml"):
             file = directory / name
             if self.checkout.contains(file) and files.is_file(file):
@@ -95,7 +95,11 @@ class ApplicationSource:
         return {name: self.expand(text) for name, text in edits.strings(mapping).items()}
 
     def release(self, chart: Chart, root: Path, other_revision: Unchecked | None) -> Release:
-        """Return the release of a chart in the repository at ``root``. Raises `NoInput` if a file is missing."""
+        """Return the release of a chart with the source's ``helm`` settings. Raises `NoInput` if a file is missing.
+
+        ``root`` is the directory at which paths with a leading slash start. ``other_revision`` is set if the source
+        names another revision than the checkout's, so that the deployed chart may differ.
+        """
         helm = self.spec.get("helm")
         missing_input = other_revision
         values = []
@@ -121,7 +125,7 @@ class ApplicationSource:
         )
 
     def parameters(self) -> list[Document]:
-        """Return the Helm parameters as values, with their lines."""
+        """Return a document for each of ``helm.parameters``, so that a finding can point to the parameter's line."""
         return [
             releases.embedded(
                 self.application,
@@ -141,13 +145,17 @@ class ApplicationSource:
         flags += [f"{flag}={string_at(helm, field)}" for field, flag in _HELM_OPTIONS.items() if string_at(helm, field)]
         for entry in items_at(helm, "parameters"):
             text = self.expand(string_at(entry, "value"))
-            if not (text.startswith("{") and text.endswith("}")):  # That would be a list.
+            if not (text.startswith("{") and text.endswith("}")):  # Helm reads {a,b} as a list.
                 text = _UNESCAPED_COMMA.sub(r"\\,", text)
             flag = "--set-string" if value_at(entry, "forceString") is True else "--set"
             flags.append(f"{flag}={string_at(entry, 'name')}={text}")
         return flags
 
     def _file_parameter(self, entry: Json, chart: Chart, root: Path) -> tuple[str, bytes]:
+        """Return the key and the file content for an entry of ``fileParameters``. Raises `NoInput`.
+
+        A key with a comma or an equals sign is rejected, since it could make ``--set-file`` read another file.
+        """
         name = string_at(entry, "name")
         path, checkout = self._resolve(string_at(entry, "path"), chart, root)
         could_name_another = not set(name).isdisjoint(",=")
@@ -174,7 +182,11 @@ class ApplicationSource:
         return [document for file in paths for document in releases.read_values(self._tree, file, checkout)]
 
     def _resolve(self, name: str, chart: Chart, root: Path) -> tuple[Path, files.Checkout]:
-        """Return a file that is relative to the chart, to the repository or to a ``$ref``, and where it must be."""
+        """Return the path of a value file or a file parameter, and the checkout that the path must not leave.
+
+        ``/a`` is relative to ``root``, ``$ref/a`` to the repository of the source with that ``ref``, and any other name
+        to the chart.
+        """
         first, _, rest = name.partition("/")
         if not first:
             return files.absolute(root / rest.lstrip("/")), chart.checkout

@@ -28,7 +28,9 @@ _ACTION_OR_TOKEN: Final = re.compile(
     | (?<![\w$.])(?P<function>[A-Za-z]\w*+)""",
     re.VERBOSE,
 )
+"""A token inside ``{{ ... }}``: a string or comment, the closing braces, a chain of fields, or a function name."""
 _HELM_ONLY: Final = ("fromJsonArray", "fromToml", "include", "lookup", "required", "toToml", "toYamlPretty", "tpl")
+"""The template functions that Helm has and Argo CD lacks."""
 _MAX_SLUG: Final = 50
 _HELPERS: Final = b"""
 {{- define "normalize" }}
@@ -50,7 +52,7 @@ _MAIN: Final = b"""
 {{- end }}
 {"apiVersion": "v1", "kind": "Results", "results": {{ toJson $results | b64enc | quote }}}
 """
-"""Renders each text with each set of parameters."""
+"""The chart's main template. It renders each text, stored as ``templates/_NUMBER``, with each set of parameters."""
 _METADATA: Final = b'{"apiVersion": "v2", "name": "application", "version": "1.0.0"}'
 _HELM_PREFIX: Final = re.compile(r"^'helm template' failed: (?:Error: )?(?:[a-z]++ error at \([^)]*+\): )?")
 _POSITION: Final = re.compile(r"application/templates/_([0-9]++)")
@@ -129,7 +131,11 @@ class Templates:
         return token[0]
 
     def _field_access(self, start: str, names: Sequence[str]) -> str:
-        """Return an expression for a chain of fields that treats a missing key as Argo CD does, and Helm does not."""
+        """Return an expression for a chain of fields, such as ``$x.a.b``, that treats a missing key as Argo CD does.
+
+        ``start`` is the variable before the fields, or "". The chain becomes ``($x.a).b``, which tolerates a missing
+        ``a``. With ``missingkey=error``, the expression calls ``fail`` for any missing key.
+        """
         expression = start
         checks = []
         for name in names:
@@ -159,7 +165,7 @@ def _explained(message: str, texts: Sequence[str]) -> str:
 
 
 def _substitute(text: str, parameters: JsonObject) -> str:
-    """Replace each ``{{name}}`` that has a string as its parameter, and leave the others as they are."""
+    """Replace each ``{{name}}`` whose parameter is a string, and leave other placeholders as they are."""
 
     def replacement(match: re.Match[str]) -> str:
         value = parameters.get(match[1].strip())

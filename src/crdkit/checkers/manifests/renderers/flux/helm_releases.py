@@ -32,11 +32,14 @@ KIND: Final = GroupKind("helm.toolkit.fluxcd.io", "HelmRelease")
 _MAX_NAME: Final = 53
 _INSTALL_FLAGS: Final = {"disableHooks": "--no-hooks", "disableSchemaValidation": "--skip-schema-validation"}
 _DIGEST: Final = "0123456789ab"
-"""Stands for the beginning of the commit or the digest that Flux adds to the version of a chart."""
+"""A made-up value for the abbreviated commit or digest that Flux appends to the version of a chart."""
 
 
 def plan(tree: Tree, owner: Document, origin: Origin) -> Build:
-    """Return the build of a HelmRelease. Raises `NotChecked`, or `NoInput` or `DocumentError` if Flux would fail."""
+    """Return the build of the HelmRelease ``owner``.
+
+    Raises `NotChecked` if the chart or Helm is not available, and `NoInput` or `DocumentError` if Flux would fail.
+    """
     spec = owner.value["spec"]
     release = replace(_chart(tree, owner), name=_release_name(owner), flags=_flags(spec))
     parameters: list[Document] = []
@@ -80,7 +83,10 @@ def _chart(tree: Tree, owner: Document) -> Release:
 
 
 def _templated_chart(tree: Tree, holder: Document, spec: Json) -> Release:
-    """Return the release of the chart in the spec of a HelmChart, with the value files that it names."""
+    """Return the release of the chart that a HelmChart spec names, with the values of its ``valuesFiles``.
+
+    ``holder`` is the object that contains ``spec``: a HelmChart, or a HelmRelease with ``spec.chart.spec``.
+    """
     name = string_at(spec, "chart")
     if not name:
         raise NotChecked(Reason.UNSUPPORTED, "a release without a Helm, OCI or git source")
@@ -117,7 +123,11 @@ def _templated_chart(tree: Tree, holder: Document, spec: Json) -> Release:
 
 
 def _values_source(tree: Tree, owner: Document, reference: Json) -> Document | None:
-    """Return the ConfigMap or Secret that ``valuesFrom`` names, unless it is another cluster's."""
+    """Return the ConfigMap or Secret that an entry of ``valuesFrom`` names, or None if its content is unknown.
+
+    The content is unknown if the input lacks the object, if a controller fills it in, or if it belongs to another
+    overlay, which counts as another cluster.
+    """
     source = sources.find(tree, owner, reference)
     if source and sources.is_filled_in_cluster(source.value):
         return None
@@ -130,9 +140,11 @@ def _values_source(tree: Tree, owner: Document, reference: Json) -> Document | N
 def _with_values_from(
     tree: Tree, release: Release, owner: Document, reference: Json, parameters: list[Document]
 ) -> Release:
-    """Return a release with one entry of ``valuesFrom`` added. Values that only the cluster has are unknown.
+    """Return a release with one entry of ``valuesFrom`` added. Raises `NoInput` if a required key is missing.
 
     An entry with a ``targetPath`` becomes a flag. It is also appended to ``parameters``, so that its line is known.
+    If the content is encrypted or not in the input, such an entry gets an unknown ``${variable}`` as its value, and any
+    other entry sets the release's ``missing_input``.
     """
     name = f"{string_at(reference, 'kind')} {string_at(reference, 'name')}"
     key = string_at(reference, "valuesKey") or "values.yaml"
@@ -159,7 +171,11 @@ def _with_values_from(
 
 
 def _parse(tree: Tree, source: Document, key: str, text: str) -> list[Document]:
-    """Parse the values in a ConfigMap or Secret, at their place in it or in the file that it was generated from."""
+    """Parse the Helm values in one key of a ConfigMap or Secret, with the file and the lines to report for them.
+
+    A generated object has no source text. Its values are attributed to a file in or below its directory that has the
+    same content, or else the key as its name.
+    """
     if source.source.data:
         field = "stringData" if "stringData" in source.value else "data"
         return releases.parse_embedded(source, ROOT / field / key, text)

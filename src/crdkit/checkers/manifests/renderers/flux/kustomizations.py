@@ -54,7 +54,11 @@ def deploys_itself(tree: Tree, document: Document) -> bool:
 
 
 def plan(tree: Tree, document: Document, planned: set[BuildKey]) -> Iterator[Build]:
-    """Yield the builds of a Kustomization that are not ``planned`` yet, and add them to that. Raises `NotChecked`."""
+    """Yield the builds of a Kustomization whose keys are not in ``planned``, and add their keys to that set.
+
+    There can be several, since a variable without a value in ``spec.path`` matches any directory. Raises `NotChecked`
+    if the Kustomization cannot be built from the input.
+    """
     spec = document.value["spec"]
     if document.template:
         raise NotChecked(Reason.UNSUPPORTED, "a Kustomization in a chart")
@@ -69,10 +73,10 @@ def plan(tree: Tree, document: Document, planned: set[BuildKey]) -> Iterator[Bui
     if source.repository.is_git and source.repository.other_revision:
         # The checkout is still built, since it may become that revision. But it is not what Flux deploys now.
         tree.coverage.mark(document, source.repository.other_revision)
-    # If a variable in the path has no value, the Kustomization is in one of the directories or may deploy any.
+    # Of the matching directories, prefer the one that contains the Kustomization. Otherwise it may deploy any of them.
     own = [path for path in directories if _is_in_own_path(tree, document, path)]
     if not set(directories).isdisjoint(document.origin.ancestors):
-        return  # It comes from a build of the same directory.
+        return  # A build of this directory has led to the Kustomization, so another would be a cycle.
     settings = json.encode([string_at(document.value, "metadata", "namespace"), spec], sort=True)
     for directory in own or directories:
         overlay = tree.overlay(directory) if own else sources.cluster_of(tree, document)
@@ -117,7 +121,7 @@ def _build(tree: Tree, document: Document, directory: Path, ignore: str, overlay
 
 
 def _sources(tree: Tree, directory: Path, spec: JsonObject, rules: IgnoreRules) -> kustomize.KustomizationInputs:
-    """Return the inputs of the kustomization that Flux makes of a directory."""
+    """Return the inputs of a directory's kustomization after Flux's edits, or of the one that Flux generates."""
     entries = _entries(tree, directory, rules)
     changes = edits.changes_of(spec, directory)
     if entries and entries[0].parent == directory and kustomize.is_kustomization(tree, entries[0]):
@@ -131,7 +135,10 @@ def _sources(tree: Tree, directory: Path, spec: JsonObject, rules: IgnoreRules) 
 
 
 def as_applied(tree: Tree, owner: Document, overlay: Overlay, inputs: list[Input], siblings: Inventory) -> list[Input]:
-    """Return a Kustomization's objects with its variables substituted, and the errors on which Flux would fail."""
+    """Return the objects of the Kustomization ``owner`` after substitution, and the errors on which Flux would fail.
+
+    ``siblings`` are the objects that were rendered at the same time as ``inputs``, and are not in ``tree.built`` yet.
+    """
     incomplete = None
     if not tree.is_whole:
         incomplete = Unchecked(Reason.NOT_IN_INPUT, "another Kustomization, which may patch this one")
@@ -142,9 +149,11 @@ def as_applied(tree: Tree, owner: Document, overlay: Overlay, inputs: list[Input
 
 
 def _targets(tree: Tree, document: Document, *, is_own: bool = False) -> list[Path]:
-    """Return the directories of the input that a Kustomization may build. A variable matches any name.
+    """Return the directories of the input that match a Kustomization's ``spec.path``. A variable matches any name.
 
-    The root of its source is not stated anywhere, so the outermost fitting directory above it is assumed.
+    The root of the source is taken to be the outermost directory above the manifest from which the path matches. The
+    path "." would always match, so it counts only with ``is_own``, which says that the source is a remote of the
+    checkout.
     """
     path = os.path.normpath(string_at(document.value, "spec", "path").lstrip("/") or ".")
     file = files.locate(document.file)
@@ -160,7 +169,7 @@ def _targets(tree: Tree, document: Document, *, is_own: bool = False) -> list[Pa
 
 
 def _is_in_input(tree: Tree, directory: Path) -> bool:
-    """Return whether all of a directory is in the input, and not just some of the files below it."""
+    """Return whether the user named a directory or one above it, or the input has the directory's kustomization."""
     is_listed = not tree.named.isdisjoint((directory, *directory.parents))
     return is_listed or any(directory / name in tree.listing.found for name in kustomize.FILE_NAMES)
 
@@ -187,7 +196,7 @@ def _is_kustomization(document: Document) -> bool:
 
 
 def _is_in_own_path(tree: Tree, document: Document, directory: Path) -> bool:
-    """Return whether a Kustomization that no other one has built comes from the directory that it builds."""
+    """Return whether a Kustomization comes from in or below ``directory``, and no known tool deploys it."""
     if document.origin.tool is not Tool.UNKNOWN:
         return False
     overlay = document.origin.overlay
@@ -198,7 +207,7 @@ def _is_in_own_path(tree: Tree, document: Document, directory: Path) -> bool:
 
 
 def _source_root(document: Document, directory: Path) -> Path:
-    """Return the directory that the path of a Kustomization is relative to, given where the path leads."""
+    """Return the root of a Kustomization's source, which is ``directory`` without ``spec.path`` at its end."""
     path = Path(os.path.normpath(string_at(document.value, "spec", "path").lstrip("/") or "."))
     return (directory, *directory.parents)[min(len(path.parts), len(directory.parents))]
 

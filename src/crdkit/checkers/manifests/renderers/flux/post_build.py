@@ -24,9 +24,10 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 
 class PostBuild:
-    """The ``postBuild`` of a Flux Kustomization that is deployed in an overlay.
+    """The ``spec.postBuild`` of a Flux Kustomization. ``overlay`` identifies the cluster that it is deployed to.
 
-    ``incomplete`` is set if the Kustomization may have more variables, or may not be deployed as it is.
+    ``incomplete`` is the reason why the Kustomization may have more variables than the input shows, if there is one. A
+    variable without a value then counts as not checked, and not as an error.
     """
 
     def __init__(self, tree: Tree, kustomization: Document, overlay: Overlay, incomplete: Unchecked | None) -> None:
@@ -38,9 +39,10 @@ class PostBuild:
         self._lacks_optional_source = False
 
     def values(self, siblings: Inventory) -> dict[str, str]:
-        """Return the value of each variable. ``siblings`` are the objects of the current round of builds.
+        """Return the value of each variable of ``substituteFrom`` and ``substitute``.
 
-        The value is `UNKNOWN` if only the cluster has it. The name `OTHERS` stands for all that are not listed.
+        A value is `UNKNOWN` if only the cluster has it. The key `OTHERS` stands for all variables that are not listed.
+        ``siblings`` are the objects that have just been rendered, and are not in ``tree.built`` yet.
         """
         found: dict[str, str] = {}
         for reference in items_at(self._spec, "substituteFrom"):
@@ -60,7 +62,11 @@ class PostBuild:
         }
 
     def _sources(self, reference: Json, siblings: Inventory) -> list[Document]:
-        """Return the definitions of a ConfigMap or Secret that may be in the Kustomization's cluster."""
+        """Return the ConfigMaps or Secrets that an entry of ``substituteFrom`` may name in the Kustomization's cluster.
+
+        Rendered objects of the same overlay are preferred, then other rendered objects, then manifests that are not
+        built yet. The objects of another overlay that has Flux Kustomizations belong to another cluster.
+        """
         tree = self._tree
         built = [
             *sources.candidates(tree.built, self._kustomization, reference),
@@ -80,7 +86,11 @@ class PostBuild:
         return found
 
     def apply(self, inputs: list[Input], siblings: Inventory) -> list[Input]:
-        """Return the objects after substitution, and an error for each place at which Flux would fail."""
+        """Return the objects after substitution, and an error for each place at which Flux would fail.
+
+        Errors are added only with ``follow_releases``, which ``crdkit validate`` sets. If all variables are known, an
+        unset one is an error under Flux's strict substitution, and otherwise becomes empty with a warning.
+        """
         tree = self._tree
         own_values = self.values(siblings)
         values = own_values | tree.options.variables
@@ -132,7 +142,7 @@ def _never_substituted(document: Document) -> Document:
 
 
 def _agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:
-    """Merge sets of variables. Those that have different values become unknown."""
+    """Merge sets of variables. A variable whose values differ becomes `UNKNOWN`."""
     values: dict[str, set[str]] = {}
     for mapping in mappings:
         for name, text in mapping.items():

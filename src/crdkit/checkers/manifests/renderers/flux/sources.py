@@ -28,13 +28,16 @@ def candidates(objects: Inventory, referrer: Document, reference: Json) -> list[
 
 @once_per_tree
 def written(tree: Tree) -> Inventory:
-    """Return the objects as they are in the files of the input, before any build."""
+    """Return the objects as they are written in the input, before any build, except below ``templates`` directories."""
     paths = (path for path in tree.listing.found if "templates" not in path.parts)
     return Inventory(tree.objects(*paths))
 
 
 def find(tree: Tree, referrer: Document, reference: Json, objects: Inventory | None = None) -> Document | None:
-    """Return the object that a reference names. Of several, prefer the referrer's overlay, then the nearest file."""
+    """Return the object that a reference names among ``objects``, by default those built so far, or None.
+
+    Of several, prefer one in the referrer's overlay, then one with a namespace, then the one in the nearest file.
+    """
     directories = set(Path(referrer.file).parents)
 
     def nearness(document: Document) -> tuple[bool, bool, int]:
@@ -54,7 +57,7 @@ class FluxSource(NamedTuple):
 
 
 def source_of(tree: Tree, referrer: Document, reference: Json) -> FluxSource:
-    """Return what is known about the source of an object, even if that has not been built yet."""
+    """Return the source that a ``sourceRef`` names, built or not. Its URL is empty if the input lacks the source."""
     source = find(tree, referrer, reference) or find(tree, referrer, reference, written(tree))
     spec = source.value.get("spec") if source else None
     revisions = (string_at(spec, "ref", field) for field in ("commit", "name", "semver", "tag", "branch"))
@@ -70,14 +73,14 @@ def is_filled_in_cluster(source: JsonObject) -> bool:
 
 
 def cluster_of(tree: Tree, document: Document) -> Overlay:
-    """Return the overlay of an object. A plain manifest has that of its directory."""
+    """Return the overlay that stands for an object's cluster. For a plain manifest, that is its directory."""
     if document.origin.overlay == NO_OVERLAY:
         return tree.overlay(files.locate(document.file).parent)
     return document.origin.overlay
 
 
 def data(source: JsonObject) -> dict[str, str]:
-    """Return the entries of a ConfigMap or Secret. Those that cannot be decoded are `variables.UNKNOWN`."""
+    """Return the entries of a ConfigMap or Secret. A value that cannot be decoded is `variables.UNKNOWN`."""
     entries = strings(source.get("data"))
     if source["kind"] == "Secret":
         return {name: _decode(text) for name, text in entries.items()} | strings(source.get("stringData"))

@@ -2,6 +2,8 @@
 
 Such inputs are variables without a value, the state of the cluster, values that a chart expects from its user, and
 dependencies that were not downloaded. If Helm fails on a command but accepts a variant, the error is not certain.
+
+A variable is a Flux ``${NAME}`` or a value that SOPS has encrypted. Helm gets a made-up value for it, its stand-in.
 """
 
 from __future__ import annotations
@@ -24,12 +26,12 @@ from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 LOOKUP: Final = re.compile(rb"\blookup(?=\s++[\"$.(])")
 _FOUND: Final = b'coalesce (dict "metadata" (dict "name" "a") "data" dict "spec" dict "status" dict "items" list)'
-"""Takes the place of ``lookup``, accepts its arguments, and returns an object."""
+"""A replacement for ``lookup`` that ignores its arguments and returns a made-up object."""
 _REQUIRED: Final = re.compile(rb"(?<![\w.$\"-])required(?=\s*+[\"`$.(])")
 _FAIL: Final = re.compile(rb"(?<![\w.$\"-])fail(?=\s*+[\"`$.(]|\s*+-?\}\}|\s*+\))")
 _REQUIREMENTS: Final = ("required", "minItems", "minProperties")
 _MAX_PROBED: Final = 8
-"""The number of variables that are tried with other types one by one."""
+"""The maximum number of variables that are tried one at a time as a Boolean and as a number."""
 _INCLUDED: Final = re.compile(rb"\b(?:include|template) ++\\?\"([\w./:-]++)\\?\"")
 _CALLED_FOR_EFFECT: Final = re.compile(
     rb"^ *+\{\{-? *+(?:\$_ :?= )?(?:include|template) ++\"([\w./:-]++)\" ++[.$] *+-?\}\} *+$", re.MULTILINE
@@ -40,14 +42,14 @@ _VALUE_PATH: Final = re.compile(rb"\.Values((?>\.\w++)++)")
 
 
 class Alternative(NamedTuple):
-    """A command with another possible state of something that is unknown. ``cause`` says what that is."""
+    """A Helm command with another guess for an unknown input. ``cause`` names that input in reports."""
 
     cause: Unchecked
     command: Command
     is_usable: bool = True
     """Whether its objects are realistic enough to validate, in place of those of the failed command."""
     may_break: bool = False
-    """Whether the change itself may cause a failure elsewhere, which then proves nothing."""
+    """Whether the guess itself may make another template line fail, which says nothing about the original failure."""
 
 
 def without_schemas(command: Command) -> Command:
@@ -67,7 +69,11 @@ def variables_for_schema(command: Command) -> Iterator[Alternative]:
 
 
 def variables_for_templates(command: Command) -> Iterator[Alternative]:
-    """Yield the command with other stand-ins, and without the calls of ``fail``, which may test a stand-in."""
+    """Yield variants of a command whose templates may have failed because of a variable's stand-in.
+
+    The first has host names as stand-ins, and the second disables ``fail``. In the others, the values that consist of
+    one variable are ``true`` or ``1``: all at once, and then one at a time.
+    """
     names = _variables(command)
     if not names:
         return
@@ -92,7 +98,10 @@ def _without_fail(text: bytes) -> bytes:
 
 
 def cluster_state(command: Command, chart: Chart, apis: Collection[str], *, has_lookup: bool) -> Iterator[Alternative]:
-    """Yield the command in a cluster that has some more ``apis``, and in which ``lookup`` finds every object."""
+    """Yield the command with more ``apis``, and then with a ``lookup`` that also finds every object.
+
+    ``has_lookup`` is whether the tool that deploys the chart lets ``lookup`` read the cluster.
+    """
     cause = Unchecked(Reason.NEEDS_CLUSTER, "its objects or APIs")
     if apis:
         command = command.with_flags(f"--api-versions={','.join(sorted(apis))}")
@@ -122,13 +131,16 @@ def null_defaults(command: Command) -> Iterator[Alternative]:
 
 
 def accepting_any_keys(command: Command) -> Command:
-    """Return a command whose schemas do not have ``additionalProperties``."""
+    """Return a command whose schemas do not have ``additionalProperties: false``."""
     edit = partial(without, is_removed=lambda name, item: name == "additionalProperties" and item is False)
     return command.with_files({name: edited(data, edit) for name, data in command.package.items() if is_schema(name)})
 
 
 def only_parsed(command: Command) -> Command:
-    """Return a command without values, in which Helm loads the chart and parses its templates, but runs none."""
+    """Return a command without values, in which Helm loads the chart and parses its templates, but runs none.
+
+    Each template's name gets the prefix ``_``, which makes it a partial.
+    """
     package = {}
     for name, content in without_schemas(command).package.items():
         directory, _, file = name.rpartition("/")
@@ -146,7 +158,7 @@ def _is_unset(_name: str, value: Json) -> bool:
 
 
 def unset_in(defaults: Json, values: JsonObject) -> JsonObject:
-    """Return those of some values for which a chart's defaults have nothing, or only an empty placeholder."""
+    """Return the part of ``values`` whose keys are missing or empty in a chart's ``defaults``."""
     result = {}
     for name, value in values.items():
         default = value_at(defaults, name)
@@ -158,7 +170,7 @@ def unset_in(defaults: Json, values: JsonObject) -> JsonObject:
 
 
 def edited(content: bytes, edit: Callable[..., Json]) -> bytes:
-    """Return a YAML or JSON mapping after an edit. One that is malformed is left for Helm to report."""
+    """Apply ``edit`` to the mapping in a YAML or JSON file, and return JSON. A malformed file is returned unchanged."""
     try:
         value = json.decode(content) if content.startswith(b'{"') else yaml.read(content, strict_merges=False).value
     except (yaml.YamlError, json.JsonError):
@@ -182,14 +194,20 @@ class MissingDependencies:
         declared = [entry for _, part in chart.parts for entry in part.declared]
         entries = [entry for entry in declared if string_at(entry, "name") in chart.missing]
         self._keys = {string_at(entry, "alias") or string_at(entry, "name") for entry in entries}
+        """The top-level keys under which the missing dependencies have their values."""
         self._defined = set(_DEFINED.findall(self._templates))
         imports_values = any(value_at(entry, "import-values") for entry in entries)
         self.may_set_any_value = imports_values or not self._defined.issuperset(
             _CALLED_FOR_EFFECT.findall(self._templates)
         )
+        """Whether a missing dependency may also set other keys, through ``import-values`` or a named template."""
 
     def with_stand_ins(self, command: Command) -> Command:
-        """Return a command with an empty template for each undefined one, and with the values that are read."""
+        """Return a command with placeholders for the missing dependencies.
+
+        Each undefined named template is empty, each unset value that a template reads under a dependency's key is "1",
+        and the schemas accept any value under those keys.
+        """
         changed = _with_values(command.package, lambda path: path[0] in self._keys, fills_leaves=True)
         for name, content in command.package.items():
             if is_schema(name):
@@ -201,14 +219,14 @@ class MissingDependencies:
         return command.with_files(changed)
 
     def with_own_values(self, command: Command) -> Command:
-        """Return a command with a mapping on the way to each value that is read, apart from the dependencies'."""
+        """Return a command in which each ``.Values`` path outside the dependencies' keys has its parent mappings."""
         return command.with_files(
             _with_values(command.package, lambda path: path[0] not in self._keys, fills_leaves=False)
         )
 
 
 def _with_values(package: Package, is_wanted: Callable[[FieldPath], bool], *, fills_leaves: bool) -> Package:
-    """Return the default values of each chart in a package, with the wanted paths that its templates read."""
+    """Return the values.yaml files of a package, extended for the wanted ``.Values`` paths that its templates read."""
     paths_by_file: dict[str, list[FieldPath]] = {}
     for name, content in package.items():
         if is_template(name):
@@ -224,7 +242,7 @@ def _with_values(package: Package, is_wanted: Callable[[FieldPath], bool], *, fi
 
 
 def _with_paths(fields: Collection[FieldPath], values: Json, *, fills_leaves: bool) -> Json:
-    """Return values with a mapping on the way to each field. With ``fills_leaves``, a missing field is set too."""
+    """Return values in which the parent of each field is a mapping. ``fills_leaves`` sets each missing field to "1"."""
     for field in sorted(fields, key=len, reverse=True):
         if not isinstance(paths.get(values, field.parent), dict):
             values = paths.replace(values, field.parent, {})

@@ -13,9 +13,10 @@ from crdkit.checkers.manifests.tree import Tree
 
 
 def apis(tree: Tree, chart: Chart, *, is_deployed: bool) -> tuple[list[str], list[str]]:
-    """Return the APIs that the cluster is known to serve, and the others that a chart looks for and that may exist.
+    """Return the APIs that the cluster is known to serve, and the custom APIs that a chart names and that may exist.
 
-    Each is ``group/version`` or ``group/version/Kind``. A chart that ``is_deployed`` shares its cluster with others.
+    Each is ``group/version`` or ``group/version/Kind``. ``is_deployed`` is false for a chart that is rendered on its
+    own, which does not see the CRDs that other charts have rendered.
     """
     quoted = chart.quoted_apis
     groups = {_group(api) for api in quoted} - builtin_groups()
@@ -28,10 +29,11 @@ def apis(tree: Tree, chart: Chart, *, is_deployed: bool) -> tuple[list[str], lis
 
 
 def _custom_apis(tree: Tree, groups: set[str], *, is_deployed: bool) -> Iterator[str]:
-    """Yield the custom APIs that have a CRD. Only a chart that is deployed sees the CRDs of other charts."""
+    """Yield ``group/version/Kind`` for the CRDs of some API groups, from ``tree.crds`` and from earlier builds."""
     if tree.crds is not None:
         yield from tree.crds.apis(groups)
-    if tree.options.installed_crds is not None:  # A copy of a chart's CRD in another file is not installed before it.
+    # If the cluster's CRDs are known, a CRD in another file, such as a copy of the chart's own, is not one of them.
+    if tree.options.installed_crds is not None:
         return
     for crd in tree.built.of_kind("CustomResourceDefinition"):
         kind = defined_kind(crd.value)

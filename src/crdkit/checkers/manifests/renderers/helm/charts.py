@@ -34,7 +34,7 @@ _MAX_CHARTS: Final = 200
 _REPOSITORY: Final = re.compile(r"(?:https?|oci)://|(?:@|alias:)\w[\w.-]*+\Z")
 """A URL or the name of a repository. Helm would take anything else for a local path, or pass it to a plugin."""
 _ALWAYS_IGNORED: Final = ("/requirements.yaml", "/requirements.lock")
-"""The requirements move to `CHART`."""
+"""The dependency files of a v1 chart. `Chart.own_files` writes their dependencies into Chart.yaml instead."""
 
 
 class Chart:
@@ -48,7 +48,7 @@ class Chart:
         self.files = list(files.walk(directory))
         self.metadata = self._read(CHART)
         self.unavailable: dict[str, Unchecked] = {}
-        """Why each of the chart's own dependencies is not in `dependencies`, by its name."""
+        """The reason why each direct dependency could not be loaded, by its name. `dependencies` fills this in."""
         self._substituted: list[Unchecked] = []
 
     def _read(self, name: str) -> JsonObject:
@@ -71,12 +71,12 @@ class Chart:
 
     @property
     def missing(self) -> dict[str, Unchecked]:
-        """Why each dependency that `parts` lacks is not available, by its name."""
+        """The reason why each direct or indirect dependency could not be loaded, by its name."""
         return {name: cause for _, chart in self.parts for name, cause in chart.unavailable.items()}
 
     @property
     def substituted(self) -> list[Unchecked]:
-        """The libraries in `parts` that are the checkout's own copies, in place of versions that were not fetched."""
+        """A note for each unavailable dependency that a library chart in a sibling directory has replaced."""
         return [cause for _, chart in self.parts for cause in chart._substituted]  # noqa: SLF001 (the same class)
 
     @property
@@ -89,7 +89,11 @@ class Chart:
 
     @cached_property
     def dependencies(self) -> list[Chart]:
-        """The dependencies that ``charts`` lacks, in their locked versions. Raises `NoInput` or `DocumentError`."""
+        """The declared dependencies that are not in the ``charts`` directory, from a local path or a download.
+
+        This does the work of ``helm dependency build``. A dependency that cannot be loaded is replaced with a sibling
+        library chart, or else recorded in `unavailable`. Raises `NoInput` or `DocumentError`.
+        """
         self._check_links()
         locked = items_at(self._read("Chart.lock") or self._read("requirements.lock"), "dependencies")
         locked_versions = {string_at(entry, "name"): string_at(entry, "version") for entry in locked}
@@ -112,7 +116,7 @@ class Chart:
         return list(dict.fromkeys(found))
 
     def _library_beside(self, name: str) -> Chart | None:
-        """Return the library chart with a name in the same directory as this one, as in a repository of charts."""
+        """Return the library chart at ``../NAME``, where a repository of several charts has it, or None."""
         directory = self.directory.parent / name
         if directory / CHART not in self._tree.listing.found or directory == self.directory:
             return None
@@ -160,7 +164,7 @@ class Chart:
 
     @cached_property
     def package(self) -> Package:
-        """What Helm would load, with packaged dependencies unpacked. Raises `NoInput` or `DocumentError`."""
+        """The files that Helm would load, with ``.tgz`` dependencies unpacked. Raises `NoInput` or `DocumentError`."""
         package = {}
         size = 0
         pending = [chart.own_files(prefix) for prefix, chart in self.parts]
@@ -196,12 +200,15 @@ class Chart:
             raise NoInput(f"cannot use .helmignore: {error}") from error
 
     def own_files(self, prefix: str) -> Iterator[tuple[str, bytes]]:
-        """Yield the files that ``helm package`` would take, with only the available dependencies declared."""
+        """Yield the path after ``prefix`` and the content of each file that ``helm package`` would take.
+
+        If needed, Chart.yaml is yielded again at the end, declaring exactly the dependencies that are available.
+        """
         for parent, directories, names in os.walk(self.directory, followlinks=True):
             place = Path(parent).relative_to(self.directory)
             directories[:] = [name for name in directories if not self.is_ignored(f"{(place / name).as_posix()}/")]
             for name in (*directories, *names):
-                if Path(parent, name).is_symlink():  # Behind a link, there may be some that are too deep to list.
+                if Path(parent, name).is_symlink():  # `_check_links` can miss a link that is nested too deeply.
                     self.checkout.check(Path(parent, name))
             for name in names:
                 path = (place / name).as_posix()
@@ -212,7 +219,10 @@ class Chart:
             yield prefix + CHART, json.encode(self.metadata | {"dependencies": available})
 
     def source(self, template: str) -> Path:
-        """Return the file that Helm names as ``charts/NAME_OR_ALIAS/templates/...``, or `file` if it is unknown."""
+        """Return the local file for a template path in Helm's output, such as ``charts/ALIAS/templates/a.yaml``.
+
+        Return this chart's Chart.yaml if the subchart is a ``.tgz`` file or cannot be identified.
+        """
         chart = self
         while template.startswith("charts/") and template.count("/") > 1:
             _, alias, template = template.split("/", 2)
@@ -255,6 +265,7 @@ def is_template(name: str) -> bool:
 
 
 def _is_packaged_dependency(name: str) -> bool:
+    """Return whether a path is a ``.tgz`` file directly in the ``charts`` directory of a chart or a subchart."""
     directories = name.split("/")[:-1]
     return name.endswith(".tgz") and len(directories) % 2 == 1 and set(directories[::2]) == {"charts"}
 

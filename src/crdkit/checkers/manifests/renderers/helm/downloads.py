@@ -25,16 +25,16 @@ from crdkit.checkers.sandbox.processes import Command, ProcessError
 _EXACT: Final = re.compile(r"v?\d++\.\d++\.\d++(?:[-+][\w.+-]++)?|sha256:\w++")
 _LOOPBACK: Final = re.compile(r"oci://(?:localhost|127\.0\.0\.1|\[::1\])(?::[0-9]++)?/")
 _NO_TLS: Final = re.compile("server gave HTTP response to HTTPS client|does not look like a TLS handshake")
-"""How Go reports a server without TLS."""
+"""The messages with which Go reports a server without TLS."""
 _URL: Final = re.compile(r'://(?:[^/\s]*@)?(?P<host>[^/\s?"]*+)(?P<path>[^\s?"]*+)(?:\?[^\s"]*+)?')
-"""A URL after its scheme. It can have a login before its host, in its path or in its query."""
+"""A URL after its scheme. It can have credentials before its host, in its path or in its query."""
 _NO_LOGINS: Final = b'{"auths": {"none.invalid": {}}}'
-"""A configuration of Docker's. Without any entry, Helm would ask the system's keychain."""
+"""A Docker config.json without credentials. Without its dummy entry, Helm would ask the system's keychain."""
 _MAX_UPDATE_BYTES: Final = 1 << 20
 
 
 def is_exact(version: str) -> bool:
-    """Return whether a version is not a range."""
+    """Return whether a version is one semantic version or a digest, as opposed to a range."""
     return _EXACT.fullmatch(version) is not None
 
 
@@ -53,10 +53,10 @@ class ChartReference(NamedTuple):
 
 
 def fetch(tree: Tree, reference: ChartReference) -> Path:
-    """Return the directory of a chart in the cache, after running ``helm pull``.
+    """Return the directory of a chart in the cache, after running ``helm pull`` if necessary.
 
-    A version can be pushed again, so an earlier copy is used only for a digest, or for the base revision. Raises
-    `DocumentError` if the repository lacks the chart, and `NotChecked` if it fails for another reason.
+    A version can be pushed again, so a cached copy is used only for a digest, or for the git revision that the input is
+    compared with. Raises `DocumentError` if the repository lacks the chart, and `NotChecked` for any other failure.
     """
     entry = tree.cache.path("charts", json.encode([reference.place, reference.version]))
     copies = sorted(entry.parent.glob(f"{entry.name}-*"))
@@ -69,7 +69,8 @@ def fetch(tree: Tree, reference: ChartReference) -> Path:
         try:
             directory = download.pull(entry)
         except (DocumentError, ProcessError, json.JsonError, OSError) as error:
-            # Helm quotes the URLs in the user's configuration, which a stranger's chart can select by "@NAME".
+            # Remove credentials from the URLs in Helm's message. With "@NAME", an untrusted chart can select a URL
+            # from the user's configuration, so only its host is kept.
             is_named = not reference.repository.startswith(("http://", "https://", "oci://"))
             message = _URL.sub(r"://\g<host>" if is_named else r"://\g<host>\g<path>", str(error))
             if download.is_absent():
@@ -98,12 +99,15 @@ class _Download:
         }
 
     def pull(self, entry: Path) -> Path:
-        """Unpack the chart into a directory that is named after its content, which other processes may be reading."""
+        """Download and unpack the chart, and return its directory: the cache path ``entry`` plus a hash of the content.
+
+        An existing directory is left as it is, since other processes may be reading it.
+        """
         temporary = self._temporary
         if not self._is_oci:
             self._chart = f"{self._download_index()}/{self._reference.name}"
         elif self._reference.is_insecure and not _LOOPBACK.match(self._chart):
-            # A manifest must not make Helm send a login over the network without TLS.
+            # A manifest must not make Helm send credentials over the network without TLS.
             (temporary / "config.json").write_bytes(_NO_LOGINS)
             self._environment["HELM_REGISTRY_CONFIG"] = str(temporary / "config.json")
             self._environment["DOCKER_CONFIG"] = str(temporary)
@@ -130,7 +134,7 @@ class _Download:
         if name := self._known_name():
             self._update(name)
             return name
-        # Without the user's repositories, an index cannot get one of their logins by naming a chart of theirs.
+        # Hide the user's repositories, so that this index cannot get their credentials by listing one of their charts.
         self._environment["HELM_REPOSITORY_CONFIG"] = str(self._temporary / "repositories.yaml")
         self._helm("repo", "add", "--", "source", self._reference.repository)
         return "source"

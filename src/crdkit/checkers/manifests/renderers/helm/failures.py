@@ -1,7 +1,8 @@
-"""Decides whether a failure of ``helm template`` is an error, or may be due to something that is unknown here.
+"""Decides whether a failure of ``helm template`` is an error, or may be due to an input that crdkit does not know.
 
-Helm runs again with each of the `alternatives`. The failure is an error if one of its problems remains under all of
-them. Helm's messages are compared with each other, and never searched for words.
+Helm runs again with each alternative, which is the command with another guess for such an input. A failure consists of
+problems: its schema violations, or else its whole message. It is an error if one problem occurs under every
+alternative. Helm's messages are compared with each other, and not interpreted.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ _POSITION: Final = re.compile(r"(?<![\w./-])([\w./-]++:[0-9]++):[0-9]++")
 
 
 class Explanation(NamedTuple):
-    """A possible ``cause`` of a failure, with the ``command`` of an alternative that renders objects worth checking."""
+    """The unknown input that may have caused a failure, and a ``command`` to render instead, if a usable one works."""
 
     cause: Unchecked
     command: Command | None = None
@@ -35,8 +36,8 @@ class Explanation(NamedTuple):
 def explain(failure: ProgramError, candidates: Iterable[Alternative], tree: Tree) -> Explanation | None:
     """Return the unknown input that may have caused a failure, or None if the failure is certain.
 
-    That is the input of the first usable alternative that Helm accepts. Otherwise each alternative rules out the
-    problems that it lacks, and the one that rules out the last problem gives the input.
+    The first usable alternative that Helm accepts explains the failure. If there is none, each alternative eliminates
+    the problems that do not occur under it, and the alternative that eliminates the last problem is the explanation.
     """
     remaining = problems(failure)
     explanation = None
@@ -58,14 +59,14 @@ def explain(failure: ProgramError, candidates: Iterable[Alternative], tree: Tree
 
 
 def is_unknown_key(failure: ProgramError, command: Command, tree: Tree) -> bool:
-    """Return whether a schema rejects the name of a key, which no value and no other value file can mend."""
+    """Return whether a key violates ``additionalProperties: false``, which no further values can correct."""
     result = alternatives.accepting_any_keys(command).try_run(tree)
-    # An item with further lines is a choice, of which another branch may fit.
+    # A problem of several lines lists the branches of an anyOf or oneOf, and another branch may allow the key.
     return any("\n" not in problem for problem in problems(failure) - problems(result))
 
 
 def is_in_own_values(failure: ProgramError, command: Command, missing: MissingDependencies, tree: Tree) -> bool:
-    """Return whether a template reads below a value that the chart lacks, and that no dependency can supply."""
+    """Return whether a template fails on ``.Values.a.b`` for lack of an ``a`` that no missing dependency can supply."""
     if missing.may_set_any_value or not _POSITION.search(failure.stderr):
         return False
     result = missing.with_own_values(command).try_run(tree)
@@ -77,7 +78,10 @@ def _is_at_same_place(failure: ProgramError, other: ProgramError) -> bool:
 
 
 def problems(failure: list[Document] | ProgramError) -> set[str]:
-    """Return the items of the list in Helm's message, or else the whole message, without the columns in it."""
+    """Return the schema violations in Helm's message, or else the whole message without column numbers.
+
+    ``failure`` is a result of `Command.try_run`. A list of objects is a success, which has no problems.
+    """
     if isinstance(failure, list):
         return set()
     found = set()

@@ -15,7 +15,7 @@ class Flags(NamedTuple):
 
 
 def separate(arguments: Sequence[str]) -> Flags:
-    """Return the parts of some arguments for ``helm template``. A flag's value may also be the next argument."""
+    """Separate the ``helm template`` flags that name files from the others. A value may be the next argument."""
     flags = Flags([], {}, [])
     remaining = iter(arguments)
     for argument in remaining:

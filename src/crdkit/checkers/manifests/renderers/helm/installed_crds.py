@@ -49,7 +49,7 @@ _LOOKUP_TEMPLATE: Final = b"""
   {{- toJson $found -}}
 {{- end -}}
 """
-"""Takes the arguments of ``lookup`` as a list, and renders its result as JSON."""
+"""The named template that replaces ``lookup``. It takes the arguments as a list, and renders the result as JSON."""
 
 
 def may_read_crds(command: Command) -> bool:
@@ -116,7 +116,7 @@ def _release_annotations(tree: Tree, command: Command) -> JsonObject:
 
 
 def _as_installed(crd: Document, owner: JsonObject) -> JsonObject:
-    """Return a CRD without its schemas, and with a status.
+    """Return a CRD as ``lookup`` would find it, with a status and the server's metadata, but without `_LARGE_FIELDS`.
 
     If a release manages the CRD, it gets the annotations in ``owner``, as if this release had installed it.
     """

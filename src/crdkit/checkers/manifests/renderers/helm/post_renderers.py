@@ -24,6 +24,7 @@ class PostRenderers(NamedTuple):
     kustomizations: Sequence[JsonObject]
     """The patches and images to apply, in order."""
     skips_hooks: bool
+    """Whether Helm hooks bypass the post-renderers."""
     replaces_crds: bool
     """Whether an upgrade updates the CRDs in the chart's ``crds`` directory."""
 
@@ -31,10 +32,10 @@ class PostRenderers(NamedTuple):
 def post_render(
     tree: Tree, settings: PostRenderers, chart: Chart, rendered: Sequence[Document], *, has_all_values: bool
 ) -> list[Document]:
-    """Apply the kustomize post-renderers and the common metadata, which do not reach the CRDs in ``crds``.
+    """Return a release's objects after its post-renderers and common metadata, which skip the CRDs in ``crds``.
 
-    Raises `DocumentError` if one fails. Flux always runs one, to add its labels, and that rejects a repeated
-    object or key.
+    Raises `DocumentError` if a post-renderer fails. Flux always runs one, to add its labels, and that rejects a
+    repeated object or key. ``has_all_values`` is false if the chart was rendered without some of its deployed values.
     """
     untouched = []
     objects = []
@@ -48,7 +49,7 @@ def post_render(
             objects.append(document)
     for document in objects:
         for duplicate in document.duplicates:
-            # Keys that are made of missing values are all alike, so the template must have this one as it is.
+            # Keys that are computed from missing values may collide, so without all values only a literal key counts.
             if has_all_values or _has_literal_key(chart, duplicate.key):
                 raise DocumentError(f"{document.template}: {duplicate.message}, which Flux's post-renderer rejects", 1)
     named = [item.value for item in objects if not _is_hook(item) and string_at(item.value, "metadata", "name")]

@@ -26,6 +26,7 @@ from crdkit.checkers.manifests.renderers.helm.rendering import ChartBuild, Relea
 from crdkit.checkers.manifests.tree import Tree, once_per_tree
 
 _SCHEMA_PATH: Final = re.compile(r"at '([^']*+)': (?:additional properties '([^']*+)'|(?!'|validation failed))")
+"""The JSON pointer in Helm's message about a schema violation, and the key that is not allowed there, if any."""
 _SHARED_FLAGS: Final = ("--api-versions=", "--skip-schema-validation")
 """The values of ``--helm-option`` that describe the cluster or the check, and so apply to releases too."""
 
@@ -38,15 +39,18 @@ class ReleaseBuild(ChartBuild):
     """The HelmRelease or the Application, with its variables substituted."""
     namespace: str
     default_values: Sequence[Document]
+    """The chart's values.yaml, if that file is in the input."""
     given_values: Sequence[Document]
+    """The values that override the defaults. They serve only to locate findings; Helm gets those of ``release``."""
 
 
 def plan(
     tree: Tree, owner: Document, origin: Origin, release: Release, namespace: str, parameters: Sequence[Document] = ()
 ) -> Build:
-    """Return the build of a release in a namespace. ``parameters`` are the values that are passed as flags.
+    """Return the build of a release that ``owner``, a HelmRelease or an Application, installs in a namespace.
 
-    Raises `NotChecked`, or `NoInput` or `DocumentError` if the chart is unusable.
+    ``parameters`` give the lines of the values that ``release.flags`` set. Raises `NotChecked` if Helm is missing, and
+    `NoInput` or `DocumentError` if the chart is unusable.
     """
     template.require_helm(tree)
     chart = release.chart
@@ -73,12 +77,12 @@ def plan(
 
 
 def locate_objects(tree: Tree, build: ReleaseBuild, rendered: Sequence[Document]) -> Iterator[Input]:
-    """Yield the objects of a release at the line of its name, and record their templates as used."""
+    """Attribute each object to the name of its HelmRelease or Application, and record its template as used."""
     line = build.manifest.line(METADATA / "name")
     for document in rendered:
         tree.coverage.used.add(build.release.chart.source(document.template))
         placed = in_namespace(at_line(build.manifest.file, line, document), build.namespace)
-        # Under an assumption, the values that are missing may override the defaults.
+        # If an input was missing or guessed, it may override the defaults, so no finding points to those.
         placed.values = build.given_values if placed.assumptions else [*build.default_values, *build.given_values]
         if build.origin.substitution is not Substitution.NEVER:
             placed.unresolved = None
@@ -125,9 +129,9 @@ def parse_values(text: bytes, file: str, line: int) -> list[Document]:
 
 
 def parse_embedded(document: Document, path: FieldPath, text: str) -> list[Document]:
-    """Return the values in the text of a field. Raises `NoInput`.
+    """Parse the Helm values in ``text``, the YAML string at ``path`` in a document. Raises `NoInput`.
 
-    They have their own lines if the file has the text as a block, and otherwise all have the line of the field.
+    The values have their own lines if the string is a block scalar (``|``), and otherwise the line of the field.
     """
     line = document.line(path)
     values = parse_values(text.encode(), document.file, line + 1)
@@ -139,7 +143,7 @@ def parse_embedded(document: Document, path: FieldPath, text: str) -> list[Docum
 
 
 def embedded(document: Document, path: FieldPath, value: JsonObject) -> Document:
-    """Return the values in a field of a document, with their lines."""
+    """Return Helm values as a document whose line numbers are those of the field at ``path`` in another document."""
     return Document(document.file, value, document.source, document.list_path.join(path))
 
 

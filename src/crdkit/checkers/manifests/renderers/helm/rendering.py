@@ -39,6 +39,7 @@ from crdkit.checkers.manifests.variables import StandIns
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 UPGRADE_FAILS: Final = "what an upgrade renders"
+"""The ``detail`` of the `Unchecked` for a chart that fails to render as an upgrade of its installed CRDs."""
 _UPGRADE: Final = re.compile(rb"\.Release\.(?:IsUpgrade|IsInstall|Revision)\b")
 _REVISION: Final = re.compile(rb"(?<![\w$.)])[\w$.]*+(?<=\.Release\.Revision)")
 
@@ -50,17 +51,18 @@ class Release:
     chart: Chart
     tool: Tool
     name: str = ""
+    """The release name, which is empty for a chart that is rendered on its own."""
     values: Sequence[Document] = ()
     flags: Sequence[str] = ()
     file_parameters: Mapping[str, bytes] = field(default_factory=dict)
     unknown: frozenset[str] = frozenset()
-    """The variables without a value."""
+    """The names of the ``${NAME}`` variables that have no known value."""
     missing_input: Unchecked | None = None
-    """Set if the chart or some of its values may differ from those that are deployed."""
+    """The reason why the chart or its values may differ from the deployed ones, such as an encrypted Secret."""
     may_need_values: bool = False
-    """Whether nothing says that the values are all that the chart is installed with."""
+    """Whether ``values`` are only a guess, so that the chart's user may supply more."""
     other_values: Sequence[JsonObject] = ()
-    """The values that ``values`` may be meant to be combined with."""
+    """The values in the chart's other value files, which may be meant to be combined with ``values``."""
     has_defaults: bool = True
     """Whether the chart's values.yaml applies."""
     version_metadata: str = ""
@@ -97,13 +99,15 @@ class HelmRun:
         self._assumptions: list[Assumption] = []
         """The assumptions that apply to every object of the release."""
         self._earlier_failures: list[str] = []
+        """The messages of the failures that `_assume` has recorded."""
         self._possible_apis: list[str] = []
+        """The custom APIs that the chart names and that the cluster may or may not serve. `_command` sets them."""
         self._missing = MissingDependencies(release.chart) if release.chart.missing else None
         self._unknown_input = release.missing_input or next(iter(release.chart.substituted), None)
-        """Set if Helm lacks an input for which nothing can be tried."""
+        """The reason why the chart or its values may differ from the deployed ones in a way that cannot be guessed."""
 
     def output(self) -> Output:
-        """Return the objects. Raises `DocumentError` if the release would fail, or `NotChecked` if it may."""
+        """Return the objects. Raises `DocumentError` for a certain failure, and `NotChecked` for an uncertain one."""
         release = self._release
         command = self._command()
         is_compared = self._tree.options.is_update or self._tree.options.is_base
@@ -127,7 +131,7 @@ class HelmRun:
         return Output(objects, self._unchecked)
 
     def _command(self) -> Command:
-        """Return the inputs as they are known. This runs late, to see the CRDs of the earlier builds."""
+        """Return the Helm command for the known inputs, which include the APIs of the CRDs that were built so far."""
         release = self._release
         known, self._possible_apis = capabilities.apis(self._tree, self._chart, is_deployed=bool(release.name))
         flags = [f"--api-versions={','.join(known)}", f"--kube-version={self._tree.options.kube.git_version}"]
@@ -148,7 +152,10 @@ class HelmRun:
         return command
 
     def _usable_command(self, command: Command, failure: ProgramError) -> Command:
-        """Return a command that Helm accepts in place of one that has failed. The schemas come first, as in Helm."""
+        """Return a command that Helm accepts in place of one that has failed, or raise as `output` does.
+
+        A violation of values.schema.json is handled before a failure of the templates, since Helm checks it first.
+        """
         if not failure.stderr:  # Helm has crashed, or has not run.
             raise failure
         if any(map(schemas.is_schema, command.package)):
@@ -195,7 +202,7 @@ class HelmRun:
         if not (isinstance(result, list) or failures.is_in_own_values(result, with_stand_ins, missing, self._tree)):
             return self._first_accepted_alternative(command, failure, missing.cause)
         if failures.problems(result) != failures.problems(failure):
-            self._unchecked.remove(missing.cause)  # The next record says more.
+            self._unchecked.remove(missing.cause)  # `_assume` adds it again, with Helm's message.
             self._assume(missing.cause._replace(message=str(failure)), uses_placeholders=True)
             command = with_stand_ins
         if isinstance(result, list):
@@ -205,7 +212,11 @@ class HelmRun:
     def _first_accepted_alternative(
         self, command: Command, failure: ProgramError, unknown: Unchecked | None
     ) -> Command:
-        """Return a usable command for a chart whose templates fail. With an ``unknown`` input, that is no error."""
+        """Return the first usable alternative that Helm accepts for a command whose templates fail.
+
+        If there is none, raise `NotChecked` if an alternative or the ``unknown`` input may explain the failure, and
+        otherwise raise the failure.
+        """
         release = self._release
         has_lookup = release.tool is not Tool.ARGO_CD  # Argo CD renders without a cluster.
         candidates = [
@@ -229,7 +240,7 @@ class HelmRun:
         raise NotChecked(*cause._replace(message="; ".join([*self._earlier_failures, cause.message])))
 
     def _assume(self, cause: Unchecked, *, uses_placeholders: bool = False) -> None:
-        """Record a failure that ``cause`` may explain, and make the objects' errors depend on it.
+        """Record a failure that ``cause`` may explain, and add an assumption that turns errors into warnings.
 
         An unknown variable needs no such assumption, since validation skips the fields that contain it.
         """
@@ -256,13 +267,13 @@ class HelmRun:
     def _approximate_objects(self, objects: list[Document]) -> list[Document]:
         """Return the objects of a chart that was rendered with empty stand-ins for a missing dependency.
 
-        Only validation can use such objects, and not even that can use such a CRD.
+        Such objects are incomplete, so only ``crdkit validate`` (``follow_releases``) gets them, and never the CRDs.
         """
         if not self._tree.options.follow_releases:
             return []
         try:
             objects = self._post_render(objects)
-        except DocumentError:  # A patch may name an object whose name is empty. The chart is marked already.
+        except DocumentError:  # A patch's target may lack its name here. The missing dependency is reported already.
             return []
         return [document for document in objects if not defined_kind(document.value).kind]
 
@@ -295,7 +306,10 @@ class HelmRun:
         return post_render(self._tree, settings, self._chart, objects, has_all_values=not self._release.missing_input)
 
     def _compared(self, objects: list[Document], alternative: Alternative) -> list[Document]:
-        """Return the objects, each with an assumption that holds its form under an alternative, if that differs."""
+        """Render an alternative, and attach its version of each object that differs to that object as an assumption.
+
+        An error in such an object is then certain only if the other version has the error too.
+        """
         others = alternative.command.try_run(self._tree)
         if isinstance(others, ProgramError):
             return objects
@@ -337,7 +351,7 @@ class HelmRun:
         return result
 
     def _upgraded(self, command: Command, installed: list[Document]) -> list[Document] | None:
-        """Return the objects that an upgrade renders, or None if they are unknown or cannot differ from an install."""
+        """Return the objects that an upgrade renders, or None if Helm fails or they cannot differ from an install."""
         has_crds = self._chart.has_crds or any(defined_kind(document.value).kind for document in installed)
         crds = self._tree.options.installed_crds if has_crds else None
         if crds and installed_crds.may_read_crds(command):
@@ -359,7 +373,10 @@ class HelmRun:
         return result if isinstance(result, list) else None
 
     def _with_upgrade(self, command: Command, installed: list[Document]) -> list[Document]:
-        """Return the objects of an upgrade. Those that an install renders differently come first, with ``is_kept``."""
+        """Return the objects of an upgrade, preceded by each object of the install that the upgrade changes or omits.
+
+        The latter have ``is_kept``, which marks an object that is only created, and never updated.
+        """
         objects = installed
         if (result := self._upgraded(command, installed)) is not None:
             known = {object_key(document.value): document.assumptions for document in installed}
@@ -370,7 +387,7 @@ class HelmRun:
             values = {object_key(document.value): document.value for document in upgraded}
             only_installed = [item for item in installed if values.get(object_key(item.value)) != item.value]
             objects = [*(replace(document, is_kept=True) for document in only_installed), *upgraded]
-        if alternatives.LOOKUP.search(self._chart.templates):  # It keeps generated passwords.
+        if alternatives.LOOKUP.search(self._chart.templates):  # Charts use lookup to keep a generated password.
             for document in objects:
                 document.is_kept |= document.value.get("kind") == "Secret" and document.value.get("immutable") is True
         return objects

@@ -21,10 +21,11 @@ SCHEMA: Final = "values.schema.json"
 _REFERENCES: Final = ("$ref", "$dynamicRef", "$recursiveRef", "$schema", "$id", "id")
 _IDENTITY: Final = ("$id", "$schema")
 _BUNDLE: Final = "x-remote-schemas"
+"""The top-level key of a schema under which the downloaded parts are stored, by number."""
 _CONDITIONS: Final = ("oneOf", "not", "if")
 """The keywords under which a schema that accepts more can make the whole accept less."""
 _LOOPBACK: Final = re.compile(r"localhost|127\..*+|[^:]*+:.*+")
-"""The hosts for which Go uses no proxy, so that only the kernel could keep Helm from them."""
+"""A loopback or IPv6 host. For loopback, Go bypasses the closed proxy that keeps Helm off the network."""
 _MAX_BUNDLED: Final = 2000
 
 
@@ -35,7 +36,7 @@ def is_schema(name: str) -> bool:
 
 @once_per_tree
 def prepared(tree: Tree, chart: Chart) -> tuple[Package, list[Unchecked]]:
-    """Return the package of a chart with self-contained schemas, and why parts of them are not used."""
+    """Return a chart's files with self-contained schemas, and a reason for each schema or part that is left out."""
     package = dict(chart.package)
     unchecked = []
     for name, content in chart.package.items():
@@ -70,7 +71,11 @@ class _Bundler:
         self._parts: dict[str, Json] = {}
 
     def bundle(self) -> Json:
-        """Return the self-contained schema. Raises `NotChecked` if it must not be used."""
+        """Return the self-contained schema.
+
+        Raises `NotChecked` if a reference is unsafe, if there are too many remote parts, or if an unavailable part
+        could make the schema reject valid values.
+        """
         schema = self._visit(self._schema, self._base, is_remote=False)
         if self._parts:
             schema[_BUNDLE] = self._parts
@@ -113,6 +118,7 @@ class _Bundler:
         return {"$ref": f"#/{_BUNDLE}/{self._numbers[target]}"}
 
     def _resolve(self, url: str, fragment: str) -> Json:
+        """Return the part of a remote schema at a JSON pointer. If it is unavailable, record why and return ``{}``."""
         part = _download(self._tree, url)
         if isinstance(part, Unchecked):
             self.unavailable.append(part)
@@ -130,7 +136,7 @@ class _Bundler:
 
 @once_per_tree
 def _download(tree: Tree, url: str) -> Json:
-    """Return the schema at a URL, or an `Unchecked`."""
+    """Return the schema at a URL, or an `Unchecked` that says why it is not available."""
     if not tree.options.allow_remote:
         return Unchecked(Reason.NEEDS_REMOTE, f"the schema {url}")
     try:

@@ -39,7 +39,7 @@ _OTHER_VALUES: Final = ("values[-._]*.y*ml", "*[-._]values.y*ml", "values/*.y*ml
 
 @record
 class FoundCharts:
-    """The charts of the input that are not subcharts, and the listed files that belong to them."""
+    """The charts of the input that are not subcharts, and the files of the input that belong to them."""
 
     charts: list[Chart] = field(default_factory=list)
     files: set[Path] = field(default_factory=set)
@@ -52,7 +52,7 @@ class _ValueSet(NamedTuple):
 
     paths: Sequence[Path]
     is_guess: bool = False
-    """Whether nothing says that the chart is installed with exactly these files."""
+    """Whether the choice of files is a guess, unlike that of ``--helm-values`` or ``ci``, and so may lack values."""
     others: Sequence[Path] = ()
     """For a guess, the files that may supply the values which ``paths`` lack."""
 
@@ -85,7 +85,7 @@ def _add_chart(tree: Tree, found: FoundCharts, chart: Chart) -> None:
 
 
 def _cause_if_unused(tree: Tree, chart: Chart, place: str) -> Unchecked:
-    """Return why a file of a chart is not checked, if it has an object and no build takes one from it."""
+    """Return the reason to report if no build uses the file at ``place``, a path relative to the chart."""
     if chart.is_ignored(place):
         return Unchecked(Reason.NOT_DEPLOYED, "ignored by .helmignore")
     if chart.metadata.get("type") == "library":
@@ -100,9 +100,9 @@ def _cause_if_unused(tree: Tree, chart: Chart, place: str) -> Unchecked:
 
 
 def plan_charts(tree: Tree, found: FoundCharts, *, with_owners: bool) -> list[Build]:
-    """Return the builds of the charts that may render Flux or Argo CD objects, or else those of the other charts.
+    """Return the builds of the charts that are in ``found.with_owners``, or if ``with_owners`` is false, of the rest.
 
-    The former are built first, since what they render may deploy the latter.
+    The caller builds the former first, since the Flux or Argo CD objects that they render may deploy the latter.
     """
     installable = [chart for chart in found.charts if chart.metadata.get("type") != "library"]
     charts = [chart for chart in installable if (chart in found.with_owners) == with_owners]
@@ -158,7 +158,7 @@ def _has_values(tree: Tree, chart: Chart, path: Path) -> bool:
     try:
         values = releases.read_values(tree, path, chart.checkout)
     except NoInput:
-        return b"{{" not in tree.content(path)  # Otherwise its build reports the mistake.
+        return b"{{" not in tree.content(path)  # A malformed file is kept, so that its build reports the error.
     return not any("sops" in document.value or "$schema" in document.value for document in values)
 
 
@@ -171,7 +171,7 @@ def _requested_values(tree: Tree, chart: Chart, patterns: Sequence[str]) -> list
     def matching(pattern: str) -> list[Path]:
         for root in (chart.directory, tree.working_directory):
             if names := glob.glob(pattern, root_dir=root):  # noqa: PTH207
-                for directory in {(root / name).parent for name in names}:  # Its links are resolved below.
+                for directory in {(root / name).parent for name in names}:  # `locate` follows its links.
                     files.Checkout.around(directory).check(directory)
                 return sorted(files.locate(root / name) for name in names)
         return []
@@ -272,7 +272,7 @@ def _defaults(tree: Tree, chart: Chart) -> list[Document]:
 
 
 def _is_deployable(tree: Tree, path: Path) -> bool:
-    """Return whether a file in a chart starts a chart or a kustomization, or has an object that is no template."""
+    """Return whether a file in a chart's directory is a Chart.yaml, a kustomization or an untemplated manifest."""
     if path.name == CHART:
         return True
     if b"{{" not in tree.content(path):

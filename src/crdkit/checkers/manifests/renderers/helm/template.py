@@ -27,7 +27,7 @@ OLDEST: Final = (3, 17)
 _VERSION: Final = re.compile(r"v([0-9]{1,4}+)\.([0-9]{1,4}+)")
 _MAX_SECRET_BYTES: Final = 1 << 20
 _MARGIN: Final = 1.02
-"""Covers the differences between the estimate and Helm's own encoding."""
+"""The factor by which the estimated size of a release may exceed the limit, since Helm's own encoding differs."""
 _SOURCE: Final = re.compile(rb"^# Source: [^/\n]+/(.+?)\r?$", re.MULTILINE)
 
 
@@ -58,6 +58,7 @@ class Command:
     file_parameters: Mapping[str, bytes] = field(default_factory=dict)
     """The content for each key of ``--set-file``."""
     stand_ins: StandIns = field(default_factory=StandIns)
+    """The made-up values that Helm gets for unknown ``${NAME}`` variables and for encrypted values."""
 
     def with_flags(self, *flags: str) -> Command:
         """Return the command with more flags."""
@@ -72,7 +73,7 @@ class Command:
         return self.with_files({name: rewrite(text) for name, text in self.package.items() if is_template(name)})
 
     def digest(self) -> bytes:
-        """Return a hash of the chart and its values, but not of the flags that describe the cluster."""
+        """Return a hash of the chart, the release name, the values and all flags but ``--api-versions``."""
         flags = [flag for flag in self.flags if not flag.startswith("--api-versions=")]
         files = {**self.package, **{f"--set-file={key}": data for key, data in self.file_parameters.items()}}
         digest = hashlib.sha256(json.encode([self.name, list(self.values), flags]))
@@ -113,7 +114,7 @@ class Command:
 
 
 def check_size(command: Command, objects: Sequence[Document]) -> None:
-    """Raise `DocumentError` if the record of a release is too large.
+    """Raise `DocumentError` if the record of a release is too large for the Secret in which Helm stores it.
 
     The record is JSON with the chart's own files in base64, the values and the manifests. It is compressed with gzip,
     and encoded in base64 again. See https://helm.sh/docs/topics/advanced/#storage-backends.
@@ -133,7 +134,8 @@ def check_size(command: Command, objects: Sequence[Document]) -> None:
 def _templates_by_line(output: bytes, package: Package) -> dict[int, str]:
     """Return the template of each document in Helm's output, by the document's first line."""
     crds = b"\n".join(content for name, content in package.items() if documents.chart_subdirectory(name) == "crds")
-    copied = {match[0] for match in _SOURCE.finditer(crds)}  # Such a file is often the output of another chart.
+    # A file in crds/ is often the output of another chart, and then has "# Source:" comments of its own.
+    copied = {match[0] for match in _SOURCE.finditer(crds)}
     templates = {}
     template = CHART
     for text, line in documents.split(output):

@@ -37,7 +37,7 @@ _HELM: Final = "helm"
 _NO_LOAD_RESTRICTIONS: Final = "LoadRestrictionsNone"
 _OPTIONS_ADVICE: Final = " (if it needs options, use --kustomize-option)"
 _ANNOTATIONS_PATH: Final = re.compile(rb"metadata[./]annotations")
-"""Marks a patch or a replacement whose result the origin annotation could change."""
+"""A path to the annotations in a patch or a replacement, whose result the origin annotation could change."""
 _ORIGIN: Final = "config.kubernetes.io/origin"
 
 
@@ -53,6 +53,7 @@ def plan(tree: Tree, sources: KustomizationInputs, origin: Origin, flags: Sequen
     """Return the build of a kustomization. ``flags`` are for kustomize.
 
     Without ``--allow-remote``, the local parts of a kustomization are built, unless a remote part could change them.
+    If neither kustomize nor kubectl is installed, a kustomization that only lists resources is read without them.
     """
     file = sources.files[0] if sources.files else sources.file
     if sources.problems:
@@ -78,7 +79,7 @@ def plan(tree: Tree, sources: KustomizationInputs, origin: Origin, flags: Sequen
 
 
 def locate_error(tree: Tree, build: KustomizeBuild, error: DocumentError) -> Input:
-    """Attribute a failure to the kustomization, or if that was generated, to the resource that kustomize names."""
+    """Attribute a failure to the kustomization, or if Flux generates that, to the resource that kustomize names."""
     sources = build.layout.sources
     directory = sources.file.parent
     if build.file != sources.file:
@@ -123,6 +124,7 @@ class KustomizeRun:
         return bool(self._sources.missing) or any(isinstance(item.document, DocumentError) for item in inputs)
 
     def _workspace(self, apis: Sequence[str]) -> Workspace:
+        """Return the files for kustomize. With charts, add the script that runs Helm with ``apis`` as API versions."""
         workspace = self._layout.workspace()
         if not self._layout.uses_helm:
             return workspace
@@ -165,7 +167,10 @@ class KustomizeRun:
 
 
 def _wrapper(content: JsonObject, directory: str) -> JsonObject:
-    """Return a kustomization with the output of another, in which each object has an origin annotation."""
+    """Return a kustomization that includes ``directory`` and turns on ``originAnnotations``.
+
+    It repeats the ``sortOptions`` and ``buildMetadata`` of ``content``, the kustomization in that directory.
+    """
     result = {name: value for name, value in content.items() if name.casefold() == "sortoptions"}
     metadata = [option for name in content if name.casefold() == "buildmetadata" for option in items_at(content, name)]
     return result | {"resources": [directory], "buildMetadata": [*metadata, "originAnnotations"]}

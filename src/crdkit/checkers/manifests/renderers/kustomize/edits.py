@@ -15,7 +15,10 @@ _MERGED_BY_NAME: Final = ("images", "replicas")
 
 
 def edited(content: JsonObject, changes: JsonObject) -> JsonObject:
-    """Return a kustomization with some changes. Strings are replaced, maps merged and lists extended."""
+    """Return a kustomization with some changes. Strings are replaced, maps merged and lists extended.
+
+    An entry of ``images`` or ``replicas`` replaces an existing entry with the same name.
+    """
     result = dict(content)
     for name, change in changes.items():
         old = content.get(name)
@@ -32,7 +35,10 @@ def edited(content: JsonObject, changes: JsonObject) -> JsonObject:
 
 
 def changes_of(spec: Json, directory: Path) -> JsonObject:
-    """Return the changes that a Flux Kustomization, or ``kustomize`` in an Application, makes in a directory."""
+    """Return the kustomization fields that a Flux Kustomization's spec, or an Application's ``kustomize``, sets.
+
+    ``directory`` is the kustomization's, from which components are looked up for ``ignoreMissingComponents``.
+    """
     changes = {name: value_at(spec, field) for field, name in _RENAMED_FIELDS.items() if string_at(spec, field)}
     components = [name for name in items_at(spec, "components") if isinstance(name, str)]
     if value_at(spec, "ignoreMissingComponents") is True:
@@ -43,7 +49,7 @@ def changes_of(spec: Json, directory: Path) -> JsonObject:
 
 
 def patches_of(spec: Json) -> JsonObject:
-    """Return the changes for the ``images``, inline ``patches`` and ``commonMetadata`` in a spec."""
+    """Return the kustomization fields ``images`` and ``patches`` for a spec. ``commonMetadata`` becomes a patch."""
     patches = [
         {name: entry[name] for name in ("patch", "path", "target", "options") if name in entry}
         for entry in items_at(spec, "patches")

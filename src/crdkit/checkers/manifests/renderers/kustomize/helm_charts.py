@@ -37,10 +37,11 @@ _NO_DOWNLOAD: Final = 'echo "kustomize may not download a chart; name the chart 
 
 
 def script(helm: Executable, kube: KubeVersion, apis: Sequence[str], *, may_download: bool) -> bytes:
-    """Return the script through which kustomize runs Helm.
+    """Return the shell script that kustomize runs as its ``--helm-command``.
 
-    It rejects other flags and paths than kustomize's own, and describes the cluster to the charts. It claims to be
-    Helm 3, since most versions of kustomize reject Helm 4, and has the real version for the sake of the cache key.
+    The script rejects flags that kustomize itself does not use, and paths outside the workspace and ``TMPDIR``. It adds
+    the Kubernetes version and ``apis``. It claims to be Helm 3, since most versions of kustomize reject Helm 4. The
+    real version is in a comment, because the script is part of the cache key.
     """
     flags = shlex.join([f"--kube-version={kube.git_version}", *(f"--api-versions={api}" for api in apis)])
     path = shlex.quote(str(helm.path))
@@ -49,13 +50,16 @@ def script(helm: Executable, kube: KubeVersion, apis: Sequence[str], *, may_down
 
 
 def spelled(mapping: Json, *names: str) -> JsonObject:
-    """Return a mapping with some of its keys spelled as given, since kustomize ignores their case."""
+    """Return a mapping in which each key that matches one of ``names`` has that case. kustomize ignores case."""
     spellings = {name.casefold(): name for name in names}
     return {spellings.get(key.casefold()) or key: value for key, value in mapping_at(mapping).items()}
 
 
 def checked(entry: Json) -> JsonObject:
-    """Return the settings of a chart. Raises `NoInput` if the file names that kustomize makes of them are paths."""
+    """Return a chart's entry with its keys in the standard case.
+
+    Raises `NoInput` if the name or the version is absolute or has ``..``, since kustomize builds paths from them.
+    """
     settings = spelled(entry, "name", "repo", "version", "chartHome")
     for text in (string_at(settings, "name"), string_at(settings, "version")):
         if ".." in Path(text).parts or Path(text).is_absolute():

@@ -66,7 +66,7 @@ def parse_base(reference: str) -> Base:
 
 @once_per_tree
 def of_run(tree: Tree) -> Remotes:
-    """Return the downloads of one run."""
+    """Return the `Remotes` that all kustomizations of a tree share."""
     return Remotes(tree.checkouts)
 
 
@@ -87,7 +87,7 @@ class Remotes:
         return directory
 
     def containing(self, path: Path) -> Path | None:
-        """Return the download that a path is in, if there is one."""
+        """Return the downloaded file or repository root that a path is at or below, or None for any other path."""
         if not self.urls:
             return None
         return next((place for place in (path, *path.parents) if place in self.urls), None)
@@ -99,7 +99,7 @@ class Remotes:
         return self._download(url)
 
     def file_or_base(self, url: str) -> Path:
-        """Return the copy of a file if a URL has objects, and otherwise of a base. Raises `NoInput`."""
+        """Download a URL as a manifest, or failing that as a git base, and return the local path. Raises `NoInput`."""
         if not url.lower().startswith(("https://", "http://")):
             return self.base(url)
         try:

@@ -1,6 +1,8 @@
 """Finds every file and URL that a kustomization refers to, directly or through other kustomizations.
 
 kustomize later runs on a copy of exactly these files. A reference that leads out of the checkout is rejected here.
+That copy is the workspace, and a file's place is the path at which kustomize looks for it, which may be a link.
+A plugin is an entry of ``generators``, ``transformers`` or ``validators``, and its settings are its configuration.
 """
 
 from __future__ import annotations
@@ -35,7 +37,7 @@ _FILE_FIELDS: Final = (
     *("patches", "patchesStrategicMerge", "targetFilePath", "valuesFile"),
 )
 _FIELD_NAMES: Final = {name.casefold(): name for name in (*_DIRECTORY_FIELDS, *_FILE_FIELDS)}
-"""kustomize ignores the case of field names."""
+"""The fields that can hold a path, by their case-folded names, since kustomize ignores the case of field names."""
 _REMOTE: Final = re.compile(r"(?i)[a-z+]++://|git::|[\w.-]++@[\w.-]++[:/]|github\.com[:/]")
 
 
@@ -67,7 +69,7 @@ class _Entry(NamedTuple):
     field: str
     reference: str
     is_listed: bool
-    """Whether it is in a kustomization, and so must exist. In a plugin's settings, it may be no path at all."""
+    """Whether the reference is in a kustomization, and so must exist. In a plugin's settings, it may not be a path."""
     plugin_base: Path | None
     """If the reference leads to the settings of plugins, the directory of the kustomization that uses them."""
 
@@ -77,9 +79,10 @@ class _Entry(NamedTuple):
 
 
 class _Target(NamedTuple):
-    """The file or directory of a local reference. ``problem`` says why it must not be read.
+    """The file or directory of a local reference. ``problem`` says why it must not be read, or is empty.
 
-    ``named`` is the path as kustomize would join it, ``path`` its identity, and ``real`` is without any link.
+    ``named`` is the path as kustomize would join it, and ``real`` has all links resolved. ``path`` identifies the
+    target in the `Tree`: it is like ``real``, except that a link to a file keeps its own name.
     """
 
     named: Path
@@ -129,10 +132,11 @@ class KustomizationInputs:
         self.settings: list[Path] = []
         """Patches, generators' files and the configuration of transformers."""
         self.places: dict[Path, Path] = {file: file} if files.is_file(file) else {}
-        """The file that kustomize must find at each path."""
+        """The file to copy to each path at which kustomize will look for one."""
         self.directories: set[Path] = set()
+        """The directories that must exist in the workspace, even if they are empty."""
         self.redirections: dict[tuple[Path, str], Path] = {}
-        """The path that takes the place of a URL or of a link to a directory, by the directory that has the entry."""
+        """The local path that replaces a URL or a link to a directory, by the referring directory and the reference."""
         self.plugin_files: dict[Path, Path] = {}
         """The places of the settings of generators and transformers, each with the directory that uses it."""
         self.remote: list[tuple[str, str]] = []
@@ -140,9 +144,12 @@ class KustomizationInputs:
         self.missing: list[str] = []
         """The files and directories that a kustomization names and that do not exist."""
         self.problems: list[str] = []
-        """Why the kustomization must not be built."""
+        """The errors that prevent the build, such as a failed download or a path that leaves the checkout."""
         self.outside: list[str] = []
-        """kustomize's errors for links that leave a kustomization's directory, which their copies would not cause."""
+        """The load restrictor's errors for links that leave a kustomization's directory.
+
+        kustomize cannot report them itself, since the workspace has regular files in place of links.
+        """
         self.has_built_plugins = False
         """Whether the settings of a plugin are the output of another kustomization, and so may name any file."""
         self.checkout = tree.scope(file).checkout
@@ -285,7 +292,7 @@ class KustomizationInputs:
             self._add_plugins(entry.plugin_base, self._tree.read(path))
 
     def _register(self, entry: _Entry, path: Path, place: Path) -> bool:
-        """Put a file at its place, and return whether it is regular and has not been used in this way before."""
+        """Record a file in `places`. Return False if it is not a regular file, or was already seen in the same role."""
         if (place, entry.field, entry.plugin_base) in self._seen:
             return False
         self._seen.add((place, entry.field, entry.plugin_base))

@@ -1,6 +1,7 @@
-"""Finds the kustomizations in the input, and plans the builds that apply unless Flux or Argo CD deploys them.
+"""Finds the kustomizations in the input, and plans to build each on its own.
 
-A file below a kustomization that nothing refers to is skipped if it is a patch, and otherwise read as a plain manifest.
+These are fallback builds, which are dropped if Flux or Argo CD turns out to deploy the same files. A file below a
+kustomization that nothing refers to is skipped if it is a patch, and otherwise read as a plain manifest.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ class FoundKustomizations:
     by_directory: dict[Path, KustomizationInputs] = field(default_factory=dict)
     files: list[Path] = field(default_factory=list)
     unlisted: list[Path] = field(default_factory=list)
-    """Those of the files that no kustomization refers to, and that are not patches."""
+    """The members of ``files`` that no kustomization refers to, and that are not patches."""
     uses_flux: bool = False
     """Whether the input has a Flux Kustomization. Flux lets a kustomization read files outside its directory."""
 

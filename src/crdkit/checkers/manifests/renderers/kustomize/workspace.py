@@ -45,24 +45,27 @@ _CHART_HOME: Final = ".charts"
 
 
 class Layout:
-    """The inputs of a kustomization, without the remote resources and charts that are not available.
+    """The content of a kustomization's workspace, without the remote resources and charts that are not available.
 
     With ``inflates_charts``, the charts of ``helmCharts`` are put where kustomize looks for them, so that it downloads
-    nothing. So are those of generators, if Helm is enabled. Raises `NoInput` or `DocumentError` if one is wrong.
+    nothing. So is the chart of each HelmChartInflationGenerator, if Helm is enabled. The constructor raises `NoInput`
+    or `DocumentError` for an invalid chart.
     """
 
     def __init__(self, tree: Tree, sources: KustomizationInputs, *, inflates_charts: bool) -> None:
         self.omitted: list[Unchecked] = []
-        """What is left out of the build, which can make it fail."""
+        """The remote resources and the charts that are left out, whose absence can make the build fail."""
         self.unchecked: list[Unchecked] = []
-        """What the charts that are built lack."""
+        """The dependencies and schemas that the included charts lack."""
         self.charts: list[charts.Chart] = []
         self._tree = tree
         self.sources = sources
         self._generated: dict[Path, bytes] = {}
+        """The content of the files that are rewritten or added for the workspace, by their local paths."""
         paths = [sources.file.parent, *sources.places, *sources.directories]
         local = [path for path in paths if not sources.remotes.containing(path)]
         self.root = Path(os.path.commonpath([files.real(sources.checkout.root), *local]))
+        """The local directory that `ROOT` stands for, which contains the checkout and all local inputs."""
         self._chart_directories: set[Path] = set()
         contents = {}
         for file, content in sources.kustomizations.items():
@@ -88,7 +91,7 @@ class Layout:
         return (ROOT / path.relative_to(self.root)).as_posix()
 
     def apis(self) -> tuple[list[str], list[str]]:
-        """Return the APIs that the charts are known to find, and the others that they look for."""
+        """Return the APIs that the cluster is known to serve, and others that the charts name and that may exist."""
         known: set[str] = set()
         possible: set[str] = set()
         for chart in self.charts:
@@ -98,7 +101,7 @@ class Layout:
         return sorted(known), sorted(possible)
 
     def workspace(self) -> Workspace:
-        """Read the files. Raises `NoInput` if one is unreadable, and `DocumentError` if they are too large."""
+        """Read the files into a `Workspace`. Raises `NoInput` if one is unreadable, or `DocumentError` if too large."""
         sources = self.sources
         if sum(path.stat().st_size for path in sources.places.values()) > _MAX_BYTES:
             raise DocumentError(f"the files of the kustomization are larger than {_MAX_BYTES} bytes", 1)
@@ -144,7 +147,7 @@ class Layout:
         return rewritten(value, rewrite)
 
     def _plugins(self, directory: Path, inputs: Sequence[Input]) -> bytes | None:
-        """Return the text of the settings of some plugins, or None if they are malformed or need no change."""
+        """Return plugin settings as YAML with workspace paths, or None if they are malformed or need no change."""
         settings = [document.value for document in documents.objects(inputs)]
         if len(settings) < len(inputs):
             return None
@@ -191,7 +194,10 @@ class Layout:
         return entry if self._add_chart(directory, entry, home, new_home) else _without_effect(entry)
 
     def _add_chart(self, directory: Path, entry: JsonObject, home: Path, new_home: Path) -> bool:
-        """Put a chart below ``new_home``, and return whether it is available. Raises `NoInput` or `DocumentError`."""
+        """Copy a chart from the ``chartHome`` at ``home``, or from its repository, to the one at ``new_home``.
+
+        Return whether the chart is available. Raises `NoInput` or `DocumentError`.
+        """
         name = string_at(entry, "name")
         repository = string_at(entry, "repo")
         version = string_at(entry, "version")
@@ -219,7 +225,7 @@ class Layout:
 
 
 def _without_effect(generator: JsonObject) -> JsonObject:
-    """Return the settings of a generator that adds nothing to the output, since an entry cannot be empty."""
+    """Return a generator without output, to replace one whose chart is unavailable. An entry cannot be empty."""
     options = {"annotations": {"config.kubernetes.io/local-config": "true"}}
     name = f"omitted-{zlib.crc32(json.encode(generator))}"
     return {"apiVersion": "builtin", "kind": "ConfigMapGenerator", "metadata": {"name": name}, "options": options}
