@@ -252,7 +252,10 @@ class ServerOptions(TypedDict, total=False):
     audit_log_path: Annotated[OutputFile, _logs("Write an audit log, which `crdkit versions clients` can read.")]
     audit_policy_file: Annotated[
         InputFile,
-        _logs("Audit policy that says what to log.", described_default="one event per request, at the Metadata level"),
+        _logs(
+            "Audit policy that says what to log. It has no effect without an audit log.",
+            described_default="one event per request, at the Metadata level",
+        ),
     ]
 
     port: Annotated[
