@@ -15,6 +15,7 @@ from typing import Final
 
 from crdkit.apiextensions.schema.structural import RESOURCE_FIELDS, TYPE_FIELDS
 from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.grouping import interleaved
 from crdkit.apimachinery.meta.paths import ANY_ITEM, ANY_KEY, METADATA, ROOT, FieldPath, PathStep
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
@@ -290,7 +291,7 @@ class Generator:
         if isinstance(value, dict):
             names = [name for name in node.properties if name in hints.fields]
             edits = [self._field_edits(node, value, name, hints) for name in names]
-            yield from _interleave([*edits, self._map_edits(node, value, hints)])
+            yield from interleaved([*edits, self._map_edits(node, value, hints)])
         elif isinstance(value, list):
             yield from self._list_edits(node, value, hints)
         combined = Hints(set(), hints.constants + node.hints.constants, hints.patterns + node.hints.patterns)
@@ -312,7 +313,7 @@ class Generator:
         if node.schema.values:
             keys = [*(list(fields)[:1] or [_MAP_KEY]), *hints.strings, *sorted(hints.fields), "Not valid!", ""]
             yield from ({key: value} for value in islice(fields.values(), 1) for key in keys)
-            yield from _interleave(self._field_edits(node, fields, key, hints) for key in keys)
+            yield from interleaved(self._field_edits(node, fields, key, hints) for key in keys)
             for size in hints.sizes(_MAX_EDITED_ELEMENTS):
                 yield self._grow_object(node, fields, size)
 
@@ -391,13 +392,3 @@ def _unseen(values: Iterable[Json], seen: set[str]) -> Iterator[Json]:
         if (key := repr(value)) not in seen:
             seen.add(key)
             yield value
-
-
-def _interleave(iterators: Iterable[Iterator[Json]]) -> Iterator[Json]:
-    """Yield one item from each iterator in rotation, so that a long iterator does not delay the others."""
-    pending = deque(iterators)
-    while pending:
-        iterator = pending.popleft()
-        for value in islice(iterator, 1):
-            yield value
-            pending.append(iterator)

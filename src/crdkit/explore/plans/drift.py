@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import zip_longest
 from typing import Final
 
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.grouping import interleaved
 from crdkit.apimachinery.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at
@@ -64,7 +64,7 @@ def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
         planned.append(Addition(step, "annotation", frozenset(named), custom))
     if workloads := [key for key in named if keys.has_rollouts(reference.states[step].first(key))]:
         planned.append(Addition(step, "container", frozenset(workloads), custom))
-    return planned + [history for row in zip_longest(changes, deletions) for history in row if history]
+    return [*planned, *interleaved([changes, deletions])]
 
 
 def _cascading_deletions(samples: frozenset[ObjectKey], reference: Reference, step: int) -> Iterator[CascadingDeletion]:

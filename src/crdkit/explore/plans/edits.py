@@ -9,10 +9,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
-from itertools import islice, zip_longest
+from itertools import islice
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.grouping import interleaved
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -85,7 +86,7 @@ def plan(samples: Samples, reference: Reference, kube: KubeVersion) -> EditPlan:
             found = list(islice(_data_variations(obj), _MAX_KEYS))
         groups.append(list(_numbered(_edit(samples, name, variation, edited) for variation, edited in found)))
     unedited = {str(kind): unvaried_fields(schema, varied[kind]) for kind, schema in schemas.items()}
-    edits = [edit for row in zip_longest(*groups) for edit in row if edit]
+    edits = list(interleaved(groups))
     if jobs := reference.transient_jobs(samples.last_step):
         edits += [replace(edit, id=f"{edit.id}:running", running_jobs=jobs) for edit in edits]
     return EditPlan(edits, {kind: fields for kind, fields in unedited.items() if fields})
@@ -140,7 +141,7 @@ def _likeliest_first(
             enums.append((variation, edited))
         else:
             others.append((variation, edited))
-    return [entry for row in zip_longest(reaching, enums, others) for entry in row if entry]
+    return list(interleaved([reaching, enums, others]))
 
 
 def _numbered(edits: Iterable[Edit]) -> Iterator[Edit]:

@@ -10,9 +10,10 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import groupby, zip_longest
+from itertools import groupby
 from typing import Final
 
+from crdkit.apimachinery.meta.grouping import interleaved
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import FAULT_TYPES, InjectedFault
@@ -59,7 +60,7 @@ def plan(reference: Reference) -> list[InjectedFault]:
     planned += _discovery(traces[0].steps[0], requests)
     by_type = [[fault for fault in planned if fault.type == name] for name in FAULT_TYPES]
     errors = [replace(write, type="error") for write in sorted(writes, key=lambda write: write != first)]
-    return errors + [fault for row in zip_longest(*by_type) for fault in row if fault]
+    return [*errors, *interleaved(by_type)]
 
 
 def _writes_to_disturb(reference: Reference) -> list[InjectedFault]:

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import zip_longest
 
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.grouping import grouped
+from crdkit.apimachinery.meta.grouping import grouped, interleaved
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests.identity import ObjectKey, group_kind, needs_operator, object_key
@@ -119,7 +118,7 @@ def children(reference: Reference, step: int) -> list[ObjectKey]:
     """
     created = sorted(reference.states[step].created_by(reference.traces[0].steps[1 : step + 1]))
     by_kind = grouped(created, lambda key: key.group_kind).values()
-    return [key for row in zip_longest(*by_kind) for key in row if key]
+    return list(interleaved(by_kind))
 
 
 def _last_creating_step(scenario: Scenario, kube: KubeVersion) -> int:

@@ -11,6 +11,7 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.apiextensions.crd.defaulting import storage_versions
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
@@ -118,7 +119,7 @@ class UpgradeAttempt(SoleAttempt):
         step = self.recorder.steps[-1]
         if step.phase is not Phase.UPGRADE:
             return
-        versions = _storage_versions(self.run)
+        versions = _storage_version_by_kind(self.run)
         step.unusable = []
         for index, stored in enumerate(step.snapshot.objects):
             if needs_operator(stored, self.run.setup.kube):
@@ -151,13 +152,12 @@ def _switch(run: Run) -> None:
     run.start(release)
 
 
-def _storage_versions(run: Run) -> dict[str, str]:
+def _storage_version_by_kind(run: Run) -> dict[str, str]:
     """Return the storage version of each CRD, by ``Kind.group``."""
     versions = {}
     for obj in run.journal.objects.values():
         if group_kind(obj) == keys.CRD:
-            names = [version["name"] for version in obj["spec"]["versions"] if version["storage"]]
-            versions[str(defined_kind(obj))] = names[0]
+            versions[str(defined_kind(obj))] = storage_versions(obj["spec"])[0]
     return versions
 
 

@@ -19,6 +19,7 @@ from http import HTTPStatus
 from typing import Final, NamedTuple, TypeVar
 
 from crdkit.apiextensions.crd import versions
+from crdkit.apiextensions.crd.defaulting import storage_versions
 from crdkit.apiextensions.crd.schemas import version_schema
 from crdkit.apiextensions.schema import structural
 from crdkit.apiextensions.schema.structural import Structural
@@ -82,7 +83,7 @@ class ObjectReference(NamedTuple):
 
 def storage_version(crd: JsonObject) -> str:
     """Return the name of a CRD's storage version."""
-    return next(str(version["name"]) for version in crd["spec"]["versions"] if version["storage"])
+    return storage_versions(crd["spec"])[0]
 
 
 def needs_migration(crd: JsonObject) -> bool:
