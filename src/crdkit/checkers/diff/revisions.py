@@ -138,7 +138,7 @@ class Revision:
         first = self.documents.setdefault(name, document)
         self.copies.setdefault(name, []).append(document)
         is_same_template = (first.origin, first.template) == (document.origin, document.template)
-        if is_same_template and first.is_kept and not document.is_kept:
+        if is_same_template and first.is_create_only and not document.is_create_only:
             self.documents[name] = document  # An upgrade renders the template differently from an installation.
         elif not deep_equal(_without_webhook_address(first.value), _without_webhook_address(document.value)):
             places = [item.origin.label or item.file for item in (first, document)]

@@ -99,7 +99,7 @@ class Document:
     """The Flux or Argo CD object that deploys this one."""
     assumptions: tuple[Assumption, ...] = ()
     """The guesses, such as made-up Helm values, that may give the object errors which the deployed one lacks."""
-    is_kept: bool = False
+    is_create_only: bool = False
     """Whether the object is only ever created, and never updated, like the CRDs in a chart's ``crds``."""
     release_digest: bytes = b""
     """A hash of the chart and the values that the object was rendered with. It is set only for a comparison."""

@@ -17,7 +17,7 @@ from crdkit.checkers.manifests.submodules import Submodules
 
 _MERGE_BASE: Final = "..."
 _FETCH_IT: Final = "if it is a branch or tag, fetch it first"
-_RELEASE_MARKERS: Final = (b"toolkit.fluxcd.io", b"argoproj.io")
+_OWNER_GROUPS: Final = (b"toolkit.fluxcd.io", b"argoproj.io")
 
 
 class RevisionCopy(NamedTuple):
@@ -101,7 +101,7 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
     (directory / ".git").mkdir()  # `Checkout.around` then takes the directory for the root of a repository.
     try:
         write(selected)
-        if any(entry.mode == LINK_MODE for entry in selected) or _has_release(directory, selected):
+        if any(entry.mode == LINK_MODE for entry in selected) or _may_have_owner(directory, selected):
             write(set(entries) - selected)
             copy.missing.update(submodules.missing)
         elif any(entry.path.name in MARKER_FILES for entry in selected):
@@ -118,11 +118,11 @@ def _overlaps(left: PurePosixPath, right: PurePosixPath) -> bool:
     return left.is_relative_to(right) or right.is_relative_to(left)
 
 
-def _has_release(directory: Path, entries: Iterable[Entry]) -> bool:
+def _may_have_owner(directory: Path, entries: Iterable[Entry]) -> bool:
     """Return whether a file that has been copied may have an object of Flux or Argo CD, which refers to other files."""
     paths = (directory / entry.path for entry in entries)
     contents = (path.read_bytes() for path in paths if not files.has_link(path))
-    return any(marker in content for content in contents for marker in _RELEASE_MARKERS)
+    return any(group in content for content in contents for group in _OWNER_GROUPS)
 
 
 def exists(source: str) -> bool:

@@ -102,7 +102,7 @@ class Runner:
             report.skip(step.subject, cause)
             return
         old = self._sender.old_version(step)
-        if old and step.document.is_kept and step.role is Role.CHECKED and step.is_context:
+        if old and step.document.is_create_only and step.role is Role.CHECKED and step.is_context:
             await self._check_kept(step, old, report)
             return
         prepared = await self._prepared(step, old, report) if old else step

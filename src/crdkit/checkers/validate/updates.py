@@ -83,14 +83,15 @@ def is_created(document: Document) -> bool:
 
     Helm and Argo CD recreate a hook, unless its delete policy removes it only after a failure. Even then, a hook that
     runs only on installation or in tests is not updated. Other objects need a setting in `_NOT_UPDATED`, or are kept as
-    they are by Helm (`Document.is_kept`).
+    they are by Helm (`Document.is_create_only`).
     """
     for hook in _HOOKS:
         if events := settings(document, hook):
             policies = settings(document, f"{hook}-delete-policy")
             stays = policies and policies <= {"hook-failed", "hookfailed"}
             return not stays or events <= {"pre-install", "post-install", "test", "skip"}
-    is_forced = document.is_kept or any(settings(document, name) & {*known} for name, known in _NOT_UPDATED.items())
+    is_annotated = any(settings(document, name) & {*known} for name, known in _NOT_UPDATED.items())
+    is_forced = document.is_create_only or is_annotated
     return is_forced and not is_crd(document.value)  # Recreating a CRD would delete its custom resources.
 
 
@@ -217,7 +218,8 @@ def predecessor(step: Step, candidates: Sequence[Step], definitions: Iterable[St
     # A difference may be due to a placeholder, or to a value that was unknown in the old version and is known now.
     if old.is_approximate or new.is_approximate or (_lacks_values(old) and not _lacks_values(new)):
         return None
-    if any(_likeness(other, best) > _likeness(step, best) for other in definitions if not other.document.is_kept):
+    updatable = (other for other in definitions if not other.document.is_create_only)
+    if any(_likeness(other, best) > _likeness(step, best) for other in updatable):
         return None
     # A release that has not changed is not upgraded, so the random values of its chart stay as they are. The manifest
     # is therefore its own old version.

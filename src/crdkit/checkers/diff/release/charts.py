@@ -36,8 +36,8 @@ _DIRECTORIES: Final = ("crds", "templates")
 class ChartUpgrade:
     """The manifests of the CRD ``name`` in the ``old`` and the ``new`` version of one chart. Either list may be empty.
 
-    If the old chart is unknown, ``old`` has the CRD from a plain file or a cluster. A manifest with ``is_kept`` is used
-    only by a new installation, like a file in ``crds``.
+    If the old chart is unknown, ``old`` has the CRD from a plain file or a cluster. A manifest with ``is_create_only``
+    is used only by a new installation, like a file in ``crds``.
     """
 
     name: str
@@ -58,7 +58,9 @@ class ChartUpgrade:
 
     def _hooks(self, *events: str) -> list[Document]:
         """Return the new manifests that the upgrade renders as hooks for any of ``events``, such as ``pre-upgrade``."""
-        return [document for document in self.new if not document.is_kept and _hook_events(document) & set(events)]
+        return [
+            document for document in self.new if not document.is_create_only and _hook_events(document) & set(events)
+        ]
 
     def _deletes(self) -> bool:
         """Return whether the CRD leaves the release without having the keep policy in the cluster.
@@ -125,7 +127,7 @@ class ChartUpgrade:
             skipped = "a CRD that has left the chart"
         elif chart_directory(self.new[0]) == "crds":
             skipped = "the chart's crds/ directory"
-        elif self.new[0].is_kept:
+        elif self.new[0].is_create_only:
             skipped = "a template that renders only for a new installation"
         else:
             skipped = "hooks other than pre-upgrade and post-upgrade"
@@ -175,7 +177,9 @@ def _hook_events(document: Document) -> set[str]:
 
 def _is_in_release(document: Document) -> bool:
     """Return whether a manifest is in the Helm release: a template that is neither a hook nor for installs only."""
-    return not document.is_kept and HOOK not in _annotations(document) and chart_directory(document) == "templates"
+    return (
+        not document.is_create_only and HOOK not in _annotations(document) and chart_directory(document) == "templates"
+    )
 
 
 def _owning_release(document: Document) -> str:

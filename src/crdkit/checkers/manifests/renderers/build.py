@@ -81,7 +81,7 @@ def failed_build(file: Path, sources: Sequence[Path], message: str) -> Build:
     return FailedBuild(file=file, sources=sources, cause=DocumentError(message, 1))
 
 
-def failure(owner: Document, message: str, field: FieldPath = METADATA / "name") -> Build:
+def invalid_owner(owner: Document, message: str, field: FieldPath = METADATA / "name") -> Build:
     """Return a build that only reports an error in a Flux or Argo CD object, at the line of one of its fields."""
     error = owner.error(field, message)
     return FailedBuild(file=files.locate(owner.file), cause=DocumentError(message, 1), located_error=error)

@@ -19,7 +19,7 @@ from crdkit.checkers.manifests.identity import GroupKind, display_name, group_ki
 from crdkit.checkers.manifests.origin import Origin, Substitution, Tool
 from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.argo import application_sets, applications
-from crdkit.checkers.manifests.renderers.build import Build, failure
+from crdkit.checkers.manifests.renderers.build import Build, invalid_owner
 from crdkit.checkers.manifests.renderers.flux import helm_releases, kustomizations
 from crdkit.checkers.manifests.renderers.kustomize.standalone import plan_kustomizations
 from crdkit.checkers.manifests.stages.discovery import Discovery
@@ -84,7 +84,7 @@ def plan_owner(tree: Tree, owner: Document, history: PlanningHistory) -> list[Bu
     except NotChecked as error:
         tree.coverage.mark(owner, error.record)
     except (NoInput, DocumentError) as error:
-        builds.append(failure(owner, str(error)))
+        builds.append(invalid_owner(owner, str(error)))
     # An assumption that leaves the owner's spec as it is does not concern what the owner deploys.
     spec = owner.value.get("spec")
     inherited = next((cause for cause, other, _ in owner.assumptions if value_at(other, "spec") != spec), None)

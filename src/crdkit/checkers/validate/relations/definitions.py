@@ -29,7 +29,7 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
         document = step.document
         # The user cannot correct a duplicate in the base revision. An ordinary object that already exists, or that Helm
         # never upgrades, is not applied together with the input, so it overwrites nothing.
-        if document.is_in_base or (not step.is_context and (step.role is Role.EXISTING or document.is_kept)):
+        if document.is_in_base or (not step.is_context and (step.role is Role.EXISTING or document.is_create_only)):
             continue
         overlay = NO_OVERLAY if is_one_cluster else step.overlay
         unit = "" if step.is_context else document.origin.label or _applied_with(document.file)

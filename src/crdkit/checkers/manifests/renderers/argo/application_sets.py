@@ -26,7 +26,7 @@ from crdkit.checkers.manifests.origin import Origin
 from crdkit.checkers.manifests.renderers import repositories
 from crdkit.checkers.manifests.renderers.argo import generators
 from crdkit.checkers.manifests.renderers.argo.templates import Templates
-from crdkit.checkers.manifests.renderers.build import Build, ReadyBuild, failure
+from crdkit.checkers.manifests.renderers.build import Build, ReadyBuild, invalid_owner
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
@@ -49,16 +49,16 @@ def plan(tree: Tree, owner: Document, origin: Origin) -> Iterable[Build]:
         for generator in items_at(owner.value, "spec", "generators"):
             applications += _generate(tree, owner, generator)
     except DocumentError as error:
-        yield failure(owner, str(error), SPEC / "template")
+        yield invalid_owner(owner, str(error), SPEC / "template")
         return
     valid = []
     name_field = SPEC / "template" / "metadata" / "name"
     counts = Counter(string_at(application, "metadata", "name") for application in applications)
     for name, count in counts.items():
         if problems := names.dns1123_subdomain(name):
-            yield failure(owner, f'the Application name "{name}" is invalid: {problems[0]}', name_field)
+            yield invalid_owner(owner, f'the Application name "{name}" is invalid: {problems[0]}', name_field)
         elif count > 1:
-            yield failure(owner, f'{count} Applications are named "{name}"', name_field)
+            yield invalid_owner(owner, f'{count} Applications are named "{name}"', name_field)
         else:
             valid.append(name)
     place = owner.list_path / "spec" / "template"
@@ -101,7 +101,7 @@ def _generate(tree: Tree, owner: Document, generator: Json) -> list[JsonObject]:
             if pattern := _glob_pattern(path):
                 _mark_uncertain(tree, owner, source, pattern, cause)
             if pattern := _glob_pattern(_predictable_part(path)):
-                _require_path(tree, owner, source, pattern)
+                _mark_if_missing(tree, owner, source, pattern)
     return []
 
 
@@ -117,7 +117,7 @@ def _mark_uncertain(tree: Tree, owner: Document, source: JsonObject, pattern: st
             tree.coverage.uncertain[directory] = cause._replace(reason=Reason.NEEDS_CLUSTER)
 
 
-def _require_path(tree: Tree, owner: Document, source: JsonObject, pattern: str) -> None:
+def _mark_if_missing(tree: Tree, owner: Document, source: JsonObject, pattern: str) -> None:
     """Record the ApplicationSet as not fully checked if a glob pattern is not found in a source's repository."""
     file = files.locate(owner.file)
     url = string_at(source, "repoURL")

@@ -85,14 +85,14 @@ class Generators:
         root = repository.root()
         if repository.other_revision:
             raise NotChecked(*repository.other_revision)
-        paths = repositories.files_in(self._tree, root)
+        names = repositories.files_in(self._tree, root)
         if entries := items_at(spec, "directories"):
-            directories = sorted({parent.as_posix() for path in paths for parent in Path(path).parents[:-1]})
+            directories = sorted({parent.as_posix() for path in names for parent in Path(path).parents[:-1]})
             visible = [path for path in directories if "/." not in f"/{path}"]
             selected = self._selected(visible, entries, are_files=False)
             found = [self._path_parameters(spec, directory, "") for directory in selected]
         else:
-            selected = self._selected(paths, items_at(spec, "files"), are_files=True)
+            selected = self._selected(names, items_at(spec, "files"), are_files=True)
             found = [parameters for path in selected for parameters in self._file_parameters(spec, root, path)]
         values = strings(spec.get("values"))
         if not values:

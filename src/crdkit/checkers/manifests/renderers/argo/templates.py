@@ -21,7 +21,7 @@ from crdkit.checkers.manifests.tree import Tree
 
 _TAG: Final = re.compile(r"\{\{([^{}]*+)\}\}")
 _STRING: Final = r""""(?>[^"\\\n]|\\.)*+"?|`[^`]*+`?"""
-_ACTION_OR_TOKEN: Final = re.compile(
+_TOKEN: Final = re.compile(
     rf"""(?P<literal>{_STRING}|/\*(?>[^*]|\*(?!/))*+(?:\*/|\Z)) | (?P<end>\}}\}})
     | (?<![\w$.)])(?P<start>\$\w*+)?(?P<fields>(?>\.[A-Za-z_]\w*+)++)
     | (?<![\w$.])slugify(?>\ ++(?P<length>[0-9]{{1,4}}+)(?>\ ++(?P<by_words>true|false))?)?(?P<slugify>\b)
@@ -110,7 +110,7 @@ class Templates:
         while (start := text.find("{{", position)) >= 0:
             parts.append(text[position : start + 2])
             position = start + 2
-            for token in _ACTION_OR_TOKEN.finditer(text, position):
+            for token in _TOKEN.finditer(text, position):
                 parts += [text[position : token.start()], self._token_for_helm(token, helpers)]
                 position = token.end()
                 if token["end"]:

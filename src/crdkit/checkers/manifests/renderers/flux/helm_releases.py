@@ -41,7 +41,7 @@ def plan(tree: Tree, owner: Document, origin: Origin) -> Build:
     Raises `NotChecked` if the chart or Helm is not available, and `NoInput` or `DocumentError` if Flux would fail.
     """
     spec = owner.value["spec"]
-    release = replace(_chart(tree, owner), name=_release_name(owner), flags=_flags(spec))
+    release = replace(_release_of_chart(tree, owner), name=_release_name(owner), flags=_flags(spec))
     parameters: list[Document] = []
     for reference in items_at(spec, "valuesFrom"):
         release = _with_values_from(tree, release, owner, reference, parameters)
@@ -65,15 +65,15 @@ def _source(tree: Tree, referrer: Document, reference: Json) -> Document:
     raise NotChecked(Reason.NOT_IN_INPUT, f"{string_at(reference, 'kind')} {string_at(reference, 'name')}")
 
 
-def _chart(tree: Tree, owner: Document) -> Release:
+def _release_of_chart(tree: Tree, owner: Document) -> Release:
     """Return the release of the chart that a HelmRelease names, directly or through ``chartRef``."""
     reference = owner.value["spec"].get("chartRef")
     if not reference:
-        return _templated_chart(tree, owner, value_at(owner.value, "spec", "chart", "spec"))
+        return _release_from_chart_spec(tree, owner, value_at(owner.value, "spec", "chart", "spec"))
     holder = _source(tree, owner, reference)
     spec = holder.value.get("spec")
     if holder.value["kind"] != "OCIRepository":
-        return _templated_chart(tree, holder, spec)
+        return _release_from_chart_spec(tree, holder, spec)
     repository, _, name = string_at(spec, "url").rstrip("/").rpartition("/")
     versions = (string_at(spec, "ref", field) for field in ("digest", "semver", "tag"))
     version = next(filter(None, versions), "").removeprefix("latest")
@@ -82,7 +82,7 @@ def _chart(tree: Tree, owner: Document) -> Release:
     return Release(chart=chart, tool=Tool.HELM_CONTROLLER, version_metadata=_DIGEST if tracks_digest else "")
 
 
-def _templated_chart(tree: Tree, holder: Document, spec: Json) -> Release:
+def _release_from_chart_spec(tree: Tree, holder: Document, spec: Json) -> Release:
     """Return the release of the chart that a HelmChart spec names, with the values of its ``valuesFiles``.
 
     ``holder`` is the object that contains ``spec``: a HelmChart, or a HelmRelease with ``spec.chart.spec``.

@@ -22,7 +22,7 @@ from crdkit.checkers.manifests.documents import Document, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, display_name, group_kind
 from crdkit.checkers.manifests.origin import Assumption, Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import installation, repositories
-from crdkit.checkers.manifests.renderers.build import Build, failure
+from crdkit.checkers.manifests.renderers.build import Build, invalid_owner
 from crdkit.checkers.manifests.renderers.flux import post_build, sources
 from crdkit.checkers.manifests.renderers.helm.releases import in_namespace
 from crdkit.checkers.manifests.renderers.ignore_rules import NOTHING_IGNORED, IgnoreRules, rules_of_source
@@ -95,7 +95,7 @@ def _report_unbuilt(tree: Tree, document: Document, repository: repositories.Rep
     try:
         root, directory = repository.find(path)
     except NoInput as error:
-        yield failure(document, str(error), SPEC / "path")
+        yield invalid_owner(document, str(error), SPEC / "path")
         return
     if directory == root and not repository.is_own:
         raise NotChecked(Reason.OTHER_REPOSITORY, f"the root of {repository.url or 'its source'}")
@@ -110,7 +110,7 @@ def _build(tree: Tree, document: Document, directory: Path, ignore: str, overlay
     rules = rules_of_source(tree, _source_root(document, directory), ignore)
     ignored = list(filter(rules.ignores, tree.below(directory)))
     tree.coverage.skip(ignored, Unchecked(Reason.NOT_DEPLOYED, "ignored by its Flux source"))
-    inputs = _sources(tree, directory, spec, rules)
+    inputs = _kustomization_inputs(tree, directory, spec, rules)
     options = ("ServerSideApply=true", "Force=true") if spec.get("force") is True else ("ServerSideApply=true",)
     ancestors = (*document.origin.ancestors, directory)
     label = tree.name(directory)
@@ -120,7 +120,9 @@ def _build(tree: Tree, document: Document, directory: Path, ignore: str, overlay
         yield replace(build, ignored=ignored, origin=origin)  # A failed build has no origin yet.
 
 
-def _sources(tree: Tree, directory: Path, spec: JsonObject, rules: IgnoreRules) -> kustomize.KustomizationInputs:
+def _kustomization_inputs(
+    tree: Tree, directory: Path, spec: JsonObject, rules: IgnoreRules
+) -> kustomize.KustomizationInputs:
     """Return the inputs of a directory's kustomization after Flux's edits, or of the one that Flux generates."""
     entries = _entries(tree, directory, rules)
     changes = edits.changes_of(spec, directory)

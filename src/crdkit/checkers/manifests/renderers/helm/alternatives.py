@@ -202,7 +202,7 @@ class MissingDependencies:
         )
         """Whether a missing dependency may also set other keys, through ``import-values`` or a named template."""
 
-    def with_stand_ins(self, command: Command) -> Command:
+    def with_placeholders(self, command: Command) -> Command:
         """Return a command with placeholders for the missing dependencies.
 
         Each undefined named template is empty, each unset value that a template reads under a dependency's key is "1",

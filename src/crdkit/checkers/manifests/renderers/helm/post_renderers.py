@@ -41,7 +41,7 @@ def post_render(
     objects = []
     for document in rendered:
         if document.is_in_crds_directory:
-            document.is_kept |= not settings.replaces_crds
+            document.is_create_only |= not settings.replaces_crds
             untouched.append(document)
         elif _is_hook(document) and settings.skips_hooks:
             untouched.append(document)

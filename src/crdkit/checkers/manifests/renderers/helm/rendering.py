@@ -186,7 +186,7 @@ class HelmRun:
             raise failure
         candidates = chain(
             alternatives.variables_for_schema(command),
-            self._with_stand_ins(command),
+            self._with_placeholders(command),
             self._with_other_values(command),
             self._without_requirements(command),
         )
@@ -197,14 +197,14 @@ class HelmRun:
 
     def _without_dependencies(self, command: Command, failure: ProgramError, missing: MissingDependencies) -> Command:
         """Return a usable command for a chart whose templates fail, and may need the dependencies that it lacks."""
-        with_stand_ins = missing.with_stand_ins(command)
-        result = with_stand_ins.try_run(self._tree)
-        if not (isinstance(result, list) or failures.is_in_own_values(result, with_stand_ins, missing, self._tree)):
+        with_placeholders = missing.with_placeholders(command)
+        result = with_placeholders.try_run(self._tree)
+        if not (isinstance(result, list) or failures.is_in_own_values(result, with_placeholders, missing, self._tree)):
             return self._first_accepted_alternative(command, failure, missing.cause)
         if failures.problems(result) != failures.problems(failure):
             self._unchecked.remove(missing.cause)  # `_assume` adds it again, with Helm's message.
             self._assume(missing.cause._replace(message=str(failure)), uses_placeholders=True)
-            command = with_stand_ins
+            command = with_placeholders
         if isinstance(result, list):
             return command
         return self._first_accepted_alternative(command, result, self._unknown_input)
@@ -249,9 +249,9 @@ class HelmRun:
         if cause.reason is not Reason.NEEDS_VARIABLE or uses_placeholders:
             self._assumptions.append(Assumption(cause._replace(message=""), uses_placeholders=uses_placeholders))
 
-    def _with_stand_ins(self, command: Command) -> Iterator[Alternative]:
+    def _with_placeholders(self, command: Command) -> Iterator[Alternative]:
         if self._missing:
-            yield Alternative(self._missing.cause, self._missing.with_stand_ins(command))
+            yield Alternative(self._missing.cause, self._missing.with_placeholders(command))
 
     def _with_other_values(self, command: Command) -> Iterator[Alternative]:
         if others := self._release.other_values:
@@ -287,7 +287,7 @@ class HelmRun:
         candidates = list(self._with_other_values(command))
         if release.may_need_values and not release.values:
             candidates += alternatives.null_defaults(command)
-        for alternative in self._with_stand_ins(command):
+        for alternative in self._with_placeholders(command):
             if alternative.command.package.get(VALUES) != command.package.get(VALUES):
                 candidates.append(alternative)
         for alternative in candidates:
@@ -375,7 +375,7 @@ class HelmRun:
     def _with_upgrade(self, command: Command, installed: list[Document]) -> list[Document]:
         """Return the objects of an upgrade, preceded by each object of the install that the upgrade changes or omits.
 
-        The latter have ``is_kept``, which marks an object that is only created, and never updated.
+        The latter have ``is_create_only``, which marks an object that is only created, and never updated.
         """
         objects = installed
         if (result := self._upgraded(command, installed)) is not None:
@@ -386,8 +386,9 @@ class HelmRun:
             ]
             values = {object_key(document.value): document.value for document in upgraded}
             only_installed = [item for item in installed if values.get(object_key(item.value)) != item.value]
-            objects = [*(replace(document, is_kept=True) for document in only_installed), *upgraded]
+            objects = [*(replace(document, is_create_only=True) for document in only_installed), *upgraded]
         if alternatives.LOOKUP.search(self._chart.templates):  # Charts use lookup to keep a generated password.
             for document in objects:
-                document.is_kept |= document.value.get("kind") == "Secret" and document.value.get("immutable") is True
+                if document.value.get("kind") == "Secret" and document.value.get("immutable") is True:
+                    document.is_create_only = True
         return objects

@@ -105,10 +105,10 @@ def plan_charts(tree: Tree, found: FoundCharts, *, with_owners: bool) -> list[Bu
     The caller builds the former first, since the Flux or Argo CD objects that they render may deploy the latter.
     """
     installable = [chart for chart in found.charts if chart.metadata.get("type") != "library"]
-    charts = [chart for chart in installable if (chart in found.with_owners) == with_owners]
+    wanted = [chart for chart in installable if (chart in found.with_owners) == with_owners]
     builds: list[Build] = []
-    dependencies = _dependencies(found) if charts and tree.options.follow_releases else set()  # It may download them.
-    for chart in sorted(charts, key=lambda chart: chart.file):
+    dependencies = _dependencies(found) if wanted and tree.options.follow_releases else set()  # It may download them.
+    for chart in sorted(wanted, key=lambda chart: chart.file):
         is_deployed = chart.file in tree.coverage.deployed or chart in dependencies
         try:
             value_sets = _value_sets(tree, found, chart, is_deployed=is_deployed)
@@ -261,7 +261,7 @@ def locate_objects(tree: Tree, build: ChartBuild, rendered: Sequence[Document]) 
         placed = at_line(tree.name(file), 1, document)
         if document.release_namespace != DEFAULT_NAMESPACE and not defined_kind(document.value).kind:
             placed = releases.in_namespace(placed, document.release_namespace)
-        placed.is_kept |= document.is_in_crds_directory
+        placed.is_create_only |= document.is_in_crds_directory
         has_no_better_place = file == chart.file or document.value.get("kind") in _RELEASE_KINDS
         placed.values = [*defaults, *values] if has_no_better_place and not placed.assumptions else values
         yield Input(placed.file, placed)

@@ -34,7 +34,7 @@ from crdkit.checkers.sandbox.executables import Executable
 _WRAPPER: Final = "wrapper"
 """The directory of the kustomization that includes the user's one, to have the origin of each object recorded."""
 _HELM: Final = "helm"
-_NO_LOAD_RESTRICTIONS: Final = "LoadRestrictionsNone"
+_LOAD_RESTRICTIONS_NONE: Final = "LoadRestrictionsNone"
 _OPTIONS_ADVICE: Final = " (if it needs options, use --kustomize-option)"
 _ANNOTATIONS_PATH: Final = re.compile(rb"metadata[./]annotations")
 """A path to the annotations in a patch or a replacement, whose result the origin annotation could change."""
@@ -100,7 +100,7 @@ class KustomizeRun:
 
     def output(self) -> Output:
         """Return the objects, each with the file that it was taken from. Raises `DocumentError` or `NotChecked`."""
-        if self._sources.outside and not any(flag.endswith(_NO_LOAD_RESTRICTIONS) for flag in self._flags):
+        if self._sources.outside and not any(flag.endswith(_LOAD_RESTRICTIONS_NONE) for flag in self._flags):
             raise DocumentError(f"{self._sources.outside[0]}{_OPTIONS_ADVICE}", 1)
         known_apis, possible_apis = self._layout.apis()
         try:
