@@ -29,8 +29,16 @@ def candidates(objects: Inventory, referrer: Document, reference: Json) -> list[
 @once_per_tree
 def written(tree: Tree) -> Inventory:
     """Return the objects as they are written in the input, before any build, except below ``templates`` directories."""
-    paths = (path for path in tree.listing.found if "templates" not in path.parts)
+    paths = (path for path in tree.listing.found if not _is_template(tree, path))
     return Inventory(tree.objects(*paths))
+
+
+def _is_template(tree: Tree, path: Path) -> bool:
+    """Return whether a file is below a ``templates`` directory. The path of the checkout itself does not count."""
+    if "templates" not in path.parts:
+        return False
+    root = files.real(tree.scope(path).checkout.root)
+    return any(parent.name == "templates" and not root.is_relative_to(parent) for parent in path.parents)
 
 
 def find(tree: Tree, referrer: Document, reference: Json, objects: Inventory | None = None) -> Document | None:
