@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pydoc
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -175,6 +176,12 @@ def test_pytest(option: Option, monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
         config._ensure_unconfigure()
 
 
+def test_the_help_of_server_describes_each_keyword() -> None:
+    text = pydoc.render_doc(Server)
+    assert [option.name for option in KEYWORDS if f"{option.name}: {option.help}" not in text] == []
+
+
+@pytest.mark.slow
 def test_keywords_change_a_running_server(tmp_path: Path) -> None:
     log = tmp_path / "audit.log"
     with Server(

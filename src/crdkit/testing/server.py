@@ -243,6 +243,10 @@ class Server(RecordingClient):
         return redirect_clients(Address(self.url, token, path), self.certificate_authority)
 
 
+# help(Server) would otherwise show only "**options".
+Server.__init__.__doc__ = "\n".join(f"{name}: {OPTIONS[name].help}" for name in ServerOptions.__annotations__)
+
+
 def backend_of(server: Server) -> Backend:
     """Return the internal side of a server that has been started, for the pytest plugin."""
     return server._backend  # noqa: SLF001 (not a public attribute)
