@@ -68,15 +68,6 @@ def test_crds_from_a_url(url: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert "larger than 9 bytes" in crdkit("validate", f"{url}/bad.yaml").stderr
 
 
-@pytest.mark.parametrize(("name", "exit_code"), [("shop", 0), ("Shop", 1)])
-def test_variables_are_substituted_in_the_content_of_a_url(url: str, name: str, exit_code: int) -> None:
-    Path("namespace.yaml").write_text("apiVersion: v1\nkind: Namespace\nmetadata:\n  name: ${NAME}\n")
-    local = crdkit("validate", "namespace.yaml", f"--substitute=NAME={name}")
-    remote = crdkit("validate", f"{url}/namespace.yaml", f"--substitute=NAME={name}")
-    assert remote.exit_code == exit_code
-    assert remote.stdout.replace(f"{url}/", "") == local.stdout
-
-
 @pytest.mark.slow
 def test_crds_from_a_cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     with Server() as server:

@@ -1,7 +1,7 @@
 """Reads and renders manifests for all commands, the console and the pytest fixture.
 
 Local paths go through the stages that `crdkit.checkers.manifests` lists. So does a git revision, after it has been
-copied to a temporary directory. The content of a URL or a cluster is not rendered.
+copied to a temporary directory. The content of a URL or a cluster is only parsed.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from crdkit.checkers.manifests import crossplane, files, git, sources, variables
+from crdkit.checkers.manifests import crossplane, files, git, sources
 from crdkit.checkers.manifests.documents import DocumentError, Input, NoInput
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers import other_tools
@@ -37,7 +37,8 @@ def load(
     revisions: dict[str, list[str]] = {}
     for location in locations:
         if sources.is_remote(location):
-            parts.append(_load_remote(location, options))
+            inputs = sources.read_source(location)
+            parts.append(Manifests(inputs, used=[location], unrendered=other_tools.unrendered(inputs)))
         elif git.is_revision_path(location):
             revisions.setdefault(location.partition(":")[0], []).append(location)
         else:
@@ -46,14 +47,6 @@ def load(
     parts.append(_load_files(local, options, progress, crds, Path()))
     prefixes = [f"{revision}:" for revision in revisions]
     return replace(_combined(parts), revisions=prefixes, kube=options.kube, fail_on_unchecked=options.fail_on_unchecked)
-
-
-def _load_remote(location: str, options: ReadOptions) -> Manifests:
-    """Read the objects at a URL, with the given variables substituted, or the CRDs that a cluster has stored."""
-    inputs = sources.read_source(location)
-    if options.variables and not location.startswith(sources.CLUSTER):
-        inputs = variables.substitute_all(inputs, options.variables)
-    return Manifests(inputs, used=[location], unrendered=other_tools.unrendered(inputs))
 
 
 def _load_files(
