@@ -103,7 +103,7 @@ class Runner:
             return
         old = self._sender.old_version(step)
         if old and step.document.is_create_only and step.role is Role.CHECKED and step.is_context:
-            await self._check_kept(step, old, report)
+            await self._check_create_only(step, old, report)
             return
         prepared = await self._prepared(step, old, report) if old else step
         outcome = await self._sender.validate(prepared, store=self._must_store(step))
@@ -162,7 +162,7 @@ class Runner:
         """Return whether a manifest is stored and not a dry run. Of several for one context object, the last is."""
         return step.is_context and self._sender.inputs[step.key].subject == step.subject
 
-    async def _check_kept(self, step: Step, old: Document, report: Report) -> None:
+    async def _check_create_only(self, step: Step, old: Document, report: Report) -> None:
         """Check a context object that its tool installs but never upgrades, such as a CRD in a chart's ``crds``.
 
         The manifest is validated as a create, and the other objects are validated against the ``old`` version.

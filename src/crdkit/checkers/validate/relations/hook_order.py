@@ -210,8 +210,8 @@ def _helm_schedule(release: Sequence[Step], operation: str) -> Iterator[_Creatio
 
 
 def _rendered_for(release: Sequence[Step], operation: str) -> list[Step]:
-    """Return the manifests for an operation. If an upgrade renders an object differently, the install's is *kept*."""
-    if operation == "upgrade":  # An immutable Secret may be kept although an upgrade renders it too.
+    """Return the manifests for an operation. If an upgrade changes an object, the install's is create-only."""
+    if operation == "upgrade":  # An immutable Secret may be create-only although an upgrade renders it too.
         return [step for step in release if not step.document.is_create_only or step.document.value.get("immutable")]
     create_only = {step.key for step in release if step.document.is_create_only}
     return [step for step in release if step.document.is_create_only or step.key not in create_only]
