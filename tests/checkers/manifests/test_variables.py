@@ -75,3 +75,9 @@ def test_object_is_left_alone(original: Document) -> None:
 def test_object_is_substituted_only_once() -> None:
     once = variables.substitute_all(documents.parse(b"a: $${N}\n---\n[", "a.yaml"), VALUES)
     assert (once[0].document.value, variables.substitute_all(once, VALUES)) == ({"a": "${N}"}, once)
+
+
+@pytest.mark.parametrize("text", ['a: ["${N}"]\nb:\n- ${N}', "items:\n- a: ['${N}']\n  b:\n  - ${N}\nkind: List"])
+def test_quotes_count_only_for_their_own_field(text: str) -> None:
+    value = variables.substitute(document(text), VALUES).value
+    assert (value["a"], value["b"]) == (["2"], [2])

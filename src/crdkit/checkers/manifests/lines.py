@@ -1,4 +1,4 @@
-"""Finds the line of a field in a YAML document."""
+"""Finds the line and the quoting of a field in a YAML document."""
 
 from __future__ import annotations
 
@@ -19,6 +19,19 @@ def line_of(root: Any, path: FieldPath) -> int:
     """Return the 0-based line of a field under a YAML node, or else that of its nearest existing ancestor."""
     if root is None:
         return 0
+    return _find(root, path).line
+
+
+def is_unquoted(root: Any, path: FieldPath, text: str) -> bool:
+    """Return whether a field under a YAML node is written as ``text``, without quotes."""
+    if root is None:
+        return False
+    node = _find(root, path).node
+    return node.value == text and not node.style
+
+
+def _find(root: Any, path: FieldPath) -> _Position:
+    """Find a field under a YAML node, or else its nearest existing ancestor."""
     position = _start(root)
     for step in path:
         is_field = not isinstance(step, int | Key)
@@ -28,7 +41,7 @@ def line_of(root: Any, path: FieldPath) -> int:
         if child is None:
             break
         position = child
-    return position.line
+    return position
 
 
 def _start(node: Any) -> _Position:

@@ -12,10 +12,10 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import mapped, string_at
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests import documents, lines
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.origin import Substitution
 
@@ -66,16 +66,16 @@ def substitute(document: Document, values: Mapping[str, str]) -> Document:
     unresolved: set[str] = set()
 
     # `values.mapped` would treat keys like values, but a key must stay a string.
-    def visit(value: Json) -> Json:
+    def visit(value: Json, path: FieldPath) -> Json:
         if isinstance(value, dict):
-            return {_expand(name, values, unresolved): visit(item) for name, item in value.items()}
+            return {_expand(name, values, unresolved): visit(item, path / name) for name, item in value.items()}
         if isinstance(value, list):
-            return [visit(item) for item in value]
+            return [visit(item, path.index(index)) for index, item in enumerate(value)]
         if not isinstance(value, str) or (text := _expand(value, values, unresolved)) == value:
             return value
-        return text if _is_quoted(value, document) else _parse_scalar(text)
+        return text if _is_quoted(value, document, path) else _parse_scalar(text)
 
-    value = visit(document.value)
+    value = visit(document.value, ROOT)
     return replace(document, value=value, unresolved=frozenset(unresolved))
 
 
@@ -110,7 +110,7 @@ def faults(document: Document, values: Mapping[str, str]) -> Iterator[tuple[Fiel
             continue
         if malformed := _MALFORMED.search(text.replace("$$", "")):
             yield path, f"Flux cannot parse the variable in {malformed[0]}; write $${{ to keep it"
-        elif not _is_quoted(text, document):
+        elif not _is_quoted(text, document, path):
             result = _expand(text, values, set())
             if "${" not in result and not _is_well_formed(result, is_item=isinstance(path[-1], int)):
                 yield path, f"{text} is not valid YAML after substitution; put quotes in the value"
@@ -179,14 +179,15 @@ class StandIns:
         return replace(document, value=mapped(document.value, restored), unresolved=frozenset(found))
 
 
-def _is_quoted(template: str, document: Document) -> bool:
-    """Return whether a string is quoted in the YAML that is substituted, so that the result stays a string.
+def _is_quoted(template: str, document: Document, path: FieldPath) -> bool:
+    """Return whether the string at a path is quoted in the YAML that is substituted, and so stays a string.
 
     Flux keeps only the quotes that YAML needs. For other objects, the quotes in the source file count too.
     """
     keeps_quotes = document.origin.substitution is not Substitution.POST_BUILD
     if keeps_quotes and any(f"{quote}{template}{quote}".encode() in document.source.data for quote in "\"'"):
-        return True
+        # The quotes may be another field's, as when a port is both an annotation and a number.
+        return not lines.is_unquoted(document.source.node, document.list_path.join(path), template)
     return yaml.encode(template)[:1] in b"\"'|>"
 
 
