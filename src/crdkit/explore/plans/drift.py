@@ -47,8 +47,8 @@ def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
     step = reference.fullest_step()
     restorable = [key for key in children(reference, step) if key.group_kind not in _NOT_RESTORED]
     named = [key for key in restorable if not keys.is_pattern(key) and key.group_kind != keys.POD]
-    deletions = [Deletion(step, key) for key in restorable]
-    changes = []
+    deletions: list[PlannedHistory] = [Deletion(step, key) for key in restorable]
+    changes: list[PlannedHistory] = []
     for key in named:
         random = {str(path[1]) for other, path in reference.masks.values if other == key and path[0] == "data"}
         if change := changed_copy(reference.states[step].first(key), random):
