@@ -58,6 +58,15 @@ class RenderedChart(NamedTuple):
     overlay: Overlay
 
 
+class UsedVariables(NamedTuple):
+    """The ``values`` that a Flux Kustomization's variables had when they were substituted in its ``inputs``."""
+
+    kustomization: Document
+    overlay: Overlay
+    values: dict[str, str]
+    inputs: list[Input]
+
+
 class Coverage:
     """The files that were used or skipped in one run, and the objects that deploy more than was rendered."""
 
@@ -133,6 +142,7 @@ class Tree:
         self.coverage = Coverage()
         self.built = Inventory()
         """The output of the builds so far."""
+        self.used_variables: list[UsedVariables] = []
         self.working_directory = files.real(working_directory)
         """The working directory, or its counterpart in the temporary copy of a git revision."""
         self._parsed: dict[Path, list[Input]] = {}

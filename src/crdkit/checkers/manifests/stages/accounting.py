@@ -9,6 +9,7 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import files, submodules, variables
 from crdkit.checkers.manifests.documents import DocumentError, Input
 from crdkit.checkers.manifests.renderers import other_tools, plain
+from crdkit.checkers.manifests.renderers.flux import post_build
 from crdkit.checkers.manifests.renderers.helm.rendering import ChartBuild
 from crdkit.checkers.manifests.renderers.kustomize.builds import KustomizeBuild
 from crdkit.checkers.manifests.result import Manifests
@@ -61,6 +62,7 @@ def _used_and_skipped(tree: Tree) -> tuple[list[str], dict[str, Unchecked]]:
 def _unrendered(tree: Tree, results: Sequence[BuildResult], inputs: list[Input]) -> Iterator[Unrendered]:
     """Yield the objects and directories that deploy more than was rendered."""
     yield from tree.coverage.unrendered
+    yield from post_build.outdated_variables(tree)
     for result in results:
         build = result.build
         for cause in result.unchecked:

@@ -5,9 +5,12 @@ See https://fluxcd.io/flux/components/kustomize/kustomizations/#post-build-varia
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
+from typing import Final
 
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import ROOT, SPEC
 from crdkit.apimachinery.meta.types import Json
@@ -18,9 +21,12 @@ from crdkit.checkers.manifests.origin import Overlay, Substitution
 from crdkit.checkers.manifests.renderers import installation
 from crdkit.checkers.manifests.renderers.flux import sources
 from crdkit.checkers.manifests.renderers.kustomize.edits import strings
-from crdkit.checkers.manifests.tree import Inventory, Tree
+from crdkit.checkers.manifests.tree import Inventory, Tree, Unrendered, UsedVariables
 from crdkit.checkers.manifests.variables import OTHERS, UNKNOWN, substitute_all
 from crdkit.checkers.report.unchecked import Reason, Unchecked
+
+_VARIABLE_NAME: Final = re.compile(r"\$\{ *+(\w++)")
+"""The start of a variable, which may be in the default of another."""
 
 
 class PostBuild:
@@ -93,6 +99,8 @@ class PostBuild:
         """
         tree = self._tree
         own_values = self.values(siblings)
+        if items_at(self._spec, "substituteFrom"):
+            tree.used_variables.append(UsedVariables(self._kustomization, self._overlay, own_values, inputs))
         values = own_values | tree.options.variables
         has_all_variables = OTHERS not in values and not self._lacks_optional_source and tree.options.follow_releases
         if not own_values and string_at(self._spec, "substituteStrategy") != "Always":  # Flux substitutes nothing.
@@ -135,6 +143,30 @@ class PostBuild:
                     continue
                 uses = (path for path, value in paths.scalars(document.value) if f"${{{name}" in str(value))
                 yield document.error(next(uses, ROOT), message)
+
+
+def outdated_variables(tree: Tree) -> Iterator[Unrendered]:
+    """Yield the Kustomizations that were built with other values than their sources have after the last build.
+
+    This happens if a more deeply nested Kustomization patches a ConfigMap or Secret that ``substituteFrom`` names.
+    """
+    for kustomization, overlay, used, inputs in tree.used_variables:
+        final = PostBuild(tree, kustomization, overlay, None).values(Inventory())
+        changed = set()
+        for name in final.keys() - tree.options.variables.keys():
+            earlier = used.get(name, used.get(OTHERS))
+            if earlier != final[name] and UNKNOWN not in (earlier, final[name]):
+                changed.add(name)
+        if changed and (names := changed.intersection(_variable_names(inputs))):
+            message = "crdkit built this Kustomization before the one that sets the final value"
+            yield Unrendered.of(kustomization, Unchecked(Reason.NEEDS_VARIABLE, ", ".join(sorted(names)), message))
+
+
+def _variable_names(inputs: list[Input]) -> Iterator[str]:
+    """Yield the name of each variable that some objects refer to."""
+    for document in filter(variables.may_have_variables, documents.objects(inputs)):
+        text = json.encode(document.value).decode().replace("$$", "")
+        yield from _VARIABLE_NAME.findall(text)
 
 
 def _never_substituted(document: Document) -> Document:
