@@ -137,6 +137,7 @@ class Listing:
     def _scope(self, found: str, named: str) -> Scope:
         """Return the scope of a path that was ``found`` through the path or glob pattern that the user ``named``."""
         checkout = Checkout.around(found)
+        # Outside a repository and the working directory, a path is its own checkout, and a pattern may match its name.
         is_alone = not checkout.is_repository and checkout.root != Path.cwd()
         root = real(checkout.root.parent if is_alone else checkout.root)
         return Scope(checkout, self._exclusions.matcher(locate(absolute(named)), root))

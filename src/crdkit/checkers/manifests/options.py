@@ -99,7 +99,10 @@ class ReadOptions:
 
     @classmethod
     def from_config(cls, values: Mapping[str, Any], kube: KubeVersion) -> ReadOptions:
-        """Build the options from the keys of a configuration file, ignoring those that are not about reading."""
+        """Build the options for `crdkit.testing` from the keys of a configuration file.
+
+        ``jobs`` and the keys that are not about reading are ignored. The command line parses these keys itself.
+        """
         lists = ("exclude", "kustomize-option", "helm-option", "helm-values", "substitute")
         given: dict[str, Any] = {key: tuple(map(str, as_list(values[key]))) for key in lists if key in values}
         for key in values.keys() & {"render", "allow-remote"}:

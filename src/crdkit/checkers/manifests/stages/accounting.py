@@ -22,7 +22,11 @@ _ONLY_FOR_OBJECTS: Final = (Reason.NOT_DEPLOYED, Reason.NEEDS_VALUES, Reason.OTH
 
 
 def account(tree: Tree, results: Sequence[BuildResult]) -> Manifests:
-    """Return the objects and errors of all builds, with the files and the objects that were not checked."""
+    """Return the objects and errors of all builds, with the files and the objects that were not checked.
+
+    ``--substitute`` is applied here, except to objects that are substituted already or whose origin rules that out, as
+    that of a standalone chart does.
+    """
     inputs = _without_repeated_errors([item for result in results for item in result.inputs])
     if tree.options.variables:
         inputs = variables.substitute_all(inputs, tree.options.variables)

@@ -159,8 +159,8 @@ def _managed_namespace(application: Document) -> Document | None:
 def _tool(source: ApplicationSource, directory: Path, kustomization: Path | None) -> str:
     """Return the type of a source: ``helm``, ``kustomize`` or ``directory``.
 
-    The source's settings decide, or else the files in its directory. Raises `NoInput` if the settings select a tool
-    whose Chart.yaml or kustomization is missing.
+    The source's settings decide unless they are all false or empty, and otherwise the files in its directory. Raises
+    `NoInput` if the settings select a tool whose Chart.yaml or kustomization is missing.
     """
     available = {"kustomize": kustomization is not None, "helm": files.is_file(directory / charts.CHART)}
     if source.has_settings("directory"):
@@ -188,6 +188,7 @@ def as_applied(tree: Tree, application: Document, inputs: list[Input]) -> list[I
     """Return an Application's objects, with its destination namespace set on each object that has no namespace.
 
     An object that Argo CD never applies stays in the result, with an `Assumption` that turns its errors into warnings.
+    The test hooks of a Helm source are not among the inputs, since they are not rendered.
     """
     application = variables.substitute(application, tree.options.variables)
     namespace = string_at(application.value, "spec", "destination", "namespace")

@@ -51,7 +51,7 @@ class ApplicationSource:
         return Repository(self._tree, self._file, string_at(source, "repoURL"), string_at(source, "targetRevision"))
 
     def has_settings(self, tool: str) -> bool:
-        """Return whether the source has settings for a tool: ``helm``, ``kustomize`` or ``directory``."""
+        """Return whether ``helm``, ``kustomize`` or ``directory`` has a setting that is neither false nor empty."""
         settings = self.spec.get(tool)
         return isinstance(settings, dict) and any(settings.values())
 

@@ -2,6 +2,7 @@
 
 Some charts render a CRD only if the cluster lacks it, so an upgrade deletes it. ``helm template`` has no cluster,
 and would hide that. So the calls of ``lookup`` are rewritten to read a table of CRDs that is added to the chart.
+This is done only if the installed CRDs are known (`ReadOptions.installed_crds`).
 """
 
 from __future__ import annotations
@@ -126,7 +127,7 @@ def _as_installed(crd: Document, owner: JsonObject) -> JsonObject:
     metadata = _SERVER_METADATA | mapping_at(installed, "metadata")
     installed["metadata"] = metadata
     annotations = mapping_at(metadata, "annotations")
-    if crd.template:
+    if crd.template:  # The CRD was rendered from a chart, and not read from a file or a cluster.
         is_in_release = not crd.is_in_crds_directory and HOOK not in annotations
     else:
         is_in_release = RELEASE_NAME in annotations

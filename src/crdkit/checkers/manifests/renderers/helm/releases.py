@@ -65,7 +65,7 @@ def plan(
     defaults = tree.objects(defaults_file) if defaults_file in tree.listing.found else []
     value_files = [files.locate(document.file) for document in release.values if document.file != owner.file]
     return ReleaseBuild(
-        file=origin.ancestors[-1],
+        file=origin.ancestors[-1],  # The owner's file.
         sources=[chart.file, defaults_file, *value_files],
         origin=origin,
         release=replace(release, flags=flags, unknown=unknown),
@@ -85,7 +85,7 @@ def locate_objects(tree: Tree, build: ReleaseBuild, rendered: Sequence[Document]
         # If an input was missing or guessed, it may override the defaults, so no finding points to those.
         placed.values = build.given_values if placed.assumptions else [*build.default_values, *build.given_values]
         if build.origin.substitution is not Substitution.NEVER:
-            placed.unresolved = None
+            placed.unresolved = None  # Its variables may still be substituted.
         yield Input(placed.file, placed)
 
 

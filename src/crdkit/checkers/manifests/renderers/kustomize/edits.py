@@ -38,6 +38,7 @@ def changes_of(spec: Json, directory: Path) -> JsonObject:
     """Return the kustomization fields that a Flux Kustomization's spec, or an Application's ``kustomize``, sets.
 
     ``directory`` is the kustomization's, from which components are looked up for ``ignoreMissingComponents``.
+    `ApplicationSource.kustomize_changes` adds the settings that Argo CD writes differently, such as its namespace.
     """
     changes = {name: value_at(spec, field) for field, name in _RENAMED_FIELDS.items() if string_at(spec, field)}
     components = [name for name in items_at(spec, "components") if isinstance(name, str)]

@@ -1,5 +1,6 @@
 """Downloads the files and git repositories that kustomizations name, so that kustomize itself needs no network.
 
+The caller must check ``--allow-remote``.
 See https://github.com/kubernetes-sigs/kustomize/blob/master/examples/remoteBuild.md for the forms of a URL.
 """
 
