@@ -320,13 +320,21 @@ def test_artifact_is_built_from_the_checkout_only_if_it_is_named_like_it(url: st
 @pytest.mark.slow
 @needs_kustomize
 @pytest.mark.parametrize(
-    ("text", "patched", "expected"),
-    [("${N}", "N", ["N"]), ("${M:=a}", "M", ["M"]), ("${N}", "M", []), ("$${N}", "N", [])],
+    ("text", "operation", "expected"),
+    [
+        ("${N}", "op: add, path: /data/N, value: patched", ["N"]),
+        ("${N}", "op: remove, path: /data/N", ["N"]),
+        ("${M:=a}", "op: add, path: /data/M, value: patched", ["M"]),
+        ("${N}", "op: add, path: /data/M, value: patched", []),
+        ("$${N}", "op: add, path: /data/N, value: patched", []),
+    ],
 )
-def test_a_variable_that_is_patched_after_its_use_is_reported(text: str, patched: str, expected: list[str]) -> None:
-    patch = {"target": {"kind": "ConfigMap"}, "patch": f"- {{op: add, path: /data/{patched}, value: patched}}"}
+def test_a_variable_that_is_patched_after_its_use_is_reported(text: str, operation: str, expected: list[str]) -> None:
+    patch = {"target": {"kind": "ConfigMap"}, "patch": f"- {{{operation}}}"}
     write({"apps/a.yaml": config_map("a", value=text), "inner/c.yaml": config_map("c", N="written")})
     write({"outer/b.yaml": flux("inner", patches=[patch])})
     write({"flux/all.yaml": stream(flux("apps", postBuild={"substituteFrom": [source("c")]}), flux("outer"))})
-    assert [entry.cause.detail for entry in load().unrendered if entry.cause.is_warning] == expected
-    assert load(substitute=(f"{patched}=given",)).unrendered == []
+    causes = [entry.cause for entry in load(follow_releases=True).unrendered]
+    assert [cause.detail for cause in causes if cause.is_warning] == expected
+    assert load(follow_releases=True, substitute=("N=given", "M=given")).unrendered == []
+    assert load().unrendered == []

@@ -99,7 +99,7 @@ class PostBuild:
         """
         tree = self._tree
         own_values = self.values(siblings)
-        if items_at(self._spec, "substituteFrom"):
+        if tree.options.follow_releases and items_at(self._spec, "substituteFrom"):
             tree.used_variables.append(UsedVariables(self._kustomization, self._overlay, own_values, inputs))
         values = own_values | tree.options.variables
         has_all_variables = OTHERS not in values and not self._lacks_optional_source and tree.options.follow_releases
@@ -149,16 +149,17 @@ def outdated_variables(tree: Tree) -> Iterator[Unrendered]:
     """Yield the Kustomizations that were built with other values than their sources have after the last build.
 
     This happens if a more deeply nested Kustomization patches a ConfigMap or Secret that ``substituteFrom`` names.
+    Only ``crdkit validate`` records the values.
     """
     for kustomization, overlay, used, inputs in tree.used_variables:
         final = PostBuild(tree, kustomization, overlay, None).values(Inventory())
         changed = set()
-        for name in final.keys() - tree.options.variables.keys():
+        for name in (final.keys() | used.keys()) - tree.options.variables.keys():
             earlier = used.get(name, used.get(OTHERS))
-            if earlier != final[name] and UNKNOWN not in (earlier, final[name]):
+            if earlier not in (UNKNOWN, final.get(name, final.get(OTHERS))):
                 changed.add(name)
         if changed and (names := changed.intersection(_variable_names(inputs))):
-            message = "crdkit built this Kustomization before the one that sets the final value"
+            message = "crdkit built this Kustomization before its substituteFrom had the final value"
             yield Unrendered.of(kustomization, Unchecked(Reason.NEEDS_VARIABLE, ", ".join(sorted(names)), message))
 
 
