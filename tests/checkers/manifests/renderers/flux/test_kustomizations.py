@@ -324,6 +324,7 @@ def test_artifact_is_built_from_the_checkout_only_if_it_is_named_like_it(url: st
     [
         ("${N}", "op: add, path: /data/N, value: patched", ["N"]),
         ("${N}", "op: remove, path: /data/N", ["N"]),
+        ("${N}", f"op: add, path: /data/N, value: '{CIPHERTEXT}'", ["N"]),
         ("${M:=a}", "op: add, path: /data/M, value: patched", ["M"]),
         ("${N}", "op: add, path: /data/M, value: patched", []),
         ("$${N}", "op: add, path: /data/N, value: patched", []),
@@ -338,3 +339,14 @@ def test_a_variable_that_is_patched_after_its_use_is_reported(text: str, operati
     assert [cause.detail for cause in causes if cause.is_warning] == expected
     assert load(follow_releases=True, substitute=("N=given", "M=given")).unrendered == []
     assert load().unrendered == []
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_a_variable_that_only_another_cluster_sets_is_reported() -> None:
+    write({"apps/a.yaml": config_map("a", value="${N}")})
+    write({"inner/prod/c.yaml": config_map("c", N="prod"), "inner/test/c.yaml": config_map("c", M="test")})
+    for name in ("prod", "test"):
+        apps = flux("apps", postBuild={"substituteFrom": [source("c")]})
+        write({f"{name}/all.yaml": stream(apps, flux(f"outer/{name}")), f"outer/{name}/b.yaml": flux(f"inner/{name}")})
+    entries = load(follow_releases=True).unrendered
+    assert [(entry.file, entry.cause.detail) for entry in entries] == [("test/all.yaml", "N")]

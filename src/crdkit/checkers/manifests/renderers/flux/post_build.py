@@ -148,8 +148,8 @@ class PostBuild:
 def outdated_variables(tree: Tree) -> Iterator[Unrendered]:
     """Yield the Kustomizations that were built with other values than their sources have after the last build.
 
-    This happens if a more deeply nested Kustomization patches a ConfigMap or Secret that ``substituteFrom`` names.
-    Only ``crdkit validate`` records the values.
+    This happens if a more deeply nested Kustomization patches a ConfigMap or Secret that ``substituteFrom`` names, or
+    if another cluster's stood in for one that was not built yet. Only ``crdkit validate`` records the values.
     """
     for kustomization, overlay, used, inputs in tree.used_variables:
         final = PostBuild(tree, kustomization, overlay, None).values(Inventory())
@@ -159,7 +159,7 @@ def outdated_variables(tree: Tree) -> Iterator[Unrendered]:
             if earlier not in (UNKNOWN, final.get(name, final.get(OTHERS))):
                 changed.add(name)
         if changed and (names := changed.intersection(_variable_names(inputs))):
-            message = "crdkit built this Kustomization before its substituteFrom had the final value"
+            message = "crdkit used a value that a later build changes or removes"
             yield Unrendered.of(kustomization, Unchecked(Reason.NEEDS_VARIABLE, ", ".join(sorted(names)), message))
 
 
