@@ -85,7 +85,7 @@ def display_name(value: JsonObject, *, namespaced: bool = False) -> str:
 def needs_operator(manifest: JsonObject, kube: KubeVersion) -> bool:
     """Return whether a manifest is a custom resource, and so may need an operator to be running.
 
-    The kinds of cert-manager and kopf do not count: certificates and peerings are part of an operator's installation.
+    The groups cert-manager.io and kopf.dev do not count: an operator is installed with its certificates and peerings.
     """
     group = group_kind(manifest).group
     if group in ("cert-manager.io", "kopf.dev"):

@@ -30,7 +30,8 @@ def load(
     """Read files, directories, glob patterns, ``-``, URLs, ``REVISION:PATH`` and ``cluster:[CONTEXT]``.
 
     Charts see the APIs of ``crds`` as installed. Raises `NoInput` if a location is unreadable. A malformed file or a
-    failed rendering is part of the result.
+    failed rendering is part of the result. With ``options.is_base``, a revision may lack a path that the working tree
+    has, and a revision whose copy is unreadable is listed as unrendered.
     """
     parts = []
     local = []

@@ -159,7 +159,7 @@ def _managed_namespace(application: Document) -> Document | None:
 def _tool(source: ApplicationSource, directory: Path, kustomization: Path | None) -> str:
     """Return the type of a source: ``helm``, ``kustomize`` or ``directory``.
 
-    The source's settings decide unless they are all false or empty, and otherwise the files in its directory. Raises
+    The source's settings decide. If they are all false or empty, the files in its directory do. Raises
     `NoInput` if the settings select a tool whose Chart.yaml or kustomization is missing.
     """
     available = {"kustomize": kustomization is not None, "helm": files.is_file(directory / charts.CHART)}

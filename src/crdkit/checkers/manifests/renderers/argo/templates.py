@@ -134,7 +134,7 @@ class Templates:
         """Return an expression for a chain of fields, such as ``$x.a.b``, that treats a missing key as Argo CD does.
 
         ``start`` is the variable before the fields, or "". The chain becomes ``($x.a).b``, which tolerates a missing
-        ``a``. With ``missingkey=error``, the expression calls ``fail`` for any missing key.
+        ``a`` and then gives ``<no value>``. With ``missingkey=error``, any missing key calls ``fail``.
         """
         expression = start
         checks = []

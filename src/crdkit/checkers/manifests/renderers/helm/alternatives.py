@@ -1,8 +1,8 @@
 """Makes variants of a Helm command, each with another guess for an input that crdkit does not know.
 
 Such inputs are variables without a value, the state of the cluster, values that a chart expects from its user, and
-dependencies that were not downloaded. A failure of Helm, or an error in a rendered object, is certain only if it also
-occurs with the variants. The modules `failures` and `rendering` make those comparisons.
+dependencies that were not downloaded. The modules `failures` and `rendering` run variants to decide whether a failure
+of Helm, or an error in a rendered object, is certain or may be due to such an input.
 
 A variable is a Flux ``${NAME}`` or a value that SOPS has encrypted. Helm gets a made-up value for it, its stand-in.
 """

@@ -1,7 +1,9 @@
 """Finds every file and URL that a kustomization refers to, directly or through other kustomizations.
 
-kustomize later runs on a copy of exactly these files. A reference that leads out of the checkout is rejected here.
-That copy is the workspace, and a file's place is the path at which kustomize looks for it, which may be a link.
+kustomize later runs on a copy of these files, or of the checkout if the inputs of a plugin are unknown. A reference
+that leads out of the checkout is rejected here.
+
+The copy is the workspace, and a file's place is the path at which kustomize looks for it, which may be a link.
 A plugin is an entry of ``generators``, ``transformers`` or ``validators``, and its settings are its configuration.
 """
 
