@@ -13,6 +13,8 @@ SERVICE = {
 }
 CONFIG_MAP = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}
 
+pytestmark = pytest.mark.slow
+
 
 def webhook_configuration(phase: str) -> dict:
     webhook = {
@@ -52,7 +54,6 @@ def test_webhooks_without_a_server_can_be_skipped(caplog):
     assert 'skipped the admission webhook "validating.example.com"' in caplog.text
 
 
-@pytest.mark.slow
 def test_api_service_with_endpoints_is_not_proxied_and_blocks_nothing():
     spec = {"group": "example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1}
     spec["service"] = {"namespace": "default", "name": "hooks"}
@@ -67,7 +68,6 @@ def test_api_service_with_endpoints_is_not_proxied_and_blocks_nothing():
             server.wait_for_deletion("Namespace", "a")
 
 
-@pytest.mark.slow
 def test_simulated_controllers_have_the_permissions_to_set_owners():
     claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     stateful_set = workload(

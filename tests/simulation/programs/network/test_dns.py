@@ -36,6 +36,7 @@ def records() -> Iterator[Records]:
         yield Records(simulation.cluster().environment.informers, {"git.example": "240.2.0.1"})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "record_type", "expected"),
     [
