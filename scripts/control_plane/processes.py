@@ -75,6 +75,7 @@ class ControlPlane:
 
     def check(self) -> None:
         """Raise `RuntimeError` with the end of its log if a program has exited."""
+        self._store.check()
         for name, process in self._processes.items():
             if process.poll() is not None:
                 raise RuntimeError(f"{name} has exited:\n{(self.directory / f'{name}.log').read_text()[-2000:]}")

@@ -23,12 +23,16 @@ RAM_DISK: Final = Path("/dev/shm") if os.access("/dev/shm", os.W_OK) else None
 
 
 def free_ports(count: int) -> list[int]:
-    sockets = [socket.socket() for _ in range(count)]
-    for each in sockets:
-        each.bind(("127.0.0.1", 0))
-    ports = [each.getsockname()[1] for each in sockets]
-    for each in sockets:
-        each.close()
+    """Return ports of 127.0.0.1 for servers that bind them with ``SO_REUSEADDR``, as Go's and crdkit do.
+
+    Each is left in TIME_WAIT, so that the kernel does not give it to a parallel test before the server has started.
+    """
+    ports = []
+    for _ in range(count):
+        with socket.create_server(("127.0.0.1", 0)) as listener, socket.create_connection(listener.getsockname()):
+            accepted, _ = listener.accept()
+            accepted.close()  # The side that closes first enters TIME_WAIT.
+            ports.append(listener.getsockname()[1])
     return ports
 
 
@@ -88,9 +92,14 @@ class Etcd:
         log.close()
         wait_until(self._is_listening)
 
-    def _is_listening(self) -> bool:
+    def check(self) -> None:
+        """Raise `RuntimeError` with the log if the started process has exited."""
         assert self._process is not None
-        assert self._process.poll() is None, (self.directory / "log").read_text()
+        if self._process.poll() is not None:
+            raise RuntimeError(f"etcd has exited:\n{(self.directory / 'log').read_text()}")
+
+    def _is_listening(self) -> bool:
+        self.check()
         with socket.socket() as probe:
             return probe.connect_ex(("127.0.0.1", self._client)) == 0
 
