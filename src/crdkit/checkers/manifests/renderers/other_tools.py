@@ -83,8 +83,8 @@ _HELMFILE: Final = re.compile(rb"^(?:releases|helmfiles): *+$", re.MULTILINE)
 def skip_inputs(tree: Tree, paths: Sequence[Path]) -> set[Path]:
     """Record the input files of other tools as skipped, and return them. A file that the user named is not skipped.
 
-    Also record helmfiles as unrendered, and directories of test data as probably not deployed. Those are still
-    checked, but their errors are warnings.
+    Also record helmfiles as unrendered, and directories of test data as probably not deployed. Test data is still
+    checked, but its errors are warnings unless Flux or Argo CD deploys it.
     """
     contents = {path: tree.content(path) for path in paths if str(path) != documents.STDIN}
     skipped: set[Path] = set()
