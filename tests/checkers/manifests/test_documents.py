@@ -82,6 +82,19 @@ def test_yaml_that_begins_like_json_is_yaml() -> None:
     ]
 
 
+@pytest.mark.parametrize("rest", ['{"kind": "B",}', '---\n{"kind": "B"}', "kind: B"])
+def test_yaml_can_follow_one_json_value(rest: str) -> None:
+    first, second = scanned(f'{{"kind": "A"}}\n{rest}\n')
+    assert [first.value, second.value, second.line()] == [{"kind": "A"}, {"kind": "B"}, 2 + rest.count("\n")]
+
+
+@pytest.mark.parametrize("rest", ['{"kind":', '{}\n{"kind": "C",}', "{}\n---\n{}", "{}\n# comment"])
+def test_a_malformed_json_stream_does_not_pass_as_its_first_value(rest: str) -> None:
+    ((message, line),) = errors(f'{{"kind": "A"}}\n{rest}\n')
+    assert message.startswith("json parse error: ")
+    assert line == (3 if rest.startswith("{}") else 2)
+
+
 def test_continues_after_a_malformed_document() -> None:
     text = "kind: A\n---\nkind: [\n---\nkind: B\n---\n- a\n"
     assert [item.value for item in documents.scan_bytes(text.encode(), "a") if isinstance(item, Document)] == [

@@ -217,15 +217,17 @@ def to_utf8(data: bytes) -> bytes:
 def scan_bytes(data: bytes, file: str, reader: YamlReader = read_yaml) -> Iterator[ScanResult]:
     """Parse a file's content as JSON or YAML. Yield each object, with a `DocumentError` for each malformed one.
 
-    Malformed JSON gives a single error and no objects, unless it is valid YAML and the file is not named ``*.json``.
+    Malformed JSON gives a single error and no objects. But as in kubectl, if the first or the second value is not JSON,
+    the file is read as YAML from there on. That applies only if it is valid YAML, and is not named ``*.json``.
     """
     data = to_utf8(data)
     if data.lstrip().startswith(_JSON_START):
         try:
             yield from list(_json_documents(data, file))
         except DocumentError as error:
-            if not file.endswith(".json"):
-                as_yaml = list(_yaml_documents(data, file, 1, reader))
+            parts = list(_split_json(data))
+            if len(parts) <= 2 and not file.endswith(".json"):
+                as_yaml = [document for part, line in parts for document in _yaml_documents(part, file, line, reader)]
                 if not any(isinstance(document, DocumentError) for document in as_yaml):
                     yield from as_yaml
                     return
@@ -252,7 +254,10 @@ def _json_duplicate(message: str, source: DocumentText) -> DuplicateKey:
 
 
 def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
-    """Split concatenated JSON values, yielding the text of each and the number of the line on which it starts."""
+    """Split concatenated JSON values, yielding the text of each and the number of the line on which it starts.
+
+    A malformed value is yielded together with all that follows it.
+    """
     text = data.decode("utf-8", "replace")
     decoder = standard_json.JSONDecoder()
     start = end = 0
