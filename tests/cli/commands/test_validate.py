@@ -98,6 +98,16 @@ def test_only_top_level_kustomizations_are_rendered() -> None:
     assert "cycle detected" in crdkit("validate", "app").stdout
 
 
+@pytest.mark.slow
+@needs_kustomize
+def test_each_cycle_of_kustomizations_is_reported_once() -> None:
+    resources = {"base": [], "m": ["../n"], "n": ["../m", "../base"], "x": ["../y"], "y": ["../x"]}
+    write({f"app/{name}/kustomization.yaml": {"resources": paths} for name, paths in resources.items()})
+    errors = crdkit("validate", "app").stdout.splitlines()
+    assert [error.partition(":")[0] for error in errors] == ["app/m/kustomization.yaml", "app/x/kustomization.yaml"]
+    assert all("cycle detected" in error for error in errors)
+
+
 @needs_helm
 def test_chart_is_rendered() -> None:
     write(CHART)

@@ -86,14 +86,19 @@ def plan_unused_components(tree: Tree, found: FoundKustomizations) -> Iterator[B
 
 
 def _roots(tree: Tree, buildable: list[KustomizationInputs]) -> list[KustomizationInputs]:
-    """Return the kustomizations that the user named or that no other one includes."""
+    """Return the kustomizations that the user named or that no other one includes, and one of each cycle."""
     # The bases of a kustomization that cannot be built without the network are built on their own.
     available = [inputs for inputs in buildable if tree.options.allow_remote or not inputs.remote_changes]
     included = {path for inputs in available for path in inputs.kustomizations if path != inputs.file}
     roots = [inputs for inputs in buildable if inputs.file not in included or inputs.file.parent in tree.named]
-    # Kustomizations that include each other have no root. Building one of them reports the cycle.
     reached = {path for inputs in roots for path in inputs.kustomizations}
-    return roots + [inputs for inputs in buildable if inputs.file not in reached][:1]
+    # Kustomizations that include each other have no root. The one that includes the most is part of such a cycle, and
+    # not just its base, so building it reports the cycle.
+    for inputs in sorted(buildable, key=lambda inputs: len(inputs.kustomizations), reverse=True):
+        if inputs.file not in reached:
+            roots.append(inputs)
+            reached.update(inputs.kustomizations)
+    return roots
 
 
 def _enclosing_directory(tree: Tree, found: FoundKustomizations, path: Path) -> Path | None:
