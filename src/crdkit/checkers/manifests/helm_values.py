@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.paths import FieldPath, scalars
+from crdkit.apimachinery.meta.paths import FieldPath, scalars, walk
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.documents import Document
 
@@ -77,7 +77,7 @@ def _words(path: FieldPath) -> list[str]:
 def at(values: Sequence[Document], keys: Sequence[str]) -> tuple[str, int] | None:
     """Return the file and line of a path of keys and indexes in the last of ``values`` that sets it, or None."""
     for document in reversed(values):
-        for path, _ in scalars(document.value):
-            if list(map(str, path[: len(keys)])) == keys:
-                return document.file, document.line(path[: len(keys)])
+        for path, _ in walk(document.value):
+            if list(map(str, path)) == list(keys):
+                return document.file, document.line(path)
     return None
