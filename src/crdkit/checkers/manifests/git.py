@@ -69,8 +69,8 @@ def with_paths(source: str, paths: Sequence[str], *, is_base: bool = False) -> l
 def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = False) -> RevisionCopy:
     """Write the files that some ``REVISION:PATH`` of one revision need to an empty directory. Raises `NoInput`.
 
-    As in git, PATH is relative to the root of the repository unless it starts with a dot. With ``may_be_new``, a path
-    is left out if only the working tree has it, or if it is in a submodule that cannot be read.
+    As in git, PATH is relative to the root of the repository unless its first component is ``.`` or ``..``. With
+    ``may_be_new``, a path is left out if only the working tree has it, or if it is in a submodule that cannot be read.
 
     The whole revision is written if the paths contain a link, a chart, a kustomization, or a Flux or Argo CD object,
     since these can refer to other files.

@@ -56,7 +56,8 @@ def fetch(tree: Tree, reference: ChartReference) -> Path:
     """Return the directory of a chart in the cache, after running ``helm pull`` if necessary.
 
     A version can be pushed again, so a cached copy is used only for a digest, or for the git revision that the input is
-    compared with. Raises `DocumentError` if the repository lacks the chart, and `NotChecked` for any other failure.
+    compared with. Raises `DocumentError` if a Helm repository lacks the chart or the version, or if an OCI registry has
+    only other versions. Raises `NotChecked` for any other failure.
     """
     entry = tree.cache.path("charts", json.encode([reference.place, reference.version]))
     copies = sorted(entry.parent.glob(f"{entry.name}-*"))

@@ -53,7 +53,8 @@ def plan(tree: Tree, sources: KustomizationInputs, origin: Origin, flags: Sequen
     """Return the build of a kustomization. ``flags`` are for kustomize.
 
     Without ``--allow-remote``, the local parts of a kustomization are built, unless a remote part could change them.
-    If neither kustomize nor kubectl is installed, a kustomization that only lists resources is read without them.
+    If neither kustomize nor kubectl is installed, a kustomization that only lists resources is read without them, and
+    building any other is an error.
     """
     file = sources.files[0] if sources.files else sources.file
     if sources.problems:
