@@ -388,11 +388,12 @@ def test_a_pipe_beside_a_chart_is_checked_for_every_version() -> None:
 
 @pytest.mark.slow
 @needs_helm
-@pytest.mark.parametrize(("version", "status"), [("1.33", 0), ("1.34", 1)])
-def test_a_chart_beside_a_pipe_is_reported_as_unchecked_for_later_versions(version: str, status: int) -> None:
-    config_map = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}"
-    write({"chart/Chart.yaml": "{apiVersion: v2, name: a, version: 1.0.0}", "chart/templates/a.yaml": config_map})
-    options = ["--kube-version=1.33", f"--kube-version={version}", "--fail-on=unchecked"]
-    result = crdkit("validate", "chart", "-", *options, stdin=config_map)
-    assert result.exit_code == status, result.output
-    assert result.stdout.count("the charts were rendered only for Kubernetes 1.33") == status
+@pytest.mark.parametrize("arguments", [["-"], ["--against", "-"]])
+def test_a_chart_beside_a_pipe_is_rendered_for_every_version(arguments: list[str]) -> None:
+    config_map = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: "
+    template = config_map + '{{ ternary "A" "a" (eq .Capabilities.KubeVersion.Minor "34") }}'
+    write({"chart/Chart.yaml": "{apiVersion: v2, name: a, version: 1.0.0}", "chart/templates/a.yaml": template})
+    versions = ["--kube-version=1.33", "--kube-version=1.34"]
+    result = crdkit("validate", "chart", *arguments, *versions, stdin=config_map + "b")
+    (error,) = result.stdout.splitlines()
+    assert (result.exit_code, 'Invalid value: "A"' in error, "(Kubernetes 1.34)" in error) == (1, True, True), error

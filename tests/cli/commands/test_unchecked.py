@@ -123,11 +123,6 @@ EXAMPLES = {
     (Reason.NEEDS_VARIABLE, "default is assumed"): Example(
         {"a.yaml": config_map("${NAME:=a}")}, flags=["--substitute=NAME=a"]
     ),
-    (Reason.NEEDS_FILE, "only for Kubernetes 1.33"): Example(
-        chart(),
-        dict.fromkeys(chart()),
-        arguments=[".", "-", "--kube-version=1.33", "--kube-version=1.34"],
-    ),
     (Reason.OTHER_FINDING, "baseline"): Example(
         {"a.yaml": service(0)}, {"a.yaml": service(1)}, arguments=[".", "--write-baseline=../a"]
     ),

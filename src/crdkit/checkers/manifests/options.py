@@ -76,6 +76,8 @@ class ReadOptions:
     """Whether an invalid chart or kustomization counts as unchecked, and not as an error."""
     notices: set[str] = field(default_factory=set, compare=False)
     """The messages about the whole run, which are added during reading. Copies of these options share the set."""
+    pipes: dict[Path, bytes] = field(default_factory=dict, compare=False, repr=False)
+    """The content of each pipe that has been read, since a second read would find nothing. Copies share it too."""
 
     @property
     def reports_skipped_objects(self) -> bool:

@@ -193,11 +193,16 @@ class Tree:
         return {str(path): path for path in self.listing.found}
 
     def raw_content(self, path: Path) -> bytes:
-        """Return the bytes of a file. Raises `NoInput` if it is unreadable."""
+        """Return the bytes of a file, a pipe or standard input. Raises `NoInput` if it is unreadable."""
+        if path in self.options.pipes:
+            return self.options.pipes[path]
         try:
-            return documents.read_bytes(str(path))
+            content = documents.read_bytes(str(path))
         except OSError as error:
             raise NoInput(f"cannot read {self.name(path)}: {error.strerror}") from error
+        if str(path) == documents.STDIN or path.is_fifo():
+            self.options.pipes[path] = content
+        return content
 
     def content(self, path: Path) -> bytes:
         """Return the text of a file in UTF-8. Raises `NoInput` if it is unreadable."""

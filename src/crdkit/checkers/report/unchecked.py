@@ -34,7 +34,6 @@ class Reason(enum.Enum):
     NEEDS_HELM = "Helm is not installed", "install Helm 3.17 or later"
     NEEDS_VALUES = "the chart needs values", "add a ci/*-values.yaml to it, or use --helm-values or --helm-option"
     NEEDS_VARIABLE = "variable without a value", "use --substitute NAME=VALUE"
-    NEEDS_FILE = "a pipe can be read only once", "give a file instead"
     OTHER_FINDING = "hidden by another finding", "fix that first"
     NEEDS_CLUSTER = "known only in the cluster", "try it on a cluster"
     UNSUPPORTED = "not supported", "check it with its own tool"

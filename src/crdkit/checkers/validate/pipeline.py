@@ -11,7 +11,6 @@ import os
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from difflib import get_close_matches
-from pathlib import Path
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
@@ -20,7 +19,6 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.manifests.identity import display_name, group_kind
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.result import Manifests
-from crdkit.checkers.manifests.tree import Unrendered
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.report.unchecked import Reason, Unchecked
@@ -73,12 +71,11 @@ def _rendered(
 ) -> Iterator[tuple[KubeVersion, Manifests, Manifests]]:
     """Yield each Kubernetes version with the manifests to check and the existing objects.
 
-    A chart can read the version, so the input is rendered again for each version if it depends on that. A pipe
-    can be read only once. ``clusters`` has the values of ``--against`` that name a live cluster.
+    A chart can read the version, so the input is rendered again for each version if it depends on that.
+    ``clusters`` has the values of ``--against`` that name a live cluster.
     """
     others = [source for source in options.against if source not in clusters]
     old_paths = [path for source in others for path in git.with_paths(source, options.paths, is_base=True)]
-    pipe = next(filter(_is_pipe, (*options.paths, *old_paths)), None)
     must_render = True
     for kube in sorted(set(options.kube_versions)):
         if must_render:
@@ -91,19 +88,7 @@ def _rendered(
             for source in clusters:
                 existing.inputs += live.read_existing(source, current.inputs)
             must_render = current.depends_on_version or existing.depends_on_version
-        if must_render and pipe and len(set(options.kube_versions)) > 1:
-            cause = Unchecked(Reason.NEEDS_FILE, message=f"the charts were rendered only for Kubernetes {kube}")
-            current.unrendered.append(Unrendered("<stdin>" if pipe == documents.STDIN else pipe, "", cause))
-            must_render = False
         yield kube, current, existing
-
-
-def _is_pipe(location: str) -> bool:
-    """Return whether a location is standard input, or a pipe such as that of a shell's ``<(COMMAND)``."""
-    try:
-        return location == documents.STDIN or Path(location).is_fifo()
-    except OSError:  # A URL can be too long for a file name. An unreadable file is reported when it is loaded.
-        return False
 
 
 def _existing_inputs(existing: Manifests) -> list[Input]:

@@ -190,7 +190,7 @@ def _read(tree: Tree, chart: Chart, paths: Sequence[Path]) -> list[Document]:
     return values
 
 
-@once_per_tree  # A pipe can be read only once.
+@once_per_tree  # Several charts can use the same URL.
 def _named_file(tree: Tree, name: str) -> bytes:
     """Return a file or URL that the command line names. Raises `NoInput`, also for a link out of a checkout."""
     if name.startswith(("https://", "http://")):
