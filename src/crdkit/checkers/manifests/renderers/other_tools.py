@@ -83,8 +83,8 @@ _HELMFILE: Final = re.compile(rb"^(?:releases|helmfiles): *+$", re.MULTILINE)
 def skip_inputs(tree: Tree, paths: Sequence[Path]) -> set[Path]:
     """Record the input files of other tools as skipped, and return them. A file that the user named is not skipped.
 
-    Also record helmfiles as unrendered, and directories of test data as probably not deployed. Test data is still
-    checked, but its errors are warnings unless Flux or Argo CD deploys it.
+    Also record helmfiles as unrendered, and the directories of test data below a named path as probably not deployed.
+    Test data is still checked, but the errors of its fallback builds, which nothing else asks for, are warnings.
     """
     contents = {path: tree.content(path) for path in paths if str(path) != documents.STDIN}
     skipped: set[Path] = set()

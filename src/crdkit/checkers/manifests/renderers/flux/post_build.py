@@ -159,7 +159,7 @@ def outdated_variables(tree: Tree) -> Iterator[Unrendered]:
             if earlier not in (UNKNOWN, final.get(name, final.get(OTHERS))):
                 changed.add(name)
         if changed and (names := changed.intersection(_variable_names(inputs))):
-            message = "crdkit used a value that substituteFrom does not end up with; first check that it is set there"
+            message = "its final value from substituteFrom may be missing, or differ from the one that was checked"
             yield Unrendered.of(kustomization, Unchecked(Reason.NEEDS_VARIABLE, ", ".join(sorted(names)), message))
 
 
