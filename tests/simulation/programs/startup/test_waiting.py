@@ -61,9 +61,15 @@ def own_server() -> Iterator[Server]:
 @pytest.fixture
 def impatient(cluster: Server, monkeypatch: pytest.MonkeyPatch) -> Server:
     """Provide a cluster that gives up on programs sooner."""
-    for name in ("problems.SHORT_WAIT", "problems.MEDIUM_WAIT", "problems.LONG_WAIT", "webhook_problems.MEDIUM_WAIT"):
-        monkeypatch.setattr(f"crdkit.simulation.programs.startup.{name}", 1)
+    for name in ("SHORT_WAIT", "MEDIUM_WAIT", "LONG_WAIT"):
+        monkeypatch.setattr(f"crdkit.simulation.programs.startup.problems.{name}", 1)
     return cluster
+
+
+@pytest.fixture
+def short_webhook_wait(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Give up on webhooks sooner. Their pods keep the usual time to become ready, which a busy machine needs."""
+    monkeypatch.setattr("crdkit.simulation.programs.startup.webhook_problems.MEDIUM_WAIT", 1)
 
 
 @pytest.fixture
@@ -253,13 +259,14 @@ def test_program_that_needs_a_custom_resource_gets_it_with_a_warning(own_server:
     assert any("applied first" in line for line in own_server.simulation.setup_warnings())
 
 
-def test_custom_resource_does_not_hide_that_its_webhook_is_broken(impatient: Server) -> None:
+@pytest.mark.usefixtures("short_webhook_wait")
+def test_custom_resource_does_not_hide_that_its_webhook_is_broken(cluster: Server) -> None:
     manifests = operator_with_sample()
     manifests[5]["spec"]["ports"][0]["targetPort"] = 9444
     for policy in ("Fail", "Ignore"):
         manifests[-1]["webhooks"][0]["failurePolicy"] = policy
         with pytest.raises(NotReady, match="connection refused"):
-            impatient.apply(manifests)
+            cluster.apply(manifests)
 
 
 def test_work_in_a_crash_loop_is_no_progress(impatient: Server) -> None:
@@ -389,20 +396,23 @@ def test_remedy_for_a_simulated_dependency(impatient: Server) -> None:
     assert "--exec 'postgres:17=COMMAND'" in failure(impatient, [service("db"), database, workload("app", client)])
 
 
-def test_webhook_on_the_wrong_port(impatient: Server) -> None:
+@pytest.mark.usefixtures("short_webhook_wait")
+def test_webhook_on_the_wrong_port(cluster: Server) -> None:
     assert ":9444: connect: connection refused\n    Check that the Service" in failure(
-        impatient, operator(target_port=9444)
+        cluster, operator(target_port=9444)
     )
 
 
-def test_webhook_without_a_ca_bundle(impatient: Server) -> None:
+@pytest.mark.usefixtures("short_webhook_wait")
+def test_webhook_without_a_ca_bundle(cluster: Server) -> None:
     manifests = operator()
     del manifests[-1]["metadata"]["annotations"]
-    assert "signed by unknown authority\n    Nothing has set its caBundle" in failure(impatient, manifests)
+    assert "signed by unknown authority\n    Nothing has set its caBundle" in failure(cluster, manifests)
 
 
 @pytest.mark.parametrize("versions", [["v1"], ["v1", "v2"]])
-def test_conversion_webhook_must_work_only_if_there_is_another_version(impatient: Server, versions: list[str]) -> None:
+@pytest.mark.usefixtures("short_webhook_wait")
+def test_conversion_webhook_must_work_only_if_there_is_another_version(cluster: Server, versions: list[str]) -> None:
     schema = {"openAPIV3Schema": {"type": "object"}}
     client_config = {"service": {"namespace": "default", "name": "hook"}}
     webhook = {"conversionReviewVersions": ["v1"], "clientConfig": client_config}
@@ -420,14 +430,15 @@ def test_conversion_webhook_must_work_only_if_there_is_another_version(impatient
         "spec": spec,
     }
     if len(versions) > 1:
-        assert "the conversion webhook of kites.example.com" in failure(impatient, [crd, *operator()])
+        assert "the conversion webhook of kites.example.com" in failure(cluster, [crd, *operator()])
     else:
-        impatient.apply([crd, *operator()])
-        impatient.simulation.wait_until_ready()
-        assert impatient.get("Deployment", "hook")["status"]["readyReplicas"] == 1
+        cluster.apply([crd, *operator()])
+        cluster.simulation.wait_until_ready()
+        assert cluster.get("Deployment", "hook")["status"]["readyReplicas"] == 1
 
 
-def test_webhook_with_a_certificate_for_another_name(impatient: Server) -> None:
+@pytest.mark.usefixtures("short_webhook_wait")
+def test_webhook_with_a_certificate_for_another_name(cluster: Server) -> None:
     manifests = operator()
     manifests[1]["spec"]["dnsNames"] = ["other"]
-    assert "certificate is valid for other, not hook.default.svc" in failure(impatient, manifests)
+    assert "certificate is valid for other, not hook.default.svc" in failure(cluster, manifests)
