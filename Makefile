@@ -151,7 +151,7 @@ lock: $(BIN)/python ## Update the lock files after changing dependencies in pypr
 		pyproject.toml --group build --constraint $(LOCK) --output-file requirements-action.lock
 
 clean: ## Remove virtual environments and caches
-	rm -rf $(VENV) .venv-lowest .venv-newest .tools build dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov console/node_modules
+	rm -rf $(VENV) .venv-ci .venv-lowest .venv-newest .tools build dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov console/node_modules
 
 console/node_modules: console/package-lock.json
 	cd console && npm ci --no-audit --no-fund
