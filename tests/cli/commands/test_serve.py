@@ -101,8 +101,21 @@ def test_json_is_one_line(tmp_path: Path) -> None:
 def test_stale_ready_file_is_removed(tmp_path: Path) -> None:
     old = tmp_path / "ready.json"
     old.write_text("{}")
-    assert crdkit("serve", "--service-resolver", "foo", "--ready-file", old, "--data-dir", tmp_path).exit_code == 2
+    tokens = tmp_path / "broken.csv"
+    tokens.write_text("token")
+    assert crdkit("serve", "--token-file", tokens, "--ready-file", old, "--data-dir", tmp_path).exit_code == 1
     assert not old.exists()
+
+
+@pytest.mark.parametrize(
+    ("option", "exit_code"),
+    [("--help", 0), ("--port=x", 2), ("--service-resolver=foo", 2), ("--ui-port=1", 2), ("--unknown", 2)],
+)
+def test_ready_file_is_kept_if_no_server_is_started(tmp_path: Path, option: str, exit_code: int) -> None:
+    ready_file = tmp_path / "ready.json"
+    ready_file.write_text("{}")
+    assert crdkit("serve", "--ready-file", ready_file, option).exit_code == exit_code
+    assert ready_file.read_text() == "{}"
 
 
 def test_kube_version_option(tmp_path: Path) -> None:

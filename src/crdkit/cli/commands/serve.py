@@ -33,28 +33,9 @@ _EXAMPLES: Final = options.examples(
 )
 
 
-def _remove_stale(ctx: click.Context, _param: click.Parameter, ready_file: Path | None) -> Path | None:
-    """Delete the ``--ready-file`` of an earlier server at once, since a later option may turn out to be invalid."""
-    if ready_file is None or ctx.resilient_parsing:
-        return ready_file
-    if not ready_file.parent.is_dir():
-        raise click.BadParameter(f"directory {ready_file.parent} does not exist", param_hint="--ready-file")
-    try:
-        ready_file.unlink(missing_ok=True)
-    except OSError as error:
-        raise click.BadParameter(f"{ready_file}: {error.strerror}", param_hint="--ready-file") from error
-    return ready_file
-
-
 @click.command(cls=options.Command, epilog=_EXAMPLES)
 @options.output("json")
-@click.option(
-    "--ready-file",
-    type=options.FILE,
-    callback=_remove_stale,
-    is_eager=True,
-    help="Write the JSON output to this file when the server is ready.",
-)
+@click.option("--ready-file", type=options.FILE, help="Write the JSON output to this file when the server is ready.")
 @server_options(EntryPoint.SERVE)
 def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file: Path | None) -> None:
     """Run a Kubernetes API server for kubectl and operators, with CRDs and the built-in kinds.
@@ -82,10 +63,16 @@ def serve(*, flags: Options, kube_version: KubeVersion, output: str, ready_file:
 
 @contextlib.contextmanager
 def _removing(ready_file: Path | None) -> Iterator[None]:
-    """Delete the ``--ready-file`` after a ``with`` block, so that it never describes a stopped server."""
+    """Delete the ``--ready-file`` before and after a ``with`` block, so that it never describes a stopped server."""
     if ready_file is None:
         yield
         return
+    if not ready_file.parent.is_dir():
+        raise click.BadParameter(f"directory {ready_file.parent} does not exist", param_hint="--ready-file")
+    try:
+        ready_file.unlink(missing_ok=True)
+    except OSError as error:
+        raise click.BadParameter(f"{ready_file}: {error.strerror}", param_hint="--ready-file") from error
     try:
         yield
     finally:
