@@ -113,6 +113,16 @@ def test_completion(line: str, expected: list[str]) -> None:
     assert CliRunner().invoke(main, env=env, prog_name="crdkit").output.split() == expected
 
 
+@pytest.mark.parametrize("command", ["serve", "run", "envtest"])
+def test_completion_keeps_the_trace_file(tmp_path: Path, command: str) -> None:
+    trace = tmp_path / "trace.jsonl"
+    trace.touch()
+    words = shlex.join(["crdkit", command, "--trace-file", str(trace), "--kube-ver"])
+    env = {"_CRDKIT_COMPLETE": "bash_complete", "COMP_WORDS": words, "COMP_CWORD": "4"}
+    assert CliRunner().invoke(main, env=env, prog_name="crdkit").output.split() == ["plain,--kube-version"]
+    assert trace.exists()
+
+
 def test_help_shows_the_default_data_directory() -> None:
     assert (
         str(default_data_directory())

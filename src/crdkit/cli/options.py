@@ -172,10 +172,10 @@ def _clear_trace(path: Path) -> None:
     files.clear(path)
 
 
-def _use_file(use: Callable[[Path], None], _ctx: click.Context, _param: object, path: Path | None) -> Path | None:
+def _use_file(use: Callable[[Path], None], ctx: click.Context, _param: object, path: Path | None) -> Path | None:
     """Report a mistake in a file before anything starts. ``use`` raises `OSError` or `ValueError`."""
-    if path is None:
-        return None
+    if path is None or ctx.resilient_parsing:  # Shell completion must not delete an earlier trace.
+        return path
     try:
         use(path)
     except (OSError, ValueError) as error:
