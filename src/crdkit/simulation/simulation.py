@@ -193,9 +193,9 @@ class Simulation:
         notes += [Note(Category.LIMITATION, line) for line in self.setup_gaps]
         return [*notes, *self.running.programs.notes()] if self.running.programs else notes
 
-    def logs(self) -> dict[str, str]:
-        """Return the output of the programs, by a file name for each container."""
-        return self.running.programs.kubelet.logs.texts() if self.running and self.running.programs else {}
+    def logs(self) -> dict[str, list[tuple[float, bytes]]]:
+        """Return the output of the programs in pieces with their Unix times, by a file name for each container."""
+        return self.running.programs.kubelet.logs.pieces() if self.running and self.running.programs else {}
 
     async def advance(self, seconds: float) -> None:
         """Move the clock forward, and wait until everything that falls due has happened. Raises `ValueError`."""

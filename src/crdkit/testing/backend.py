@@ -123,6 +123,7 @@ class Backend:
         """Make the current state the one that `reset` returns to, once programs are ready. Raises `NotReady`."""
         await self.wait_for_programs()
         await self._save_checkpoint()
+        self.trace.checkpoint()
 
     async def _save_checkpoint(self) -> None:
         snapshot = await self.server.snapshot()
@@ -163,7 +164,7 @@ class Backend:
         self.webhook_routes.clear()
         self.webhook_routes.update(self._checkpoint.webhook_routes)
         self.last_applied = dict(self._checkpoint.last_applied)
-        self.trace.restart(self.server.registry.cache)
+        self.trace.reset(self.server.registry.cache)
         # What the programs write at their first start is in the checkpoint, so no delay has to cover that.
         await self.wait_for_programs(skip_delays=True)
 

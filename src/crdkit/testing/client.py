@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import builtins
+import time
 from collections.abc import Mapping, Sequence
 from typing import Any, Final, Literal, TypedDict
 from urllib.parse import urlencode
@@ -14,6 +15,7 @@ from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.apiserver.endpoints.messages import JSON
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.apiserver.test_hooks.matching import RequestMatcher
+from crdkit.apiserver.trace.entries import Subject, Wait
 from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import needs_operator
@@ -217,12 +219,17 @@ class Client:
         Raises `WaitTimeout`, showing the object and its Events, after ``timeout`` seconds (by default the server's).
         """
         path = self._object_path(kind, namespace, name)
+        subject = self._subject(kind, namespace or "default", name)
+        goal = waiting.goal(condition)
+        start = time.monotonic()
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             reason: str | None = "it does not exist"
             if (obj := self._find(path)) is not None and (reason := waiting.unmet_reason(condition, obj)) is None:
+                self._record_wait(subject, goal, start, has_timed_out=False)
                 return obj
         if obj is None:
-            self.request("GET", path)  # The summary then says what has become of the object.
+            self.request("GET", path)  # The trace then has the 404.
+        self._record_wait(subject, goal, start, has_timed_out=True)
         raise WaitTimeout(f"timed out waiting for {kind} {name}: {reason}\n{self._describe(obj, name)}")
 
     def wait_for_deletion(
@@ -237,10 +244,24 @@ class Client:
         path = self._object_path(kind, namespace, name)
         if not self._backend.call(self._may_have_existed, self._resolve(kind), namespace or "default", name):
             raise AssertionError(f"cannot wait for the deletion of {kind} {name}: it has never existed")
+        subject = self._subject(kind, namespace or "default", name)
+        start = time.monotonic()
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             if (obj := self._find(path)) is None:
+                self._record_wait(subject, "for its deletion", start, has_timed_out=False)
                 return
+        self._record_wait(subject, "for its deletion", start, has_timed_out=True)
         raise WaitTimeout(f"timed out waiting for the deletion of {kind} {name}\n{self._describe(obj, name)}")
+
+    def _subject(self, kind: str, namespace: str, name: str) -> Subject:
+        """Return the names under which the trace has an object, given any name of its kind that kubectl accepts."""
+        mapping = self._resolve(kind)
+        resource = mapping.resource
+        return Subject(resource.kind, namespace if resource.namespaced else "", name, mapping.group, resource.plural)
+
+    def _record_wait(self, subject: Subject, goal: str, start: float, *, has_timed_out: bool) -> None:
+        """Add a wait that has just ended to the trace. ``start`` is a value of `time.monotonic`."""
+        self._backend.call(self._backend.trace.add, Wait(subject, goal, time.monotonic() - start, has_timed_out))
 
     def _may_have_existed(self, mapping: RESTMapping, namespace: str, name: str) -> bool:
         registry = self._backend.server.registry

@@ -102,14 +102,14 @@ class Monitor:
     @contextmanager
     def summarizing(self) -> Iterator[list[str]]:
         """Provide a list that gets the summary of a failed test when the block ends, for what has happened in it."""
-        section = LiveSection(self._backend.trace, self._backend.settings, self._simulation, "")
+        section = LiveSection(self._backend.server, self._backend.settings, self._simulation, "")
         lines: list[str] = []
         self._keeps_trace = True
         try:
             yield lines
         finally:
             self._keeps_trace = False
-            lines += summary.render(self._backend.run(section.capture()).summarize())
+            lines += summary.render(self._backend.run(section.capture(has_failed=True)).summarize())
 
     @property
     def revision(self) -> int:

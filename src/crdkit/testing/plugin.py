@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 # ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
+import logging
 import os
 import time
 import warnings
@@ -20,6 +21,7 @@ if TYPE_CHECKING:
 
     from crdkit.testing.reports import TestTrace  # noqa: F401 (the type of a stash key)
     from crdkit.testing.server import Server
+    from crdkit.testing.traces.live import Failure
 
 _OPTION_NAMES: Final = "In pytest, --exec is the ini option crdkit_exec, and --exec-allow is crdkit_exec_allow."
 _OPTIONS: Final = pytest.StashKey[dict[str, Any]]()
@@ -270,7 +272,9 @@ def pytest_runtest_teardown(item: pytest.Item) -> Generator[None]:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+def pytest_runtest_makereport(
+    item: pytest.Item, call: pytest.CallInfo[None]
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Add what the server saw to the report of a failed test, and the doubts about a pass to that of another."""
     report = yield
     if (trace := item.stash.get(_TRACE, None)) is None:
@@ -278,10 +282,11 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     if report.failed:
         from crdkit.testing.traces.summary import TITLE
 
+        explanation = trace.explain(_failure(item, call))
         if item.config.getoption("showcapture", "all") != "all" and hasattr(report.longrepr, "addsection"):
-            report.longrepr.addsection(TITLE, trace.explain())  # type: ignore[union-attr]  # Sections are hidden.
+            report.longrepr.addsection(TITLE, explanation)  # type: ignore[union-attr]  # Sections are hidden.
         else:
-            report.sections.append((TITLE, trace.explain()))
+            report.sections.append((TITLE, explanation))
     elif report.when == "call":
         from crdkit.apiserver.trace.entries import Category
 
@@ -289,7 +294,25 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
         setattr(report, _DOUBTS, [list(doubt) for doubt in trace.doubts() if doubt.sort != Category.UNUSED_RULE])
     elif report.when == "teardown" and _chosen_trace_file(item.config):
         setattr(report, _SAVE_ERRORS, trace.keep())
+    if report.when == "teardown":
+        del item.stash[_TRACE]  # pytest keeps each item until the end, and with it the log.
     return report
+
+
+def _failure(item: pytest.Item, call: pytest.CallInfo[None]) -> Failure | None:
+    """Return the error of a test, with the innermost statement in its own file that has led to it."""
+    from crdkit.testing.traces.live import Failure
+
+    if call.excinfo is None:
+        return None
+    traceback = call.excinfo.traceback
+    entries = [entry for entry in traceback if entry.path == item.path] or traceback
+    entry = entries[-1]
+    place = f"{os.path.basename(entry.path)}:{entry.lineno + 1}"  # noqa: PTH119 (it need not be a path)
+    statement = str(entry.statement.deindent()) if entry.frame.code.fullsource else ""
+    # The further lines of a WaitTimeout have the whole object, which the trace has anyway.
+    message = call.excinfo.exconly().partition("\nLast state:")[0]
+    return Failure(place, statement, call.excinfo.typename, message)
 
 
 def _redirect(item: pytest.Item, server: Server) -> None:
@@ -304,7 +327,11 @@ def _begin_trace(item: pytest.Item, server: Server) -> None:
     from crdkit.testing.traces import files
 
     path = _chosen_trace_file(item.config) or files.default_path(*item.config.stash[_RUN])
-    item.stash[_TRACE] = TestTrace(backend_of(server), item.nodeid, path)
+    trace = item.stash[_TRACE] = TestTrace(backend_of(server), item.nodeid, path)
+    # Without pytest's own handlers, this one would turn off logging.basicConfig() and the output of warnings.
+    if item.config.pluginmanager.has_plugin("logging"):
+        logging.getLogger().addHandler(trace.log_recorder)
+        item.stash.setdefault(_REDIRECTION, ExitStack()).callback(logging.getLogger().removeHandler, trace.log_recorder)
 
 
 def _chosen_trace_file(config: pytest.Config) -> Path | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 import time
 from collections import Counter
 from collections.abc import Sequence
@@ -10,7 +11,7 @@ from typing import Any, Final, Unpack
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.test_hooks.matching import decode_body, target_of
 from crdkit.apiserver.test_hooks.roles import minimal_roles
-from crdkit.apiserver.trace.entries import Category, RequestEntry
+from crdkit.apiserver.trace.entries import Category, RequestEntry, Subject
 from crdkit.testing import waiting
 from crdkit.testing.client import Client, Match
 from crdkit.testing.errors import WaitTimeout
@@ -109,19 +110,33 @@ class RecordingClient(Client):
         Keyword arguments filter the requests, as in ``verb="create", kind="Pod"``; see `Match`. Requests recorded
         before this call count too. Raises `WaitTimeout` after ``timeout`` seconds (by default ``server.timeout``).
         """
+        subject = Subject("", "", "")
+        if "kind" in match:
+            name = match.get("name", "")
+            is_pattern = glob.escape(name) != name
+            subject = self._subject(match["kind"], match.get("namespace", ""), "" if is_pattern else name)
+        criteria = ", ".join(f"{key}={value}" for key, value in match.items())
+        goal = f"for request number {count} with {criteria or 'any attributes'}"
+        start = time.monotonic()
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             if len(requests := self.requests(**match)) >= count:
+                self._record_wait(subject, goal, start, has_timed_out=False)
                 return requests[count - 1]
+        self._record_wait(subject, goal, start, has_timed_out=True)
         raise WaitTimeout(f"timed out with {len(requests)} of {count} requests that match {match}")
 
-    def wait_until_idle(self, quiet: float = 1.0, *, timeout: float | None = None, **match: Unpack[Match]) -> None:
+    def wait_until_idle(self, quiet: float = 2.0, *, timeout: float | None = None, **match: Unpack[Match]) -> None:
         """Wait until clients have sent no write for ``quiet`` seconds, which shows that an operator has settled.
+
+        Timestamps have whole seconds, so an operator that sets one on each pass changes its object about once a
+        second. A ``quiet`` below the default can miss that loop.
 
         Keyword arguments narrow the requests that count; see `Match`. Rejected and no-op writes count. Leases, which
         leader election renews forever, count only if ``kind`` is given. Raises `WaitTimeout` if writes continue for
         more than ``timeout`` seconds (by default the server's).
         """
-        seen, last_write = 0, time.monotonic()
+        seen = 0
+        start = last_write = time.monotonic()
         criteria: Match = {"verb": "write", **match}
         for _ in waiting.attempts(quiet + (self.timeout if timeout is None else timeout)):
             writes = [
@@ -131,6 +146,7 @@ class RecordingClient(Client):
                 seen, last_write = len(writes), time.monotonic()
             elif time.monotonic() - last_write >= quiet:
                 return
+        self._record_wait(_most_written(writes), "for clients to stop writing", start, has_timed_out=True)
         frequent = Counter(map(repr, writes)).most_common(_SHOWN_WRITES)
         lines = [f"{count:,} of {len(writes):,} writes: {write}" for write, count in frequent]
         raise WaitTimeout("\n  ".join([f"clients did not stop writing for {quiet:g}s", *lines]))
@@ -155,8 +171,8 @@ class RecordingClient(Client):
         from crdkit.testing.traces import live, summary  # noqa: PLC0415 (start-up time)
 
         backend = self._backend
-        section = live.LiveSection(backend.trace, backend.settings, backend.simulation, "", first_number=0)
-        return "\n".join(summary.render(backend.run(section.capture()).summarize()))
+        section = live.LiveSection(backend.server, backend.settings, backend.simulation, "", first_number=0)
+        return "\n".join(summary.render(backend.run(section.capture(has_failed=True)).summarize()))
 
     def request_log(self) -> str:
         """Return a readable list of the last 20 requests and the last 20 rejections, including the test's own writes.
@@ -168,6 +184,15 @@ class RecordingClient(Client):
         rejections = [request for request in requests if request.code >= 400]
         hints = sorted({note.message for note in trace.latest_notes() if note.category is Category.NO_SERVER})
         return "\n".join([_section("requests", requests), _section("rejections", rejections), *hints])
+
+
+def _most_written(writes: Sequence[RequestEntry]) -> Subject:
+    """Return the object that most of the last writes went to."""
+    subjects = Counter(
+        Subject("", write.info.namespace, write.name, write.info.group, write.info.resource)
+        for write in writes[-_SHOWN_REQUESTS:]
+    )
+    return max(subjects, key=subjects.__getitem__, default=Subject("", "", ""))
 
 
 def _section(title: str, requests: Sequence[RequestEntry]) -> str:

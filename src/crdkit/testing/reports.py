@@ -3,19 +3,48 @@
 from __future__ import annotations
 
 import hashlib
+import logging
 import re
+from collections import deque
 from collections.abc import Coroutine
 from pathlib import Path
 from typing import Any, Final, TypeVar
 
+from typing_extensions import override
+
 from crdkit.testing.backend import Backend
 from crdkit.testing.traces import files, summary
-from crdkit.testing.traces.live import Capture, LiveSection
+from crdkit.testing.traces.live import Capture, Failure, LiveSection, Pieces
 
 T = TypeVar("T")
 
 _RESPONSE_SECONDS: Final = 30.0
 _MAX_NAME_LENGTH: Final = 100
+_MAX_RECORDS: Final = 2000
+_MAX_RECORD_LENGTH: Final = 20_000
+
+
+class LogRecorder(logging.Handler):
+    """Keeps the latest records of Python's logging, to which an operator in the test's process writes."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.setFormatter(logging.Formatter("%(levelname)s %(name)s: %(message)s"))
+        self._pieces: deque[tuple[float, bytes]] = deque(maxlen=_MAX_RECORDS)
+
+    @override
+    def emit(self, record: logging.LogRecord) -> None:
+        try:
+            text = self.format(record)
+        except Exception:  # noqa: BLE001 (pytest's own handler reports it)
+            text = f"{record.levelname} {record.name}: (a message that cannot be formatted)"
+        if len(text) > _MAX_RECORD_LENGTH:  # In a part of the text, a secret could not be recognized.
+            text = f"{record.levelname} {record.name}: (a message of {len(text):,} characters)"
+        self._pieces.append((record.created, text.encode(errors="replace") + b"\n"))
+
+    def pieces(self) -> Pieces:
+        """Return the text of each record after its time."""
+        return list(self._pieces.copy())
 
 
 class TestTrace:
@@ -27,12 +56,15 @@ class TestTrace:
         self._backend = backend
         self._title = title
         self._path = path
-        self._section = LiveSection(backend.trace, backend.settings, backend.simulation, title)
+        self._section = LiveSection(backend.server, backend.settings, backend.simulation, title)
+        backend.trace.begin_test()
+        self.log_recorder = LogRecorder()
         self._footer: list[str] | None = None
 
-    def explain(self) -> str:
+    def explain(self, failure: Failure | None = None) -> str:
         """Return the summary for a test that has failed, after saving its trace."""
-        if (capture := self._ask_server(self._section.capture(has_failed=True))) is None:
+        capturing = self._section.capture(has_failed=True, failure=failure, own_log=self.log_recorder.pieces())
+        if (capture := self._ask_server(capturing)) is None:
             return "There is no summary, because the server has stopped or does not respond."
         if self._footer is None:  # The teardown of a test that has failed can fail too.
             self._footer = self._save(capture)
@@ -42,7 +74,7 @@ class TestTrace:
         """Save the files of a test that has not failed, and return a line that says why if that is not possible."""
         if self._footer is not None:
             return []
-        if (capture := self._ask_server(self._section.capture())) is None:
+        if (capture := self._ask_server(self._section.capture(own_log=self.log_recorder.pieces()))) is None:
             return ["The trace lacks a test, because the server has stopped or does not respond."]
         try:
             files.append(self._path, capture.lines, limit=files.MAX_FILE_BYTES // 2)  # The rest is for failed tests.
@@ -69,7 +101,7 @@ class TestTrace:
             return [files.failure(self._path, error)]
         directory = self._log_directory()
         logs = files.save_logs(directory, capture.logs) or files.log_location(directory, capture.logs)
-        return [*logs, files.location(self._path)]
+        return [*logs, files.location(self._path, self._title)]
 
     def _log_directory(self) -> Path:
         readable = re.sub(r"[^\w.-]+", "-", self._title, flags=re.ASCII)[-_MAX_NAME_LENGTH:]

@@ -25,6 +25,13 @@ def attempts(timeout: float) -> Iterator[None]:
         yield
 
 
+def goal(condition: Condition | None) -> str:
+    """Return what a wait with a condition is for, in the words of a summary."""
+    if isinstance(condition, str):
+        return f"for the condition {condition}"
+    return "for it to exist" if condition is None else "for a predicate"
+
+
 def unmet_reason(condition: Condition | None, obj: JsonObject) -> str | None:
     """Return why an object does not meet a condition, or None if it does."""
     if isinstance(condition, str):

@@ -13,6 +13,7 @@ from crdkit.apiserver.trace.trace import Trace
 FAULT_ANNOTATION: Final = "crdkit/injected-fault"
 """The audit annotation that describes the fault which was injected into a request."""
 _NO_EFFECTS: Final = Effects()
+_SELECTING_VERBS: Final = ("list", "watch", "deletecollection")
 
 
 class RequestTracer:
@@ -49,6 +50,9 @@ class RequestTracer:
             fault=request.audit_annotations.get(FAULT_ANNOTATION, ""),
             allows_stale=allows_stale(request),
         )
+        if request.query and request.info.verb in _SELECTING_VERBS:
+            entry.label_selector = request.query.first("labelSelector") or ""
+            entry.field_selector = request.query.first("fieldSelector") or ""
         if origin is Origin.NETWORK and isinstance(request.body, bytes) and request.body:
             entry.content_type = request.headers.get(b"content-type")
             entry.kube = request.kube

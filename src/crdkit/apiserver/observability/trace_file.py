@@ -19,10 +19,10 @@ from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.directories import write_private
 from crdkit.apiserver.observability.trace_format import HEADER, LineEncoder, encode_line, redact_lines
-from crdkit.apiserver.trace.entries import AnyEntry, Change
+from crdkit.apiserver.trace.entries import AnyEntry, Change, Delivery
 from crdkit.apiserver.trace.retention import Kept
 from crdkit.apiserver.trace.secrets import Redactor
-from crdkit.apiserver.trace.trace import Excerpt, Trace
+from crdkit.apiserver.trace.trace import DELIVERY_SECONDS, Excerpt, Trace
 
 logger = logging.getLogger(__name__)
 
@@ -150,6 +150,8 @@ class TraceFile:
 
     def _is_complete(self, entry: AnyEntry) -> bool:
         """Return whether an entry can be written. A change gets its writer a moment after the commit, if at all."""
+        if isinstance(entry, Delivery) and not entry.has_ended:
+            return self._closing.is_set() or abs(time.time() - entry.time) > DELIVERY_SECONDS
         if not isinstance(entry, Change) or entry.subject is not None:
             return True
         return self._closing.is_set() or abs(time.time() - entry.time) > FLUSH_SECONDS
@@ -195,7 +197,7 @@ class TraceFile:
 
     def _finish(self, redactor: Redactor) -> None:
         """End the section, and hide the values that became secrets after they had been written elsewhere."""
-        self._append(end_line())
+        self._append(b"".join([*self._trace.closing_lines, end_line()]))
         if self._is_draft or redactor is self._first_redactor:
             return
         with self._path.open("rb") as file:

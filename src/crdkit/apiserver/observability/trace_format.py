@@ -16,8 +16,8 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import mapping_at
 from crdkit.apimachinery.scheme.kinds import SECRET
 from crdkit.apiserver.managedfields.manager_names import manager_name
-from crdkit.apiserver.storage.types import Revision
-from crdkit.apiserver.trace.entries import Change, Note, RequestEntry, subject_of
+from crdkit.apiserver.storage.types import Entry, Revision
+from crdkit.apiserver.trace.entries import Change, Delivery, Note, RequestEntry, Subject, Wait, subject_of
 from crdkit.apiserver.trace.retention import Kept
 from crdkit.apiserver.trace.secrets import Redactor
 
@@ -28,6 +28,7 @@ HIDDEN_MESSAGE: Final = "(hidden, since it may quote a secret)"
 _MAX_MESSAGE_LENGTH: Final = 2000
 _MAX_WARNINGS: Final = 20
 _BATCH_LINES: Final = 50
+_EMPTY_PATCHES: Final = (b"{}", b"[]")
 _FIXED_FIELDS: Final = ("type", "operation", "category", "origin", "verb", "kind", "group", "resource", "subresource")
 """The fields of a line whose values are terms of ours or of the API. One can equal a secret only by chance."""
 _SECRET_ENDPOINTS: Final = (("secrets", ""), ("tokenreviews", ""), ("serviceaccounts", "token"))
@@ -51,6 +52,10 @@ class LineEncoder:
             fields = self._change_fields(entry, redactor)
         elif isinstance(entry, Note):
             fields = _note_fields(entry)
+        elif isinstance(entry, Delivery):
+            fields = _delivery_fields(entry)
+        elif isinstance(entry, Wait):
+            fields = _wait_fields(entry)
         else:
             fields = _request_fields(entry, redactor)
         fields["time"] = round(entry.time, 3)
@@ -87,6 +92,12 @@ def encode_line(fields: JsonObject) -> bytes:
         return orjson.dumps(fields, option=orjson.OPT_APPEND_NEWLINE)
     except orjson.JSONEncodeError:  # A path or a header was not UTF-8.
         return json.encode({name: _decoded(value) for name, value in fields.items()}) + b"\n"
+
+
+def object_line(entry: Entry, subject: Subject, redactor: Redactor) -> bytes:
+    """Return the line for a stored object that has no change. It still has to pass through `redact_lines`."""
+    stored = _stored_object(entry.key, entry.value, redactor)
+    return encode_line({"type": "object", "key": entry.key, **subject._asdict(), "object": stored})
 
 
 def _decoded(value: Json) -> Json:
@@ -145,6 +156,29 @@ def _note_fields(note: Note) -> JsonObject:
     }
 
 
+def _delivery_fields(delivery: Delivery) -> JsonObject:
+    watcher = delivery.watcher
+    return {
+        "type": "delivery",
+        "user": watcher.user,
+        "client": manager_name("", watcher.agent),
+        **watcher.subject._asdict(),
+        "revisions": delivery.revisions,
+        "ended": delivery.has_ended,
+        "seconds": round(delivery.seconds, 3),
+    }
+
+
+def _wait_fields(wait: Wait) -> JsonObject:
+    return {
+        "type": "wait",
+        **wait.subject._asdict(),
+        "message": wait.message,
+        "seconds": round(wait.seconds, 3),
+        "timedOut": wait.has_timed_out,
+    }
+
+
 def _request_fields(request: RequestEntry, redactor: Redactor) -> JsonObject:
     info = request.info
     effects = request.effects
@@ -163,7 +197,6 @@ def _request_fields(request: RequestEntry, redactor: Redactor) -> JsonObject:
         "namespace": "" if (info.group, info.resource) == ("", "namespaces") else info.namespace,
         "name": request.name,
         "generateName": effects.generate_name,
-        "digest": redactor.digest(request.body) if info.verb == "create" and request.body else "",
         "path": info.path if effects.is_unserved or not info.is_resource else "",
         "unserved": effects.is_unserved,
         "code": request.code,
@@ -175,6 +208,11 @@ def _request_fields(request: RequestEntry, redactor: Redactor) -> JsonObject:
         "dryRun": effects.is_dry_run,
         "fault": request.fault,
     }
+    if request.label_selector or request.field_selector:
+        fields["labelSelector"] = shortened(redactor.text(request.label_selector), _MAX_MESSAGE_LENGTH)
+        fields["fieldSelector"] = shortened(redactor.text(request.field_selector), _MAX_MESSAGE_LENGTH)
+    if info.verb == "patch" and request.body in _EMPTY_PATCHES:
+        fields["emptyPatch"] = True
     if request.status or request.warnings or effects.webhook_failures:
         fields |= _messages(request, redactor)
     return fields
@@ -195,12 +233,15 @@ def _messages(request: RequestEntry, redactor: Redactor) -> JsonObject:
     if is_secret and status and request.denial is None and status.get("reason") not in _PLAIN_REASONS:
         message = ", ".join(map(_plain_cause, _causes(status))) or HIDDEN_MESSAGE
     failures = request.effects.webhook_failures
+    attempted = request.effects.attempted
     details = {name: mapping_at(status, "details").get(name) for name in ("kind", "name")}
     return {
         "reason": status.get("reason"),
         "message": shortened(redactor.text(message), _MAX_MESSAGE_LENGTH),
         "causes": sorted({cause.get("reason", "") for cause in _causes(status)} - {""}),
         "notFound": status.get("reason") == "NotFound" and details == {"kind": info.resource, "name": info.name},
+        "lostAgainst": request.effects.lost_against,
+        "attempted": [{"path": item["path"]} for item in attempted] if is_secret else attempted,
         "deniedVerb": request.denial.verb if request.denial else "",
         "denialReason": request.denial.reason if request.denial else "",
         "warnings": [shown(warning) for warning in request.warnings[:_MAX_WARNINGS]],

@@ -18,7 +18,7 @@ from crdkit.apimachinery.scheme.types import json_fields
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.registry.strategy import copy_field
-from crdkit.apiserver.trace.decisions import note_ignored
+from crdkit.apiserver.trace.decisions import note_conflict, note_ignored
 
 METADATA_PATH: Final = ROOT / "metadata"
 
@@ -152,6 +152,7 @@ def check_resource_version(new: JsonObject, old: JsonObject, info: ResourceInfo)
         raise invalid(info.group_resource, old["name"], [error], info.kube)
     if revision_of(new) != int(old["resourceVersion"]):
         message = "the object has been modified; please apply your changes to the latest version and try again"
+        note_conflict(int(old["resourceVersion"]))
         raise conflict(info.group_resource, old["name"], message)
 
 

@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeAlias
 
 from crdkit.apimachinery.meta.errors import FieldError
-from crdkit.apimachinery.meta.status import invalid
+from crdkit.apimachinery.meta.status import StatusError, invalid
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.sent_values import for_messages
 from crdkit.apiserver.managedfields.manager import ignore_timestamp_changes
@@ -19,7 +19,7 @@ from crdkit.apiserver.registry.admission import AdmissionChain, RequestAdmission
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.registry.strategy import Strategy
-from crdkit.apiserver.trace.decisions import note_name
+from crdkit.apiserver.trace.decisions import is_recording, note_name, note_rejected_update
 
 Build: TypeAlias = Callable[[WriteContext, JsonObject | None], Awaitable[JsonObject]]
 """Builds the new object from the old one: decodes, patches or applies, prunes, defaults and updates managedFields."""
@@ -40,19 +40,26 @@ async def prepare_write(
     if old is None:
         note_name(new["metadata"])
         strategy.check_create_allowed(ctx, new["metadata"].get("name") or ctx.request.name)
-    new = await admission.mutate(new)
-    if old is not None:
-        new = endpoint.merge_view(new, old)
-    await strategy.authorize(ctx, new, old)
-    _set_system_fields(ctx, strategy, new, old)
-    await strategy.begin_write(ctx, new, old)
-    await ctx.run(strategy.prepare, ctx, new, old)
-    await ctx.run(_validate, ctx, strategy, new, old)
-    _reject_if_invalid(strategy, new, strategy.validate_references(ctx, new, old))
-    ctx.request.warnings += await ctx.run(lambda: list(strategy.warnings(new, old)))
-    if old is not None and (ctx.applied is None or not ctx.applied.forces_update(new)):
-        await ctx.run(ignore_timestamp_changes, new, old)
-    await admission.validate(new)
+    is_view = endpoint.has_own_kind
+    try:
+        new = await admission.mutate(new)
+        if old is not None:
+            new = endpoint.merge_view(new, old)
+        is_view = False
+        await strategy.authorize(ctx, new, old)
+        _set_system_fields(ctx, strategy, new, old)
+        await strategy.begin_write(ctx, new, old)
+        await ctx.run(strategy.prepare, ctx, new, old)
+        await ctx.run(_validate, ctx, strategy, new, old)
+        _reject_if_invalid(strategy, new, strategy.validate_references(ctx, new, old))
+        ctx.request.warnings += await ctx.run(lambda: list(strategy.warnings(new, old)))
+        if old is not None and (ctx.applied is None or not ctx.applied.forces_update(new)):
+            await ctx.run(ignore_timestamp_changes, new, old)
+        await admission.validate(new)
+    except StatusError:
+        if old is not None and is_recording() and not is_view:  # A Scale cannot be compared with its object.
+            await ctx.run(note_rejected_update, old, new)
+        raise
     return new
 
 

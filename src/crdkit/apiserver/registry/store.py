@@ -48,7 +48,7 @@ class Store:
         self.admission = admission
         self.lists = ListCache()
         self.events = EventCache()
-        self._trace = trace
+        self.trace = trace
 
     async def write(self, endpoint: Endpoint, request: Request, options: WriteOptions, build: Build) -> Response:
         """Admit, validate and store a new or updated object, and return the API response.
@@ -111,8 +111,8 @@ class Store:
         return revision
 
     def _claim(self, info: ResourceInfo, key: str, revision: Revision) -> None:
-        if self._trace is not None:
-            self._trace.claim(revision, Subject(info.kind, *info.split_key(key), info.group, info.plural))
+        if self.trace is not None:
+            self.trace.claim(revision, Subject(info.kind, *info.split_key(key), info.group, info.plural))
 
     async def _attempt(self, ctx: WriteContext, endpoint: Endpoint, build: Build, entry: Entry | None) -> Response:
         try:

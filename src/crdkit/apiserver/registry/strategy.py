@@ -16,7 +16,7 @@ from crdkit.apiserver.registry.delete_options import BACKGROUND, DeleteOptions, 
 from crdkit.apiserver.registry.info import ResourceInfo
 from crdkit.apiserver.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, TableColumn, build_table
 from crdkit.apiserver.registry.tables.table import Table
-from crdkit.apiserver.trace.decisions import note_ignored
+from crdkit.apiserver.trace.decisions import note_conflict, note_ignored
 
 FieldGetter: TypeAlias = Callable[[JsonObject], str]
 
@@ -129,6 +129,7 @@ class Strategy:
         if mismatch := options.failed_precondition(metadata):
             name, expected, actual = mismatch
             cause = "deleted and then recreated" if name == "UID" else "modified"
+            note_conflict(int(metadata["resourceVersion"]))
             raise conflict(
                 GroupResource(self.info.group, self.info.kind),
                 metadata["name"],

@@ -13,14 +13,19 @@ from typing import Final
 
 from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.paths import FieldPath
-from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apiserver.trace.entries import Denial, Effects, WebhookFailure
+from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
+from crdkit.apimachinery.meta.values import fingerprint
+from crdkit.apiserver.trace.differences import differences
+from crdkit.apiserver.trace.entries import Denial, Effects, Origin, WebhookFailure
 
 MAX_ITEMS: Final = 20
-"""How many dropped fields, ignored fields and failed webhook calls are kept for one request."""
+"""How many dropped, ignored or attempted fields and failed webhook calls are kept for one request."""
 _MAX_COMPARED_VALUES: Final = 2000
 _MAX_PATH_LENGTH: Final = 500
 _MAX_MESSAGE_LENGTH: Final = 20_000
+_MAX_VALUE_BYTES: Final = 1000
+_LONG_VALUE: Final = "(a long value)"
+"""Stands for a value that is not kept. In a part of it, a secret could not be recognized."""
 
 current_effects: Final[ContextVar[Effects | None]] = ContextVar("effects", default=None)
 current_reason: Final = ContextVar("reason", default="")
@@ -48,6 +53,28 @@ def note_denial(denial: Denial) -> None:
     """Record that the user of the request lacks a permission besides the one for its own verb."""
     if effects := current_effects.get():
         effects.denial = denial
+
+
+def note_conflict(stored_revision: int) -> None:
+    """Record that the request is rejected because it is based on another revision than the stored one."""
+    if effects := current_effects.get():
+        effects.lost_against = stored_revision
+
+
+def note_rejected_update(old: JsonObject, new: JsonObject) -> None:
+    """Record the fields that the request of a client or a test would have changed, had it not been rejected."""
+    effects = current_effects.get()
+    if not effects or effects.origin is Origin.SERVER:
+        return
+    attempted = []
+    for difference in islice(differences(old, new), MAX_ITEMS):
+        fields: JsonObject = {"path": paths.format_path(difference.path)[:_MAX_PATH_LENGTH]}
+        for name, value in (("old", difference.old), ("new", difference.new)):
+            if value is not ABSENT:
+                encoded = fingerprint(value)
+                fields[name] = value if encoded and len(encoded) <= _MAX_VALUE_BYTES else _LONG_VALUE
+        attempted.append(fields)
+    effects.attempted = attempted
 
 
 def note_dropped(fields: Iterable[FieldPath]) -> None:

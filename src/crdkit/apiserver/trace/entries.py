@@ -1,4 +1,4 @@
-"""The three types of entry in a trace: a request, a change of an object, and a note."""
+"""The types of entry in a trace: a request, a change of an object, its delivery to a watch, a wait and a note."""
 
 from __future__ import annotations
 
@@ -90,6 +90,10 @@ class Effects:
     ignored: tuple[str, ...] = ()
     """The paths of the fields whose new values were discarded because the endpoint does not write them."""
     webhook_failures: tuple[WebhookFailure, ...] = ()
+    attempted: Sequence[JsonObject] = ()
+    """The ``path``, the ``old`` and the ``new`` value of each field that a rejected update would have changed."""
+    lost_against: int = 0
+    """The stored revision of the object, if the request was rejected because it was based on another one."""
 
     @property
     def losses(self) -> tuple[tuple[str | WebhookFailure, ...], ...]:
@@ -133,6 +137,8 @@ class RequestEntry(Entry):
     """A description of the injected fault, if any."""
     allows_stale: bool = False
     """Whether this is a list with ``resourceVersion=0``, which a real cluster may serve from an outdated cache."""
+    label_selector: str = ""
+    field_selector: str = ""
     content_type: str = ""
     kube: KubeVersion = DEFAULT
     body: bytes = b""
@@ -172,6 +178,35 @@ class Change(Entry):
     """Why a controller has made the change, such as ``its Namespace was deleted``."""
 
 
+class Watcher(NamedTuple):
+    """The ``user`` and the User-Agent header of a watch, and its resource. The name is that in a field selector."""
+
+    user: str
+    agent: str
+    subject: Subject
+
+
+@record(frozen=False, eq=False)
+class Delivery(Entry):
+    """The ``revisions`` of the objects that one watch has received in a short time, or the end of that watch."""
+
+    watcher: Watcher
+    revisions: list[Revision] = field(default_factory=list)
+    has_ended: bool = False
+    seconds: float = 0
+    """How long a watch that has ended was open."""
+
+
+@record(frozen=False, eq=False)
+class Wait(Entry):
+    """A call of a wait method of the test server, which has just ended. ``message`` says what it waited for."""
+
+    subject: Subject
+    message: str
+    seconds: float
+    has_timed_out: bool
+
+
 class Category(enum.StrEnum):
     """The type of decision that a note records."""
 
@@ -193,6 +228,8 @@ class Category(enum.StrEnum):
     """Something that an object asks for has no effect."""
     CRASH = "crash"
     """A program has failed."""
+    RESET = "reset"
+    """The test server has returned to its checkpoint, and the trace has discarded what had happened since then."""
 
 
 @record(frozen=False, eq=False)
@@ -206,7 +243,7 @@ class Note(Entry):
     """Further lines, such as the last output of a program. For `Category.NO_OWNER`, the UIDs of the owners."""
 
 
-AnyEntry: TypeAlias = RequestEntry | Change | Note
+AnyEntry: TypeAlias = RequestEntry | Change | Delivery | Wait | Note
 
 
 def subject_of(obj: JsonObject) -> Subject:

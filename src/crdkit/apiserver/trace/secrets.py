@@ -129,25 +129,32 @@ class Redactor:
         """Return the next place in some JSON or text that may have to be hidden, or its length if there is none."""
         return min(finder.find(data, position) for finder in self._finders)
 
-    def for_data(self, data: bytes) -> Callable[[str], str] | None:
-        """Return a function that hides the secrets in the strings of some JSON or text, or None if it has none."""
+    def for_data(self, data: bytes, *, keeps_lines: bool = False) -> Callable[[str], str] | None:
+        """Return a function that hides the secrets in the strings of some JSON or text, or None if it has none.
+
+        With ``keeps_lines``, the line breaks in a secret follow its placeholder, so that later lines keep their number.
+        """
         candidates = {value for finder in self._finders for value in finder.candidates(data)}
         if not candidates:
             return None
         # The longest come first, since they may contain others.
         values = sorted(candidates.difference(_CREDENTIAL_SAMPLES), key=len, reverse=True)
 
+        def replacement(value: str) -> str:
+            line_breaks = "\n" * value.count("\n") if keeps_lines else ""
+            return self.placeholder(value) + line_breaks
+
         def hide(text: str) -> str:
             for value in values:
                 if value in text:
-                    text = text.replace(value, self.placeholder(value))
-            return _CREDENTIAL.sub(lambda match: self.placeholder(match[0]), text)
+                    text = text.replace(value, replacement(value))
+            return _CREDENTIAL.sub(lambda match: replacement(match[0]), text)
 
         return hide
 
-    def text(self, text: str) -> str:
-        """Return a text without its secrets."""
-        hide = self.for_data(text.encode(errors="replace"))
+    def text(self, text: str, *, keeps_lines: bool = False) -> str:
+        """Return a text without its secrets, and with ``keeps_lines`` with the same number of lines."""
+        hide = self.for_data(text.encode(errors="replace"), keeps_lines=keeps_lines)
         return hide(text) if hide else text
 
     def secret(self, obj: JsonObject) -> JsonObject:

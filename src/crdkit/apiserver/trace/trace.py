@@ -11,13 +11,26 @@ from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.types import Event, Revision
 from crdkit.apiserver.trace import retention
 from crdkit.apiserver.trace.decisions import current_effects, current_reason
-from crdkit.apiserver.trace.entries import AnyEntry, Change, Note, Origin, RequestEntry, Subject
+from crdkit.apiserver.trace.entries import (
+    AnyEntry,
+    Category,
+    Change,
+    Delivery,
+    Note,
+    Origin,
+    RequestEntry,
+    Subject,
+    Watcher,
+)
 from crdkit.apiserver.trace.retention import Archive, Kept, Window
 from crdkit.apiserver.trace.secrets import SecretValues
 
 OBJECTS: Final = "/registry/"
 INTERNAL: Final = "/registry/crdkit/"
 """The prefix of the server's own records, such as its signing key, which no client sees."""
+DELIVERY_SECONDS: Final = 0.2
+"""How long a `Delivery` takes further revisions. An entry for each event would add much to the cost of a write."""
+_MAX_DELIVERED: Final = 100
 _MAX_DELETED: Final = 200_000
 
 
@@ -44,6 +57,11 @@ class Trace:
         """The functions that get each new entry. They must not block or raise. A change gets its writer later."""
         self.secrets = SecretValues()
         self.next_number = 0
+        self.closing_lines: Sequence[bytes] = ()
+        """The lines, without secrets, that a file of this trace gets before its last one."""
+        self._test_number: int | None = None
+        """The number of the first entry of the current test."""
+        self._checkpoint_number = 0
         self.clear()
 
     def clear(self) -> None:
@@ -56,18 +74,42 @@ class Trace:
         self._deleted: set[int] = set()
         """The hashes of the keys of deleted objects."""
         self._first_request = self.next_number
+        self._first_open = self.next_number
 
     def follow(self, cache: Cache, tokens: Iterable[str]) -> None:
         """Add an entry for each change of an object from now on. ``tokens`` are the server's static tokens."""
         self.secrets = SecretValues(tokens)
         if self.keeps_entries:
-            self.restart(cache)
+            self.clear()
+            self._add_secrets(cache)
             cache.subscribe(OBJECTS, self._on_event)
 
-    def restart(self, cache: Cache) -> None:
-        """Discard all entries, and forget the values of the Secrets that no longer exist."""
+    def begin_test(self) -> None:
+        """Mark the start of a test, which its fixtures may follow with a `checkpoint`."""
+        self._test_number = self.next_number
+        self._first_open = self.next_number
+
+    def checkpoint(self) -> None:
+        """Mark the state to which the server returns at a `reset`."""
+        self._checkpoint_number = self.next_number
+
+    def reset(self, cache: Cache) -> None:
+        """Discard all entries, except those with which the current test has built the server's checkpoint."""
+        setup = []
+        omitted = 0
+        if self._test_number is not None and self._test_number < self._checkpoint_number:
+            entries, omitted = self.excerpt(self._test_number)
+            setup = [kept for kept in entries if kept.entry.number < self._checkpoint_number]
         self.clear()
-        self.secrets.clear()
+        for kept in setup:
+            self._keep(kept.entry)
+        self._archive.omitted += omitted + sum(kept.repeats for kept in setup)
+        if not setup:  # Those entries may have the values of Secrets that no longer exist.
+            self.secrets.clear()
+        self._add_secrets(cache)
+        self.add(Note(Category.RESET, "the server was reset"))
+
+    def _add_secrets(self, cache: Cache) -> None:
         for entry in cache.list(SECRET.prefix).entries:
             self.secrets.add_secret(entry.value)
 
@@ -112,8 +154,15 @@ class Trace:
                 self._unclaimed.pop(removed.event.revision, None)
             self._archive.add(removed)
 
+    def is_open(self, delivery: Delivery) -> bool:
+        """Return whether a delivery can take another revision. It must be recent, and unseen by any reader."""
+        if delivery.number < self._first_open or len(delivery.revisions) >= _MAX_DELIVERED:
+            return False
+        return 0 <= time.time() - delivery.time < DELIVERY_SECONDS
+
     def excerpt(self, first_number: int = 0) -> Excerpt:
         """Return the entries that are kept, from the one with some number on."""
+        self._first_open = self.next_number
         entries = [*self._archive, *map(Kept, self._requests.entries), *map(Kept, self._others.entries)]
         selected = [kept for kept in entries if kept.entry.number >= first_number]
         selected.sort(key=lambda kept: kept.entry.number)
@@ -149,3 +198,26 @@ class Trace:
     def forget_requests(self) -> None:
         """Leave the requests so far out of the results of `requests`. They stay in the trace."""
         self._first_request = self.next_number
+
+
+class WatchRecorder:
+    """Adds what one watch receives to a trace."""
+
+    def __init__(self, trace: Trace, watcher: Watcher) -> None:
+        self._trace = trace
+        self._watcher = watcher
+        self._start = time.monotonic()
+        self._latest: Delivery | None = None
+
+    def deliver(self, revision: Revision) -> None:
+        """Record that the watch gets an event for the object with a revision."""
+        latest = self._latest
+        if latest and self._trace.is_open(latest):
+            latest.revisions.append(revision)
+        else:
+            self._latest = Delivery(self._watcher, [revision])
+            self._trace.add(self._latest)
+
+    def end(self) -> None:
+        """Record that the watch has ended."""
+        self._trace.add(Delivery(self._watcher, has_ended=True, seconds=time.monotonic() - self._start))

@@ -101,13 +101,12 @@ def run(
     console = serving.create_console(flags["ui_port"]) if flags["ui"] else None
 
     async def job(simulation: Simulation | None, kind: StandIn | None, server: Server, address: Address) -> int:
-        assert server.trace is not None
-        section = LiveSection(server.trace, settings, simulation, str(Path.cwd()), first_number=0)
+        section = LiveSection(server, settings, simulation, str(Path.cwd()), first_number=0)
         if kind:
             await kind.install(address.kubeconfig)
         if not await _prepare(server, simulation, manifests):
             if simulation and simulation.programs:  # Without programs, the findings above say it all.
-                _explain(await section.capture(), trace_file)
+                _explain(section, await section.capture(has_failed=True), trace_file)
             return reporting.EXIT_CANNOT_RUN
         async with console.serve(server, address) if console else nullcontext():
             if console:
@@ -148,13 +147,15 @@ def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
 async def _conclude(section: LiveSection, simulation: Simulation | None, trace_file: Path | None, status: int) -> int:
     """Report what the server saw if the command has failed, or else only the doubts. Return the exit status."""
     if status != 0:
-        capture = await section.capture()
+        capture = await section.capture(has_failed=True)
         if status not in _NOT_STARTED or capture.summarize().topics:
-            _explain(capture, trace_file)
+            _explain(section, capture, trace_file)
         return status
     lines = summary.render_doubts(await section.doubts())
     if trace_file and simulation and simulation.programs:
-        lines += files.save_logs(files.log_directory(trace_file), (await section.capture()).logs)
+        capture = await section.capture()
+        section.close_file_with(capture)
+        lines += files.save_logs(files.log_directory(trace_file), capture.logs)
     for line in lines:
         _report(line)
     if simulation and simulation.programs and not simulation.has_matched_program():
@@ -163,8 +164,9 @@ async def _conclude(section: LiveSection, simulation: Simulation | None, trace_f
     return status
 
 
-def _explain(capture: Capture, trace_file: Path | None) -> None:
+def _explain(section: LiveSection, capture: Capture, trace_file: Path | None) -> None:
     """Print the summary, and save the logs and the trace. The server itself writes the trace to ``trace_file``."""
+    section.close_file_with(capture)
     path = trace_file or files.default_path(time.time(), os.getpid())
     try:
         if not (trace_file and trace_file.exists()):

@@ -3,63 +3,42 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
 
-from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import mapping_at, string_at, value_at
-from crdkit.testing.traces.facts import Fact, histories, with_others, without_names, writer_of
-from crdkit.testing.traces.reading import Change, Section
+from crdkit.testing.traces.facts import Finding, Name, program_of, subjects, without_values
+from crdkit.testing.traces.index import Index
+from crdkit.testing.traces.reading import Change
 
 
-class _Warning(NamedTuple):
-    """An Event. Those of one client with the same ``cause`` share a fact, which has the ``text`` of the first."""
-
-    subject: str
-    cause: str
-    text: str
-    occurrences: int
-    change: Change
-
-
-def warnings(sections: Sequence[Section]) -> list[Fact]:
-    """Return one fact for each group of equal Events whose type is not Normal, the most frequent first."""
-    found = (warning for section in sections for warning in _warnings(section))
-    groups = grouped(found, lambda warning: (writer_of(warning.change), warning.cause)).values()
-    result = []
-    for group in sorted(groups, key=_total, reverse=True):
-        first = group[0]
-        subject = with_others(first.subject, (warning.subject for warning in group))
-        repeats = f", {_total(group):,} times" if _total(group) > 1 else ""
-        result.append(Fact(f"{subject}, from {writer_of(first.change)}{repeats}: {first.text}", first.change))
-    return result
-
-
-def _total(group: Sequence[_Warning]) -> int:
-    return sum(warning.occurrences for warning in group)
-
-
-def _warnings(section: Section) -> Iterator[_Warning]:
-    """Yield the last state of each Event with a problem. Those of both API groups are stored as core/v1."""
-    for history in histories(section):
-        writes = [change for change in history if change.object_json and not change.is_by_server]
-        if not writes or writes[-1].resource != "events" or writes[-1].group not in ("", "events.k8s.io"):
+def warnings(index: Index) -> Iterator[Finding]:
+    """Yield the last state of each Event whose type is not Normal. Those of both API groups are stored as core/v1."""
+    for object_id, history in index.histories.items():
+        if (object_id.group, object_id.resource) != ("", "events"):
             continue
-        event = writes[-1].object
-        if string_at(event, "type") not in ("", "Normal"):  # kopf also uses the types Error and Fatal.
-            yield _Warning(_subject(event), _cause(event), _text(event), _occurrences(event), writes[-1])
+        writes = [change for change in history if change.object_json and not change.is_by_server]
+        event = writes[-1].object if writes else {}
+        if string_at(event, "type") in ("", "Normal"):  # kopf also uses the types Error and Fatal.
+            continue
+        subject = _subject(event, index)
+        cause = program_of(writes[-1]), subject.kind, without_values(_text(event), subject.name, subject.namespace)
+        yield Finding(writes[-1], subject, "Event", cause, _describe)
 
 
-def _subject(event: JsonObject) -> str:
+def _describe(findings: Sequence[Finding]) -> str:
+    events = [finding.line.object for finding in findings if isinstance(finding.line, Change)]
+    count = sum(map(_occurrences, events))
+    repeats = f", {count:,} times" if count > 1 else ""
+    source = f"{string_at(events[0], 'type')} Event from {program_of(findings[0].line)}{repeats}"
+    return f"{subjects(findings)}: {source}: {_text(events[0])}".removeprefix(": ")
+
+
+def _subject(event: JsonObject, index: Index) -> Name:
+    """Return the object of an Event. For one that is cluster-scoped, some clients give the Event's own namespace."""
     reference = mapping_at(event, "involvedObject")
-    name = f"{string_at(reference, 'namespace')}/{string_at(reference, 'name')}".removeprefix("/")
-    return f"{string_at(reference, 'kind')} {name}".strip() or "no object"
-
-
-def _cause(event: JsonObject) -> str:
-    """Return the text of an Event without the name and the namespace of its object."""
-    reference = mapping_at(event, "involvedObject")
-    return without_names(_text(event), string_at(reference, "name"), string_at(reference, "namespace"))
+    kind = string_at(reference, "kind")
+    namespace = "" if kind in index.cluster_scoped_kinds else string_at(reference, "namespace")
+    return Name(kind, namespace, string_at(reference, "name"))
 
 
 def _text(event: JsonObject) -> str:

@@ -1,48 +1,80 @@
-"""`Fact`, a line of a summary, and the words that all facts share."""
+"""`Finding` and `Fact`, of which a summary is made, and the words that they share."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Sequence
+import time
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from functools import lru_cache
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.testing.traces.reading import Change, Line, Request, Section
+from crdkit.testing.traces.reading import Line, Request
 
+SERVICE_ACCOUNT: Final = "system:serviceaccount:"
 _MAX_NAMES: Final = 3
-_WORD: Final = re.compile(r"[a-zA-Z0-9]+")
+_VALUE: Final = re.compile(r"""\\?"[^"]*+"|(?<!\w)'[^']*+'|(?<![\w.:+-])[a-zA-Z_.:+-]*+\d[\w.:+-]*+""")
+"""Matches a quoted text, and a word with a digit, such as a time, an address or a generated name."""
 
 
-class Fact(NamedTuple):
-    """A statement about what a server saw. ``example`` is the first line of the trace that it is about.
+class Name(NamedTuple):
+    """The kind, the namespace and the name of an object. The last two may be empty."""
 
-    A fact that ``is_minor`` is the first to be left out. ``details`` are further lines, such as a program's output.
-    """
+    kind: str
+    namespace: str
+    name: str
 
-    text: str
-    example: Line
-    is_minor: bool = False
+    def __str__(self) -> str:
+        if self.namespace and not self.name:
+            return f"{self.kind} in {self.namespace}"
+        path = f"{self.namespace}/{self.name}" if self.namespace else self.name
+        return f"{self.kind} {path}".strip()
+
+
+class Finding(NamedTuple):
+    """One thing that a trace shows about a ``subject``. A finding is never left out by the code that finds it."""
+
+    line: Line
+    subject: Name
+    sort: str
+    """What the finding is, such as ``422`` or ``finalizer``."""
+    cause: Hashable
+    """What it has in common with the findings that differ from it only in a name, a time or a value."""
+    describe: Callable[[Sequence[Finding]], str]
+    """Returns the text for the findings with one cause, which describes the first of them and counts the others."""
+    has_later_success: bool = False
+    is_routine: bool = False
+    """Whether correct clients cause this all the time, as when they look for an object before they create it."""
+    until: float = 0.0
+    """The time at which a state has ended, which began with the line."""
     details: Sequence[str] = ()
 
 
-def without_names(text: str, *names: str) -> str:
-    """Return what a text has in common with those about other objects. A name inside a longer word is kept.
+class Fact(NamedTuple):
+    """A line of a summary. ``example`` is the line of the trace that it describes. ``details`` are further lines."""
 
-    The result is only for comparing.
-    """
-    result = _mark_words(text)
+    text: str
+    example: Line
+    details: Sequence[str] = ()
+
+
+def without_values(text: str, *names: str) -> str:
+    """Return what a message has in common with those that have other names, times and values. It is for comparing."""
+    words = _words(text)
     for name in sorted(names, key=len, reverse=True):  # A namespace may contain the name of its object.
-        result = result.replace(_mark_words(name), "")
-    return result
+        words = words.replace(_words(name), "")
+    return words
 
 
-def _mark_words(text: str) -> str:
-    return _WORD.sub(r"<\g<0>>", text)
+@lru_cache(maxsize=1000)
+def _words(text: str) -> str:
+    """Return the words of a text that are no values, each in brackets, so that none is found inside another."""
+    return "".join(f"<{word}>" for word in re.findall(r"\w+", _VALUE.sub("", text)))
 
 
-def histories(section: Section) -> list[list[Change]]:
-    """Return the changes of each object of a section. An object that is created again continues its history."""
-    return list(grouped(section.of_type(Change), lambda change: change.key).values())
+def clock(seconds: float) -> str:
+    """Return a Unix time as the local time of day, as test frameworks and operators log it: ``14:05:09.250``."""
+    whole, milliseconds = divmod(round(max(seconds, 0) * 1000), 1000)
+    return f"{time.strftime('%H:%M:%S', time.localtime(whole))}.{milliseconds:03}"
 
 
 def listed(names: Iterable[str]) -> str:
@@ -52,7 +84,7 @@ def listed(names: Iterable[str]) -> str:
     return f"{text} and {len(distinct) - _MAX_NAMES} more" if len(distinct) > _MAX_NAMES else text
 
 
-def times(lines: Collection[Line]) -> str:
+def times(lines: Iterable[Line]) -> str:
     """Return how often something has happened, such as ``, 12 times``. For once, the result is empty."""
     count = sum(line.count for line in lines)
     return f", {count:,} times" if count > 1 else ""
@@ -63,15 +95,10 @@ def object_name(line: Line) -> str:
     return f"{line.namespace}/{line.name}" if line.namespace and line.name else line.name
 
 
-def described(line: Line) -> str:
-    """Return the kind and the name in a change or a note, such as ``Deployment default/web``."""
-    return f"{line.kind} {object_name(line)}"
-
-
-def with_others(first: str, names: Iterable[str]) -> str:
-    """Return the name of one object and the number of the others among ``names``, as in ``Pod a and 2 more``."""
-    count = len(set(names)) - 1
-    return f"{first} and {count:,} more" if count > 0 else first
+def subjects(findings: Sequence[Finding]) -> str:
+    """Return the subject of the first finding and the number of the others, as in ``Pod default/a and 2 more``."""
+    others = len({finding.subject for finding in findings}) - 1
+    return f"{findings[0].subject} and {others:,} more" if others else str(findings[0].subject)
 
 
 def writer_of(line: Line) -> str:
@@ -82,6 +109,18 @@ def writer_of(line: Line) -> str:
     return f"{program} ({line.user})"
 
 
+def program_of(line: Line) -> str:
+    """Return the shortest name for who is behind a line: the field manager, the program, or one of our controllers."""
+    if line.origin == "server" and line.user.startswith(SERVICE_ACCOUNT):
+        return line.user.rpartition(":")[2]
+    return line.manager or getattr(line, "client", "") or line.user or "the server"
+
+
+def action_of(line: Line) -> str:
+    """Return the verb of a request or a change, with its subresource, such as ``patch /status``."""
+    return f"{line.verb} /{line.subresource}" if line.subresource else line.verb
+
+
 def endpoint_of(request: Request) -> str:
     """Return the resource or the path of a request, such as ``deployments.apps/status`` or ``/version``."""
     if not request.resource:
@@ -90,14 +129,14 @@ def endpoint_of(request: Request) -> str:
     return f"{resource}/{request.subresource}" if request.subresource else resource
 
 
-def _target_name(request: Request) -> str:
-    if request.generate_name and not request.name:
-        return f"{request.namespace}/{request.generate_name}*".removeprefix("/")
-    return object_name(request)
+def describe_subjects(text: str, findings: Sequence[Finding]) -> str:
+    """Return a text about the first of some findings, after their subjects if they have any."""
+    return f"{subjects(findings)}: {text}" if findings[0].subject.kind else text
 
 
-def targets(requests: Sequence[Request]) -> str:
-    """Return the verb and the objects of similar requests, such as ``patch pods default/a and 2 more``."""
-    first = requests[0]
-    names = list(filter(None, map(_target_name, requests)))
-    return f"{first.verb} {endpoint_of(first)} {with_others(names[0], names) if names else ''}".rstrip()
+def describe_requests(findings: Sequence[Finding]) -> str:
+    """Return the action, the objects and the client of similar requests: ``patch Pod a and 2 more by kubectl``."""
+    first = findings[0].line
+    target = subjects(findings)
+    count = times(finding.line for finding in findings)
+    return f"{action_of(first)} {target} by {program_of(first)}{count}".lstrip()

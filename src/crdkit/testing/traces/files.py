@@ -109,9 +109,10 @@ def log_location(directory: Path, logs: Mapping[str, bytes]) -> list[str]:
     return [f"Logs of {len(logs)} programs: {directory}"] if logs else []
 
 
-def location(path: Path) -> str:
-    """Return the line of a summary that says how to open a trace."""
-    return f"Trace: crdkit ui {shlex.quote(str(path))}"
+def location(path: Path, test: str = "") -> str:
+    """Return the line of a summary that says how to open a trace, or the section of one ``test`` in it."""
+    options = ["--test", test] if test else []
+    return f"Trace: crdkit ui {shlex.join([str(path), *options])}"
 
 
 def failure(path: Path, error: OSError) -> str:

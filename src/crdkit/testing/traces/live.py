@@ -2,24 +2,52 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.meta.offload import run_in_thread
+from crdkit.apimachinery.scheme.kinds import SECRET
 from crdkit.apiserver.observability.trace_file import end_line, section_lines
+from crdkit.apiserver.observability.trace_format import encode_line, object_line, redact_lines, shortened
+from crdkit.apiserver.registry.info import ResourceInfo
+from crdkit.apiserver.run import Server
 from crdkit.apiserver.settings import Settings
-from crdkit.apiserver.trace.entries import AnyEntry, Note, RequestEntry
+from crdkit.apiserver.storage.types import Entry
+from crdkit.apiserver.trace.entries import AnyEntry, Change, Note, RequestEntry, Subject, Wait
 from crdkit.apiserver.trace.secrets import Redactor
-from crdkit.apiserver.trace.trace import Excerpt, Trace
+from crdkit.apiserver.trace.trace import Excerpt
 from crdkit.testing.traces import reading, summary
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
 
+Pieces: TypeAlias = Sequence[tuple[float, bytes]]
+"""The output of a program, in pieces that each follow their time in Unix seconds."""
+_Stored: TypeAlias = Sequence[tuple[ResourceInfo, Sequence[Entry]]]
+
+_OWN_LOG: Final = "Python logging"
+_MAX_LOG_LINES: Final = 5000
+_MAX_TEXT_LENGTH: Final = 1000
+_MAX_OBJECT_BYTES: Final = 8 * 1024 * 1024
+
+
+class Failure(NamedTuple):
+    """The ``place`` and the ``statement`` at which a test has failed, and the type and the message of its error."""
+
+    place: str
+    statement: str
+    error_type: str
+    message: str
+
 
 class Capture(NamedTuple):
-    """The ``lines`` of a section of a trace file, and the ``logs`` of programs by file name. Neither has secrets."""
+    """The ``lines`` of a section of a trace file, and the ``logs`` of programs by file name. Neither has secrets.
+
+    The ``closing_lines`` are those among the lines that are no entries of the trace: objects and logs.
+    """
 
     lines: list[bytes]
+    closing_lines: list[bytes]
     logs: dict[str, bytes]
 
     def summarize(self) -> summary.Summary:
@@ -32,45 +60,62 @@ class LiveSection:
 
     def __init__(
         self,
-        trace: Trace,
+        server: Server,
         settings: Settings,
         simulation: Simulation | None,
         title: str,
         *,
         first_number: int | None = None,
     ) -> None:
-        self._trace = trace
+        assert server.trace is not None
+        self._server = server
+        self._trace = server.trace
         self._simulation = simulation
         self._description = settings.describe_section(title)
-        self._first_number = trace.next_number if first_number is None else first_number
+        self._first_number = self._trace.next_number if first_number is None else first_number
         self._closing_messages: set[str] = set()
 
-    async def capture(self, *, has_failed: bool = False) -> Capture:
-        """Return all that has happened so far. ``has_failed`` marks the section as that of a failed test."""
-        self._description["failed"] = has_failed
+    async def capture(
+        self, *, has_failed: bool = False, failure: Failure | None = None, own_log: Pieces = ()
+    ) -> Capture:
+        """Return all that has happened so far, with the log of the programs and that of this process.
+
+        The section of a test that ``has_failed`` also gets the objects that it concerns and has no change of.
+        """
         excerpt = await self._excerpt()
         redactor = self._trace.secrets.redactor()
-        logs = self._simulation.logs() if self._simulation else {}
+        outputs = self._simulation.logs() if self._simulation else {}
+        stored = self._stored() if has_failed else []
+        description = self._description | {"failed": has_failed}
+        if failure:
+            description["failure"] = _failure_text(failure, redactor, has_secrets=_has_secrets(excerpt, stored))
 
         def encode() -> Capture:
-            hidden = {name: redactor.text(text).encode() for name, text in logs.items()}
-            return Capture(self._lines(excerpt, redactor), hidden)
+            logs = {name: _read_log(pieces, redactor) for name, pieces in outputs.items()}
+            objects = (object_line(entry, subject, redactor) for entry, subject in _unchanged(stored, excerpt))
+            closing_lines = [*redact_lines(objects, redactor), *_log_lines(logs)]
+            if own_log:
+                closing_lines += _log_lines({_OWN_LOG: _read_log(own_log, redactor)})
+            lines = [*section_lines(description, excerpt, redactor), *closing_lines, end_line()]
+            return Capture(lines, closing_lines, {name: log.text.encode() for name, log in logs.items()})
 
         return await run_in_thread(encode)
 
+    def close_file_with(self, capture: Capture) -> None:
+        """Add the objects and the logs of a capture to the trace file that the server itself writes, if it does."""
+        self._trace.closing_lines = capture.closing_lines
+
     async def doubts(self) -> list[summary.Doubt]:
         """Return what may make a pass hollow. This is quick, since it looks only at notes and forbidden users."""
-        entries = (await self._excerpt()).entries
+        entries, omitted = await self._excerpt()
         requests = [kept.entry for kept in entries if isinstance(kept.entry, RequestEntry)]
         users = {request.user for request in requests if request.code == 403}
 
         def is_needed(entry: AnyEntry) -> bool:
             return isinstance(entry, Note) or (isinstance(entry, RequestEntry) and entry.user in users)
 
-        needed = [kept for kept in entries if is_needed(kept.entry)]
-        if not needed:
-            return []
-        return summary.doubts(reading.parse(self._lines(Excerpt(needed, 0), self._trace.secrets.redactor())))
+        needed = Excerpt([kept for kept in entries if is_needed(kept.entry)], omitted)
+        return summary.doubts(reading.parse(section_lines(self._description, needed, self._trace.secrets.redactor())))
 
     async def _excerpt(self) -> Excerpt:
         if self._simulation is not None:
@@ -80,5 +125,78 @@ class LiveSection:
                     self._trace.add(note)
         return self._trace.excerpt(self._first_number)
 
-    def _lines(self, excerpt: Excerpt, redactor: Redactor) -> list[bytes]:
-        return [*section_lines(self._description, excerpt, redactor), end_line()]
+    def _stored(self) -> _Stored:
+        """Return the stored objects of each resource that is in use."""
+        registry = self._server.registry
+        infos: dict[str, ResourceInfo] = {}
+        for resource in (*registry.builtin(), *registry.crds.active_resources()):
+            infos.setdefault(resource.info.prefix, resource.info)
+        return [(info, registry.cache.list(prefix).entries) for prefix, info in infos.items() if prefix]
+
+
+def _unchanged(stored: _Stored, excerpt: Excerpt) -> Iterator[tuple[Entry, Subject]]:
+    """Yield the objects without a change in an excerpt that can explain a failure, such as those of a fixture.
+
+    These are the pods, the objects that are being deleted, and those of the resources that clients have asked for.
+    """
+    changed = set()
+    resources = {("", "pods")}
+    for entry, _ in excerpt.entries:
+        if isinstance(entry, Change):
+            changed.add(entry.event.key)
+        elif isinstance(entry, RequestEntry) and entry.info.verb != "create":
+            resources.add((entry.info.group, entry.info.resource))
+        elif isinstance(entry, Wait):
+            resources.add((entry.subject.group, entry.subject.resource))
+    found = [
+        (item, info)
+        for info, items in stored
+        for item in items
+        if item.key not in changed
+        and ((info.group, info.plural) in resources or b'"deletionTimestamp":"' in item.value)
+    ]
+    size = 0
+    for item, info in sorted(found, key=lambda pair: len(pair[0].value)):
+        size += len(item.value)
+        if size > _MAX_OBJECT_BYTES:
+            return
+        yield item, Subject(info.kind, *info.split_key(item.key), info.group, info.plural)
+
+
+def _has_secrets(excerpt: Excerpt, stored: _Stored) -> bool:
+    """Return whether a Secret exists, or whether an excerpt has a request for one."""
+    requests = (kept.entry for kept in excerpt.entries if isinstance(kept.entry, RequestEntry))
+    exists = any(items for info, items in stored if info.prefix == SECRET.prefix)
+    return exists or any(request.info.resource == SECRET.plural for request in requests)
+
+
+def _failure_text(failure: Failure, redactor: Redactor, *, has_secrets: bool) -> str:
+    """Return the lines about a failure. A secret that pytest has abbreviated in a message cannot be recognized."""
+    parts = failure.place, failure.statement, failure.error_type if has_secrets else failure.message
+    return "\n".join(shortened(redactor.text(part), _MAX_TEXT_LENGTH) for part in parts if part)
+
+
+class _Log(NamedTuple):
+    """A ``text`` without secrets, and the time at which each of its lines was completed."""
+
+    text: str
+    times: Sequence[float]
+
+
+def _read_log(pieces: Pieces, redactor: Redactor) -> _Log:
+    from crdkit.simulation.programs.containers.output import plain_text  # noqa: PLC0415 (start-up time)
+
+    times = [round(time, 3) for time, data in pieces for _ in range(data.count(b"\n"))]
+    if pieces and not pieces[-1][1].endswith(b"\n"):
+        times.append(round(pieces[-1][0], 3))
+    text = plain_text(b"".join(data for _, data in pieces))
+    return _Log(redactor.text(text, keeps_lines=True), times)
+
+
+def _log_lines(logs: Mapping[str, _Log]) -> Iterator[bytes]:
+    """Yield a line of a trace file with the end of each log."""
+    for name, log in logs.items():
+        texts = log.text.split("\n")[: len(log.times)]
+        kept = [shortened(text, _MAX_TEXT_LENGTH) for text in texts[-_MAX_LOG_LINES:]]
+        fields = {"name": name, "times": log.times[-_MAX_LOG_LINES:], "lines": kept, "omitted": len(texts) - len(kept)}
+        yield encode_line({"type": "log", **fields})

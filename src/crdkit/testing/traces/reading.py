@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+import gc
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import field, fields
-from functools import cache, partial
+from functools import lru_cache, partial
 from pathlib import Path
-from typing import Any, Final, TypeVar, cast
+from typing import Any, Final, NamedTuple, TypeVar
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
@@ -17,6 +19,9 @@ from crdkit.apiserver.trace.entries import Origin
 T = TypeVar("T")
 
 _MAX_LINE_BYTES: Final = 32 * 1024 * 1024
+_MAX_SECONDS: Final = 2**34
+"""A bound on times, so that each can be shown as a date."""
+_SERVER_ORIGINS: Final = ("", Origin.SERVER)
 _MAGIC: Final = b'{"format":"%s"' % FORMAT.encode()
 
 
@@ -24,9 +29,18 @@ class InvalidTrace(ValueError):
     """A file is not a trace, or is damaged."""
 
 
+class ObjectId(NamedTuple):
+    """The resource, the namespace and the name of an object. For a collection, the name is empty."""
+
+    group: str
+    resource: str
+    namespace: str
+    name: str
+
+
 @record(frozen=False, eq=False, kw_only=True)
 class Line:
-    """The fields that requests, changes and notes share."""
+    """The fields that the lines of a section share."""
 
     time: float = 0.0
     repeats: int = 0
@@ -50,7 +64,13 @@ class Line:
     @property
     def is_by_server(self) -> bool:
         """Whether a request or a change is the work of the server's controllers or of the simulation."""
-        return self.origin in ("", Origin.SERVER)
+        return self.origin in _SERVER_ORIGINS
+
+    @property
+    def object_id(self) -> ObjectId:
+        """The object or the collection that the line is about. Two groups serve the same Events."""
+        group = "" if self.group == "events.k8s.io" else self.group
+        return ObjectId(group, self.resource, self.namespace, self.name)
 
 
 @record(frozen=False, eq=False, kw_only=True)
@@ -59,10 +79,11 @@ class Request(Line):
 
     impersonator: str = ""
     generate_name: str = ""
-    digest: str = ""
     client: str = ""
     version: str = ""
     path: str = ""
+    label_selector: str = ""
+    field_selector: str = ""
     code: int = 0
     seconds: float = 0.0
     message: str = ""
@@ -71,15 +92,18 @@ class Request(Line):
     unserved: bool = False
     not_found: bool = False
     dry_run: bool = False
+    empty_patch: bool = False
     fault: str = ""
-    revisions: list[int] = field(default_factory=list)
-    causes: list[str] = field(default_factory=list)
-    warnings: list[str] = field(default_factory=list)
-    dropped: list[str] = field(default_factory=list)
-    dropped_in_storage: list[str] = field(default_factory=list)
-    ignored: list[str] = field(default_factory=list)
-    failed_webhooks: list[str] = field(default_factory=list)
-    ignored_webhooks: list[str] = field(default_factory=list)
+    lost_against: int = 0
+    attempted: Sequence[JsonObject] = ()
+    revisions: Sequence[int] = ()
+    causes: Sequence[str] = ()
+    warnings: Sequence[str] = ()
+    dropped: Sequence[str] = ()
+    dropped_in_storage: Sequence[str] = ()
+    ignored: Sequence[str] = ()
+    failed_webhooks: Sequence[str] = ()
+    ignored_webhooks: Sequence[str] = ()
 
     @property
     def is_for_missing_object(self) -> bool:
@@ -116,7 +140,37 @@ class Note(Line):
 
     category: str = ""
     message: str = ""
-    details: list[str] = field(default_factory=list)
+    details: Sequence[str] = ()
+
+
+@record(frozen=False, eq=False, kw_only=True)
+class Delivery(Line):
+    """A line about the changes that one watch has received, or about its end."""
+
+    client: str = ""
+    revisions: Sequence[int] = ()
+    ended: bool = False
+    seconds: float = 0.0
+
+
+@record(frozen=False, eq=False, kw_only=True)
+class Wait(Line):
+    """A line about a call of a wait method of the test server, which ended at ``time``."""
+
+    seconds: float = 0.0
+    message: str = ""
+    timed_out: bool = False
+
+
+@record(frozen=False, eq=False, kw_only=True)
+class Log:
+    """The last ``lines`` that the program or the logger ``name`` has written, and the time of each."""
+
+    name: str = ""
+    times: Sequence[float] = ()
+    lines: Sequence[str] = ()
+    omitted: int = 0
+    """The number of earlier lines."""
 
 
 @record(frozen=False, eq=False, slots=False, kw_only=True)
@@ -129,8 +183,15 @@ class Section:
     controllers: bool = False
     simulate: bool = False
     failed: bool = False
+    failure: str = ""
+    """The place, the statement and the error with which the test has failed, on several lines."""
     omitted: int = 0
     lines: list[Request | Change | Note] = field(default_factory=list, init=False)
+    deliveries: list[Delivery] = field(default_factory=list, init=False)
+    waits: list[Wait] = field(default_factory=list, init=False)
+    unchanged: list[Change] = field(default_factory=list, init=False)
+    """Objects that existed at the end, and of which the section has no change."""
+    logs: list[Log] = field(default_factory=list, init=False)
     end: float = field(default=0.0, init=False)
     """The time of the last line."""
     is_complete: bool = field(default=False, init=False)
@@ -141,14 +202,12 @@ class Section:
         return [line for line in self.lines if isinstance(line, line_type)]
 
 
-_LINE_TYPES: Final[Mapping[str, type[Request | Change | Note]]] = {"request": Request, "change": Change, "note": Note}
-_JSON_TYPES: Final[Mapping[str, tuple[type, ...]]] = {
-    "str": (str,),
-    "int": (int,),
-    "float": (int, float),
-    "bool": (bool,),
-    "list[str]": (list,),
-    "list[int]": (list,),
+_JSON_TYPES: Final[Mapping[str, frozenset[type]]] = {
+    "str": frozenset([str]),
+    "int": frozenset([int]),
+    "float": frozenset([int, float]),
+    "bool": frozenset([bool]),
+    "JsonObject": frozenset([dict]),
 }
 
 
@@ -163,8 +222,11 @@ def is_trace(path: Path) -> bool:
         return False
 
 
-def read(path: Path) -> list[Section]:
-    """Return the sections of a trace file. Raises `InvalidTrace` or `OSError`."""
+def read(path: Path, advance: Callable[[int], object] | None = None) -> list[Section]:
+    """Return the sections of a trace file. Raises `InvalidTrace` or `OSError`.
+
+    ``advance`` is called with the number of bytes in each line that has been read.
+    """
     if not is_trace(path):
         path.stat()
         raise InvalidTrace(f"{path} is not a trace of crdkit")
@@ -172,13 +234,22 @@ def read(path: Path) -> list[Section]:
         lines = iter(partial(file.readline, _MAX_LINE_BYTES), b"")
         try:
             _check_header(next(lines))
-            return parse(lines)
+            return parse(_reported(lines, advance) if advance else lines)
         except InvalidTrace as error:
             raise InvalidTrace(f"{path}: {error}") from error
 
 
+def _reported(lines: Iterable[bytes], advance: Callable[[int], object]) -> Iterator[bytes]:
+    for line in lines:
+        advance(len(line))
+        yield line
+
+
 def _check_header(line: bytes) -> None:
-    version = _decode(line, 1).get("version")
+    try:
+        version = _decode(line).get("version")
+    except InvalidTrace as error:
+        raise InvalidTrace(f"line 1 is damaged: {error}") from error
     if version != VERSION:
         raise InvalidTrace(f"this version of crdkit reads only traces of version {VERSION}")
 
@@ -187,77 +258,130 @@ def parse(lines: Iterable[bytes]) -> list[Section]:
     """Return the sections in the lines that follow the header of a trace. Raises `InvalidTrace`."""
     sections: list[Section] = []
     objects: dict[str, bytes] = {}
-    for number, values in _decode_all(lines):
-        line_type = values.get("type")
-        if line_type == "section":
-            sections.append(_build(Section, values, number))
-            objects = {}
-        elif not sections or not isinstance(line_type, str):
-            raise InvalidTrace(f"line {number} is damaged: expected a section or an entry")
-        elif line_type in _LINE_TYPES:
-            line = _build(_LINE_TYPES[line_type], values, number)
-            sections[-1].lines.append(line)
-            if isinstance(line, Change):
-                line.previous_json = _encoded_object(values, "previous", number)
-                if not line.previous_json and line.operation != "create":
-                    line.previous_json = objects.get(line.key, b"")
-                line.object_json = objects[line.key] = _encoded_object(values, "object", number)
-        elif line_type == "end":
-            sections[-1].is_complete = True
-        sections[-1].end = max(sections[-1].end, _build(Line, {"time": values.get("time", 0)}, number).time)
+    with paused_garbage_collection():
+        for number, line in enumerate(lines, 2):
+            if not line.endswith(b"\n") and len(line) < _MAX_LINE_BYTES:
+                break  # The server was killed, or the disk became full, in the middle of the last line.
+            try:
+                values = _decode(line)
+                if values.get("type") == "section":
+                    sections.append(_build(Section, values))
+                    objects = {}
+                elif not sections or not isinstance(values.get("type"), str):
+                    raise InvalidTrace("expected a section or an entry")  # noqa: TRY301 (gets its line number below)
+                else:
+                    _add(sections[-1], values, objects)
+                sections[-1].end = max(sections[-1].end, _checked_time(values.get("time", 0)))
+            except InvalidTrace as error:
+                raise InvalidTrace(f"line {number} is damaged: {error}") from error
     return sections
 
 
-def _decode_all(lines: Iterable[bytes]) -> Iterator[tuple[int, JsonObject]]:
-    for number, line in enumerate(lines, 2):
-        if not line.endswith(b"\n") and len(line) < _MAX_LINE_BYTES:
-            return  # The server was killed, or the disk became full, in the middle of the last line.
-        yield number, _decode(line, number)
+@contextmanager
+def paused_garbage_collection() -> Iterator[None]:
+    """Turn off the collection of cycles in a block. It would take a third of the time for a large trace."""
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if was_enabled:
+            gc.enable()
 
 
-def _decode(line: bytes, number: int) -> JsonObject:
+def _add(section: Section, values: JsonObject, objects: dict[str, bytes]) -> None:
+    """Add a line to a section. ``objects`` has the last state in that section for each storage key."""
+    match values["type"]:
+        case "request":
+            section.lines.append(_build(Request, values))
+        case "change":
+            section.lines.append(_build_change(values, objects))
+        case "delivery":
+            section.deliveries.append(_build(Delivery, values))
+        case "note":
+            section.lines.append(_build(Note, values))
+        case "wait":
+            section.waits.append(_build(Wait, values))
+        case "object":
+            section.unchanged.append(_build_change(values, objects))
+        case "log":
+            log = _build(Log, values)
+            if len(list(map(_checked_time, log.times))) != len(log.lines):
+                raise InvalidTrace("times and lines differ in length")
+            section.logs.append(log)
+        case "end":
+            section.is_complete = True
+
+
+def _decode(line: bytes) -> JsonObject:
     try:
         values = json.decode(line)
     except (ValueError, RecursionError) as error:
-        raise InvalidTrace(f"line {number} is damaged: it is not JSON") from error
+        raise InvalidTrace("it is not JSON") from error
     if not isinstance(values, dict):
-        raise InvalidTrace(f"line {number} is damaged: it is not a JSON object")
+        raise InvalidTrace("it is not a JSON object")
     return values
 
 
-def _build(line_type: type[T], values: JsonObject, number: int) -> T:
-    """Create a line or a section from the fields that its class has. Later versions may add others."""
-    attributes = _attributes(cast("Any", line_type))
-    arguments = {}
-    for name in values.keys() & attributes.keys():
-        attribute, annotation = attributes[name]
-        if not _has_type(values[name], annotation):
-            raise InvalidTrace(f"line {number} is damaged: {name} has the wrong type")
-        arguments[attribute] = values[name]
-    return line_type(**arguments)
+def _checked_time(value: Json) -> float:
+    if type(value) not in _JSON_TYPES["float"]:
+        raise InvalidTrace("time has the wrong type")
+    if not 0 <= value < _MAX_SECONDS:
+        raise InvalidTrace("time is out of range")
+    return float(value)
 
 
-def _encoded_object(values: JsonObject, name: str, number: int) -> bytes:
+def _build_change(values: JsonObject, objects: dict[str, bytes]) -> Change:
+    change = _build(Change, values)
+    change.previous_json = _encoded_object(values, "previous")
+    if not change.previous_json and change.operation != "create":
+        change.previous_json = objects.get(change.key, b"")
+    change.object_json = objects[change.key] = _encoded_object(values, "object")
+    return change
+
+
+def _encoded_object(values: JsonObject, name: str) -> bytes:
     if name not in values:
         return b""
     if not isinstance(values[name], dict):
-        raise InvalidTrace(f"line {number} is damaged: {name} has the wrong type")
+        raise InvalidTrace(f"{name} has the wrong type")
     return bytes(memoryview(json.encode(values[name])))  # The encoder's buffer can be much larger than its contents.
 
 
-def _has_type(value: Json, annotation: str) -> bool:
-    if type(value) not in _JSON_TYPES[annotation]:
-        return False
-    items: Sequence[Json] = value if isinstance(value, list) else ()
-    return all(_has_type(item, annotation.removeprefix("list[").removesuffix("]")) for item in items)
+def _build(line_type: type[T], values: JsonObject) -> T:
+    """Create a line or a section from the fields that its class has. Later versions may add others."""
+    layout = _layout(line_type, tuple(values), tuple(map(type, values.values())))  # type: ignore[arg-type]
+    for name, item_types in layout.lists:
+        if not item_types.issuperset(map(type, values[name])):
+            raise InvalidTrace(f"{name} has the wrong type")
+    line = line_type()
+    for name, attribute in layout.attributes:
+        setattr(line, attribute, values[name])
+    return line
 
 
-@cache
-def _attributes(line_type: Any) -> dict[str, tuple[str, str]]:
-    """Return the name and the annotation of each attribute of a class, by its name in JSON."""
-    attributes = {}
+class _Layout(NamedTuple):
+    """The attribute for each known field of a line, and the types that the items of each list may have."""
+
+    attributes: Sequence[tuple[str, str]]
+    lists: Sequence[tuple[str, frozenset[type]]]
+
+
+@lru_cache(maxsize=1000)
+def _layout(line_type: Any, names: Sequence[str], types: Sequence[type]) -> _Layout:
+    """Check the types of the fields of a line. Most lines have the same fields as an earlier one."""
+    found = dict(zip(names, types, strict=True))
+    attributes = []
+    lists = []
     for attribute in fields(line_type):
-        if attribute.init:
-            first, *others = attribute.name.split("_")
-            attributes[first + "".join(map(str.title, others))] = attribute.name, str(attribute.type)
-    return attributes
+        first, *others = attribute.name.split("_")
+        name = first + "".join(map(str.title, others))
+        if not attribute.init or name not in found:
+            continue
+        annotation = str(attribute.type)
+        if annotation.startswith("Sequence[") and found[name] is list:
+            lists.append((name, _JSON_TYPES[annotation.removeprefix("Sequence[").removesuffix("]")]))
+        elif found[name] not in _JSON_TYPES.get(annotation, ()):
+            raise InvalidTrace(f"{name} has the wrong type")
+        attributes.append((name, attribute.name))
+    return _Layout(attributes, lists)

@@ -1,19 +1,20 @@
-"""Finds what is stuck: objects that wait for a finalizer, and workloads whose pods are not ready."""
+"""Finds the objects that waited for a finalizer at the end, and the workloads with a pod that was not ready."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
+from functools import partial
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at
-from crdkit.testing.traces.facts import Fact, described, histories, with_others, writer_of
-from crdkit.testing.traces.reading import Change, Section
+from crdkit.testing.traces.facts import Finding, Name, describe_subjects, program_of, without_values
+from crdkit.testing.traces.index import Index
+from crdkit.testing.traces.reading import Change
 
 _STARTING_SECONDS: Final = 3.0
-"""How long a pod may be starting without any fault, before it counts as stuck."""
+"""How long a pod may be starting without any fault, before it is listed."""
 _CLEANUP_SECONDS: Final = 0.5
 """Pods that are deleted within this time of each other have gone with their workload."""
 _STARTING: Final = ("ContainerCreating", "PodInitializing")
@@ -29,26 +30,6 @@ class PodFault(NamedTuple):
     restarts: int = 0
 
 
-class _Finding(NamedTuple):
-    """An object that is stuck. Those with the same ``cause`` share a fact, which has the ``text`` of the first."""
-
-    subject: str
-    cause: str
-    text: str
-    change: Change
-
-
-def find(sections: Sequence[Section]) -> list[Fact]:
-    """Return the facts about finalizers, and then those about workloads."""
-    findings = [finding for section in sections for finding in _terminating(section)]
-    findings += [finding for section in sections for finding in _Pods(section).unready()]
-    result = []
-    for group in grouped(findings, lambda finding: (finding.change.kind, finding.cause)).values():
-        subject = with_others(group[0].subject, (finding.subject for finding in group))
-        result.append(Fact(f"{subject}: {group[0].text}", group[0].change))
-    return result
-
-
 def _is_terminating(obj: JsonObject) -> bool:
     return bool(string_at(obj, "metadata", "deletionTimestamp"))
 
@@ -57,21 +38,26 @@ def _finalizers(obj: JsonObject) -> list[str]:
     return list(map(str, items_at(obj, "metadata", "finalizers")))
 
 
-def _terminating(section: Section) -> Iterator[_Finding]:
-    """Yield each finalizer that a deleted object still has at the end of a section, the oldest first."""
-    waiting = []
-    for history in histories(section):
-        if _is_terminating(history[-1].object):
-            deletions = [change for change in history if not _is_terminating(change.previous)]
-            waiting.append((deletions[-1] if deletions else history[0], history))
-    for deletion, history in sorted(waiting, key=lambda pair: pair[0].time):
-        for finalizer in _finalizers(history[-1].object):
-            text = f"the deletion has waited {section.end - deletion.time:.1f}s for the finalizer {finalizer}"
-            additions = [change for change in history if finalizer in _finalizers(change.object)]
-            additions = [change for change in additions if finalizer not in _finalizers(change.previous)]
-            if author := writer_of(additions[-1]) if additions else _manager_of(finalizer, history[-1].object):
+def terminating(index: Index) -> Iterator[Finding]:
+    """Yield each finalizer that a deleted object still has at the end of a section."""
+    end = index.section.end
+    for last in index.last_states():
+        if b'"deletionTimestamp"' not in last.object_json or not _is_terminating(last.object):
+            continue
+        history = index.histories.get(last.object_id, ())
+        deletion = next((change for change in reversed(history) if not _is_terminating(change.previous)), None)
+        duration = f" for {end - deletion.time:.1f}s" if deletion else ""
+        for finalizer in _finalizers(last.object):
+            text = f"at the end, its deletion had waited{duration} for the finalizer {finalizer}"
+            addition = next(
+                (change for change in reversed(history) if finalizer not in _finalizers(change.previous)), None
+            )
+            if author := program_of(addition) if addition else _manager_of(finalizer, last.object):
                 text += f", added by {author}"
-            yield _Finding(described(deletion), finalizer, text, deletion)
+            describe = partial(describe_subjects, text)
+            yield Finding(
+                deletion or last, index.name_of(last), "finalizer", (last.kind, finalizer), describe, until=end
+            )
 
 
 def _manager_of(finalizer: str, obj: JsonObject) -> str:
@@ -82,19 +68,25 @@ def _manager_of(finalizer: str, obj: JsonObject) -> str:
     return ""
 
 
+def unready(index: Index) -> Iterator[Finding]:
+    """Yield each workload with a pod that was not ready at the end of a section, or when it was deleted."""
+    return _Pods(index).unready()
+
+
 class _Pods:
     """The pods of a section, each as it was at the end or before its deletion. Tests clean up before they fail."""
 
-    def __init__(self, section: Section) -> None:
+    def __init__(self, index: Index) -> None:
         self._last: dict[str, Change] = {}
         """The last change of each pod before its deletion, by UID, in the order of their creation."""
         self._ends: dict[str, float] = {}
-        self._end = section.end
+        self._end = index.section.end
+        self._start = index.section.time
         self._warnings: dict[str, str] = {}
         """The message of the last Warning Event about each UID."""
         self._owners: dict[str, JsonObject] = {}
         """The reference to the controller of each ReplicaSet, by UID."""
-        for change in section.of_type(Change):
+        for change in (*index.section.unchanged, *index.changes):
             self._add(change)
 
     def _add(self, change: Change) -> None:
@@ -112,34 +104,40 @@ class _Pods:
         elif change.kind == "ReplicaSet":
             self._owners[uid] = _controller(obj)
 
-    def unready(self) -> Iterator[_Finding]:
-        """Yield each workload of which a pod was not ready, unless a later pod has replaced it and become ready."""
-        findings: dict[str, dict[str, _Finding]] = {}
+    def unready(self) -> Iterator[Finding]:
+        """Yield each pod that was not ready, and whether another one of its workload was ready after it."""
+        ready_until: dict[Name, float] = {}
+        ready_since: dict[Name, float] = {}
+        others = []
         for uid, change in self._last.items():
-            workload = self._workload(change)
-            earlier = findings.setdefault(workload, {})
             pod = change.object
-            seconds = self._ends.get(uid, self._end) - change.time
-            fault = next((fault.text for fault in faults_of(pod)), "")
+            workload = self._workload(change, pod)
             if _is_ready(pod):
-                findings[workload] = {other: earlier[other] for other in earlier if not self._is_replaced(other, uid)}
-            elif cause := fault or (seconds >= _STARTING_SECONDS and self._delay(uid, pod)):
-                state = "a pod was not ready when it was deleted" if uid in self._ends else "a pod is not ready"
-                earlier[uid] = _Finding(workload, cause, f"{state}: {cause}", change)
-        return (list(by_pod.values())[-1] for by_pod in findings.values() if by_pod)
+                ready_until[workload] = max(ready_until.get(workload, 0), self._ends.get(uid, math.inf))
+                ready_since[workload] = max(ready_since.get(workload, 0), change.time)
+            else:
+                others.append((uid, change, pod, workload))
+        for uid, change, pod, workload in others:
+            until = self._ends.get(uid, self._end)
+            has_lasted = until - max(change.time, self._start) >= _STARTING_SECONDS
+            fault = next((fault.text for fault in faults_of(pod)), "")
+            if not (cause := fault or (has_lasted and self._delay(uid, pod))):
+                continue
+            is_replaced = self._ends.get(uid, math.inf) + _CLEANUP_SECONDS < ready_until.get(workload, 0)
+            if string_at(pod, "status", "phase") == "Failed":
+                is_replaced |= change.time < ready_since.get(workload, 0)
+            moment = "when it was deleted" if uid in self._ends else "at the end"
+            success = " (another was ready later)" if is_replaced else ""
+            describe = partial(describe_subjects, f"a pod was not ready {moment}{success}: {cause}")
+            key = workload.kind, moment, is_replaced, without_values(cause, workload.name)
+            yield Finding(change, workload, "pod", key, describe, has_later_success=is_replaced, until=until)
 
-    def _is_replaced(self, uid: str, later_uid: str) -> bool:
-        """Return whether a pod has failed, or was deleted well before a later pod of its workload."""
-        if string_at(self._last[uid].object, "status", "phase") == "Failed":
-            return True
-        return self._ends.get(uid, math.inf) + _CLEANUP_SECONDS < self._ends.get(later_uid, math.inf)
-
-    def _workload(self, change: Change) -> str:
-        owner = _controller(change.object)
+    def _workload(self, change: Change, pod: JsonObject) -> Name:
+        owner = _controller(pod)
         owner = self._owners.get(string_at(owner, "uid")) or owner
         if not owner:
-            return described(change)
-        return f"{string_at(owner, 'kind')} {change.namespace}/{string_at(owner, 'name')}"
+            return Name(change.kind, change.namespace, change.name)
+        return Name(string_at(owner, "kind"), change.namespace, string_at(owner, "name"))
 
     def _delay(self, uid: str, pod: JsonObject) -> str:
         """Return what a pod without a fault in its status waits for. One that nothing runs has no conditions."""

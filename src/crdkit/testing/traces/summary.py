@@ -1,122 +1,225 @@
-"""Summarizes a trace. A summary states facts in a fixed order, and never guesses which of them is the cause."""
+"""Summarizes a trace: what was waited for, and then the other facts in the order of their rank.
+
+The other modules report everything that they find. Only this one decides what comes first and what has no room, and
+it counts what it leaves out. It never concludes that something is over, stuck or the cause.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.entries import Category
 from crdkit.checkers.report import escaping
-from crdkit.testing.traces import controllers, events, rejections, stuck, writes
-from crdkit.testing.traces.facts import Fact, described, endpoint_of, listed, writer_of
-from crdkit.testing.traces.reading import Section
+from crdkit.testing.traces import awaited, controllers, events, rejections, stuck, waits, writes
+from crdkit.testing.traces.controllers import NOT_SIMULATED
+from crdkit.testing.traces.facts import SERVICE_ACCOUNT, Fact, Finding, Name, clock, endpoint_of, listed, program_of
+from crdkit.testing.traces.index import Index
+from crdkit.testing.traces.reading import Note, Request, Section, paused_garbage_collection
+from crdkit.testing.traces.waits import Period
 
 TITLE: Final = "what the API server saw"
 MAX_LINES: Final = 30
-_MAX_LINE_LENGTH: Final = 600
+MAX_LINE_LENGTH: Final = 200
+_WRITES_OF_WAITS: Final = (5, 2, 2)
+"""How many writes are shown for the first, the second and the third wait."""
+_MIN_SHARE_OF_LONGEST: Final = 0.25
+_LEAD_SECONDS: Final = 0.5
+"""An operator reacts to a test's write before the test has begun to wait."""
+_MAX_FACTS: Final = 12
+_MAX_FACTS_BESIDE_WAITS: Final = 5
+"""Up to this number, a summary with waits is filled with facts that have no relation to them."""
+_MAX_ROUTINE_FACTS: Final = 2
 _MAX_DETAILS: Final = 8
-"""How many lines of details a summary has in all, such as the last output of a program that has crashed."""
-_SERVICE_ACCOUNT: Final = "system:serviceaccount:"
+"""How many lines of a program's last output are shown."""
+_FINDERS: Final = (
+    rejections.find,
+    writes.without_effect,
+    controllers.from_notes,
+    stuck.terminating,
+    stuck.unready,
+    events.warnings,
+    writes.repeated,
+    controllers.not_running,
+)
 _FORBIDDEN: Final = "forbidden"
+_ONCE_FORBIDDEN: Final = "once forbidden"
 _DOUBTS: Final[Mapping[str, str]] = {
     _FORBIDDEN: "requests of a ServiceAccount stayed forbidden: {}",
+    _ONCE_FORBIDDEN: "requests of a ServiceAccount were forbidden, and the trace lacks some later ones: {}",
     Category.ASSUMED_SUCCESS: "a command or probe succeeded only by simulation: {}",
     Category.UNUSED_RULE: "{}",
     Category.CRASH: "{}",
 }
+_WAITS: Final = "Waited for"
+_FACTS: Final = "Facts"
 _NOT_SIMULATED: Final = "Not simulated"
-_NOTHING: Final = "The server saw no lasting rejection, dropped field, stuck object or endless writes."
+_NOTHING: Final = "The trace has no long wait, rejected request or dropped field."
 
 
 class Topic(NamedTuple):
-    """A heading of a summary and its facts. ``noun`` names those in the line that says what was left out."""
+    """A heading of a summary and its facts. A terminal has room for the first ``shown`` of them."""
 
     heading: str
-    noun: str
     facts: Sequence[Fact]
+    shown: int
 
 
 class Summary(NamedTuple):
-    """The topics that have facts, and a phrase for each thing that they leave out."""
+    """The waits that the first topic describes, the topics that have facts, and a phrase for each gap in the trace."""
 
+    waits: Sequence[Period]
     topics: Sequence[Topic]
     omissions: Sequence[str]
 
 
+class _Rank(NamedTuple):
+    """The place of a finding in a summary. A false or smaller value comes first."""
+
+    is_routine: bool
+    distance: int
+    """0 for the objects of the waits and their owners, 1 for the time of the first wait, and otherwise 2."""
+    has_later_success: bool
+
+
 def summarize(sections: Sequence[Section]) -> Summary:
-    """Return all facts about some sections. Equal facts are counted, also across sections."""
-    rejected = rejections.find(sections)
-    topics = [
-        Topic("Rejected, and never succeeded later", "rejected", rejected.facts),
-        Topic("Dropped or ignored", "dropped or ignored", writes.without_effect(sections)),
-        Topic("Garbage collected, although no owner was deleted", "collected", controllers.collected(sections)),
-        Topic("Stuck", "stuck", [*controllers.uncollected(sections), *stuck.find(sections)]),
-        Topic("Written without end", "written without end", writes.loops(sections)),
-        Topic(_NOT_SIMULATED, "not simulated", controllers.not_simulated(sections)),
-        Topic("Warning Events from clients", "Events", events.warnings(sections)),
-        Topic("Programs that failed", "failed", controllers.crashes(sections)),
-    ]
+    """Return all facts about some sections. Similar ones share a line, also across sections."""
+    with paused_garbage_collection():
+        indexes = list(map(Index, sections))
+        periods = _longest([period for index in indexes for period in waits.periods(index)])
+        described = list(map(awaited.describe, periods, _WRITES_OF_WAITS))
+        names = {name for wait in described for name in wait.names}
+        findings = [finding for index in indexes for find in _FINDERS for finding in find(index)]
+        findings = [finding for finding in findings if not any(_is_read_of(period, finding) for period in periods)]
+        topics = [Topic(_WAITS, [wait.fact for wait in described], len(described)), *_ranked(findings, periods, names)]
     omissions = []
-    if rejected.after_deletion:
-        omissions.append(f"404s for objects that had been deleted ({rejected.after_deletion:,})")
     if omitted := sum(section.omitted for section in sections):
         omissions.append(f"{omitted:,} old entries that no longer fitted into the trace")
     if not all(section.is_complete for section in sections):
         omissions.append("the last moments of a server that did not stop normally")
-    return Summary([topic for topic in topics if topic.facts], omissions)
+    return Summary(periods, [topic for topic in topics if topic.facts], omissions)
+
+
+def _longest(periods: Sequence[Period]) -> list[Period]:
+    """Return the longest waits for different targets. Those that timed out are preferred, and then those of tests."""
+    candidates = (
+        [period for period in periods if period.has_timed_out]
+        or [period for period in periods if not period.is_by_service_account]
+        or list(periods)
+    )
+    candidates.sort(key=lambda period: -period.seconds)
+    distinct = [same[0] for same in grouped(candidates, lambda period: period.target.object_id).values()]
+    return [
+        period
+        for period in distinct[: len(_WRITES_OF_WAITS)]
+        if period.has_timed_out or period.seconds >= distinct[0].seconds * _MIN_SHARE_OF_LONGEST
+    ]
+
+
+def _is_read_of(period: Period, finding: Finding) -> bool:
+    """Return whether a finding is a 404 that the description of a wait already explains."""
+    line = finding.line
+    if line.name != period.target.name or not isinstance(line, Request) or not line.is_for_missing_object:
+        return False
+    return line.verb == "get" and line.object_id == period.target.object_id and period.start <= line.time <= period.end
+
+
+def _rank(finding: Finding, periods: Sequence[Period], names: set[Name]) -> _Rank:
+    distance = 2
+    start = finding.line.time
+    if finding.subject in names:
+        distance = 0
+    elif periods and start <= periods[0].end and max(start, finding.until) >= periods[0].start - _LEAD_SECONDS:
+        distance = 1
+    return _Rank(finding.is_routine, distance, finding.has_later_success)
+
+
+def _ranked(findings: Sequence[Finding], periods: Sequence[Period], names: set[Name]) -> Iterator[Topic]:
+    """Yield the facts in the order of their rank, and then those about the simulation that have a line together."""
+    groups = []
+    for group in grouped(findings, lambda finding: (finding.sort, finding.cause)).values():
+        first = min(group, key=lambda finding: (_rank(finding, periods, names), -finding.line.time))
+        groups.append((_rank(first, periods, names), [first, *(other for other in group if other is not first)]))
+    groups.sort(key=lambda pair: (pair[0], -pair[1][0].line.time))
+    concerned = names | {finding.subject for finding in findings if finding.sort in ("finalizer", "pod")}
+    assumed = []
+    placed = []
+    # Each client and each sort of finding takes its turn, so that the errors which a suite provokes push out no other.
+    turns: Counter[tuple[bool, int, str, str]] = Counter()
+    for rank, group in groups:
+        first = group[0]
+        if first.sort == NOT_SIMULATED and (first.is_routine or first.subject not in concerned):
+            assumed.append(Fact(first.describe(group), first.line))
+            continue
+        queue = rank.is_routine, rank.distance, first.sort, program_of(first.line)
+        placed.append((rank, turns[queue], group))
+        turns[queue] += 1
+    placed.sort(key=lambda item: (item[0].is_routine, item[0].distance, item[1]))
+    shown = _room([rank for rank, _, _ in placed], has_waits=bool(periods))
+    yield Topic(_FACTS, [_fact(group) for _, _, group in placed], shown)
+    yield Topic(_NOT_SIMULATED, assumed, 1)
+
+
+def _room(ranks: Sequence[_Rank], *, has_waits: bool) -> int:
+    """Return how many of the first facts a terminal shows."""
+    unusual = sum(not rank.is_routine for rank in ranks)
+    if not has_waits:
+        return min(unusual + _MAX_ROUTINE_FACTS, _MAX_FACTS)
+    related = sum(not rank.is_routine and rank.distance < 2 for rank in ranks)
+    return min(max(related, _MAX_FACTS_BESIDE_WAITS), unusual, _MAX_FACTS)
+
+
+def _fact(findings: Sequence[Finding]) -> Fact:
+    first = findings[0]
+    time = f"{clock(first.line.time)} " if first.line.time else ""
+    return Fact(time + first.describe(findings), first.line, first.details)
 
 
 def render(summary: Summary, footer: Sequence[str] = ()) -> list[str]:
     """Return a summary as at most `MAX_LINES` lines for a terminal, of which the last are those of ``footer``."""
-    if not summary.topics:
-        caveat = f" Left out: {'; '.join(summary.omissions)}." if summary.omissions else ""
-        return list(map(_escaped, [_NOTHING + caveat, *footer]))
-    detailed = next((fact for topic in reversed(summary.topics) for fact in topic.facts if fact.details), None)
-    details = list(detailed.details[-_MAX_DETAILS:]) if detailed else []
-    # Nearly every run lacks some part of a cluster, which must not read as if the server had seen a mistake.
-    lines = [_NOTHING] if all(topic.heading == _NOT_SIMULATED for topic in summary.topics) else []
-    # One line is for the caller's title, and one for the omissions.
-    shares = _shares(summary.topics, MAX_LINES - 2 - len([*lines, *summary.topics, *details, *footer]))
+    lines = [] if any(topic.heading != _NOT_SIMULATED for topic in summary.topics) else [_NOTHING]
     omissions = []
-    for topic, share in zip(summary.topics, shares, strict=True):
-        lines.append(f"{topic.heading}:")
-        for fact in _most_important(topic.facts, share):
-            lines.append(f"  {fact.text}")
-            lines += [f"    | {line}" for line in details if fact is detailed]
-        if share < len(topic.facts):
-            omissions.append(f"{len(topic.facts) - share:,} more {topic.noun}")
+    for topic in summary.topics:
+        if topic.heading == _NOT_SIMULATED:
+            others = f" (1 of {len(topic.facts):,})" if len(topic.facts) > 1 else ""
+            lines.append(f"{topic.heading}{others}: {topic.facts[0].text}")
+            continue
+        # The caller's title, this heading, what is not simulated and the omissions each need a line.
+        room = MAX_LINES - 4 - len(lines) - len(footer)
+        texts, count = _render_facts(topic, room)
+        lines += [f"{topic.heading}:", *texts] if texts else []
+        if count < len(topic.facts):
+            omissions.append(f"facts of lower rank ({len(topic.facts) - count:,})")
     if omissions := [*omissions, *summary.omissions]:
         lines.append(f"Left out: {'; '.join(omissions)}.")
-    return list(map(_escaped, [*lines, *footer]))
+    return [*map(_fitted, lines), *map(escaping.terminal, footer)]
 
 
-def _shares(topics: Sequence[Topic], available: int) -> list[int]:
-    """Divide some lines equally among topics. Those that one does not need go to the others."""
-    shares = [0] * len(topics)
-    for rank in range(available):
-        for index, topic in enumerate(topics):
-            if rank < len(topic.facts) and sum(shares) < available:
-                shares[index] += 1
-    return shares
+def _render_facts(topic: Topic, room: int) -> tuple[list[str], int]:
+    """Return the lines for those facts of a topic that fit into some ``room``, and the number of these facts."""
+    facts = topic.facts[: min(topic.shown, max(room, 0))]
+    if topic.heading == _WAITS:
+        return [line for fact in facts for line in (f"  {fact.text}", *(f"    {text}" for text in fact.details))], len(
+            facts
+        )
+    lines = []
+    details_left = min(_MAX_DETAILS, room - len(facts))
+    for fact in facts:
+        details = fact.details[-details_left:] if details_left > 0 else ()
+        details_left -= len(details)
+        lines += [f"  {fact.text}", *(f"    | {text}" for text in details)]
+    return lines, len(facts)
 
 
-def _most_important(facts: Sequence[Fact], count: int) -> list[Fact]:
-    """Return some of the facts in their order, leaving out the minor ones first.
-
-    The clients take turns, so that the errors which a suite provokes do not push out that of its operator.
-    """
-    by_client = grouped(
-        range(len(facts)), lambda index: (writer_of(facts[index].example), facts[index].is_minor)
-    ).values()
-    turns = {index: turn for indexes in by_client for turn, index in enumerate(indexes)}
-    chosen = sorted(range(len(facts)), key=lambda index: (facts[index].is_minor, turns[index]))[:count]
-    return [facts[index] for index in sorted(chosen)]
-
-
-def _escaped(line: str) -> str:
-    return escaping.terminal(shortened(line, _MAX_LINE_LENGTH))
+def _fitted(line: str) -> str:
+    """Escape a line, and shorten it near its end. An error message ends with its cause."""
+    text = escaping.terminal(line, whole=True)
+    if len(text) <= MAX_LINE_LENGTH:
+        return text
+    tail = MAX_LINE_LENGTH // 3
+    return f"{text[: MAX_LINE_LENGTH - tail - 5]} ... {text[-tail:]}"
 
 
 class Doubt(NamedTuple):
@@ -128,21 +231,34 @@ class Doubt(NamedTuple):
 
 def doubts(sections: Sequence[Section]) -> list[Doubt]:
     """Return the doubts about a run that has passed. This needs only notes and the requests of users with a 403."""
-    found = []
-    for request in (request for section in sections for request in rejections.unresolved(section)):
-        is_forbidden = request.code == 403 and not request.fault and "NamespaceTerminating" not in request.causes
-        if is_forbidden and request.user.startswith(_SERVICE_ACCOUNT) and not request.is_by_server:
-            account = request.user.removeprefix(_SERVICE_ACCOUNT).replace(":", "/")
-            action = f"may not {request.denied_verb}" if request.denied_verb else f"got 403 for {request.verb}"
-            found.append(Doubt(_FORBIDDEN, f"{account} {action} {endpoint_of(request)}"))
+    found = [doubt for section in sections for doubt in _forbidden(section)]
+    notes = [note for section in sections for note in section.of_type(Note)]
     for category in (Category.ASSUMED_SUCCESS, Category.BLOCKED, Category.UNUSED_RULE, Category.CRASH):
-        for note in controllers.notes(sections, category):
-            text = described(note) if category is Category.ASSUMED_SUCCESS else controllers.with_subjects([note])
-            found.append(Doubt(category.value, text))
+        for note in (note for note in notes if note.category == category):
+            subject = str(Name(note.kind, note.namespace, note.name))
+            text = f"{subject}: {note.message}" if subject else note.message
+            found.append(Doubt(category.value, subject if category is Category.ASSUMED_SUCCESS else text))
     return list(dict.fromkeys(found))
+
+
+def _forbidden(section: Section) -> Iterator[Doubt]:
+    """Yield the requests of ServiceAccounts that got a 403 and did not succeed later."""
+    for request, has_later_success in reversed(list(rejections.with_later_success(section.of_type(Request)))):
+        is_forbidden = request.code == 403 and not request.fault and "NamespaceTerminating" not in request.causes
+        if (
+            is_forbidden
+            and not has_later_success
+            and request.user.startswith(SERVICE_ACCOUNT)
+            and not request.is_by_server
+        ):
+            account = request.user.removeprefix(SERVICE_ACCOUNT).replace(":", "/")
+            action = f"may not {request.denied_verb}" if request.denied_verb else f"got 403 for {request.verb}"
+            yield Doubt(
+                _ONCE_FORBIDDEN if section.omitted else _FORBIDDEN, f"{account} {action} {endpoint_of(request)}"
+            )
 
 
 def render_doubts(found: Sequence[Doubt]) -> list[str]:
     """Return one line for each sort of doubt, apart from those that are reported at once."""
     texts = {sort: listed(doubt.text for doubt in found if doubt.sort == sort) for sort in _DOUBTS}
-    return [_escaped(_DOUBTS[sort].format(text)) for sort, text in texts.items() if text]
+    return [escaping.terminal(_DOUBTS[sort].format(text)) for sort, text in texts.items() if text]

@@ -1,136 +1,130 @@
-"""Finds the parts of writes that had no effect, and the objects that are written without end."""
+"""Finds the parts of writes that had no effect, and the objects that were written again and again."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from operator import itemgetter
-from typing import Final, NamedTuple
+from functools import partial
+from typing import Final
 
-from crdkit.apimachinery.meta import paths
 from crdkit.apimachinery.meta.grouping import grouped
-from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import mapping_at, string_at
-from crdkit.checkers.comparison import compare
-from crdkit.testing.traces import facts
-from crdkit.testing.traces.facts import Fact, described, endpoint_of, listed, targets, times, writer_of
-from crdkit.testing.traces.reading import Change, Request, Section
+from crdkit.testing.traces import fields
+from crdkit.testing.traces.facts import Finding, describe_requests, listed, program_of, subjects, without_values
+from crdkit.testing.traces.index import PERIODIC, TIME, Index, changes_nothing
+from crdkit.testing.traces.reading import Change, Request
 
-_MIN_WRITES: Final = 10
-"""How often the same field must change for a loop. An operator changes the phase of an object a few times."""
-_MANY_WRITES: Final = 100
-"""From this many writes on, a loop counts even if it has stopped, since tests stop their operators before they end."""
-_MIN_PAUSE_SECONDS: Final = 2.0
-_PAUSE_INTERVALS: Final = 5
-"""A loop has stopped after a pause of this many of its usual intervals, but at least `_MIN_PAUSE_SECONDS`."""
-_SAMPLE: Final = 40
-"""How many of the last changes of an object are compared."""
-_PERIODIC: Final = ("leases", "events")
-"""The resources that are meant to be written again and again."""
-_COUNTERS: Final = ("managedFields", "resourceVersion", "generation")
+_MIN_UPDATES: Final = 10
+"""How many updates the objects of one kind must have together."""
+_MIN_REPETITIONS: Final = 3
+"""How often one field of one object must change among those updates."""
+_MIN_REPEATED_WRITES: Final = 20
+"""How often one name must be created, or written without a change. Suites reuse names, and operators resync."""
+_SAMPLED_OBJECTS: Final = 10
+_SAMPLED_UPDATES: Final = 20
 
 
-def without_effect(sections: Sequence[Section]) -> list[Fact]:
-    """Return the facts about dropped fields, ignored fields, and failures of webhooks that were ignored."""
-    requests = [request for section in sections for request in section.of_type(Request) if request.code < 400]
-    # Our controllers write whole objects to /status, as the real ones do.
-    losses = (loss for request in requests for loss in _losses(request) if not request.is_by_server)
-    result = []
-    for group in grouped(losses, lambda loss: (endpoint_of(loss[0]), writer_of(loss[0]), loss[1])).values():
-        similar = [request for request, _ in group]
-        result.append(Fact(f"{targets(similar)} by {writer_of(similar[0])}{times(similar)}: {group[0][1]}", similar[0]))
-    ignored = [(request, message) for request in requests for message in request.ignored_webhooks]
-    for calls in grouped(ignored, itemgetter(1)).values():
-        similar = [request for request, _ in calls]
-        text = f"a failed call of a webhook was ignored{times(similar)}, first in {targets(similar[:1])}: {calls[0][1]}"
-        result.append(Fact(text, similar[0]))
-    return result
+def without_effect(index: Index) -> Iterator[Finding]:
+    """Yield the dropped fields, the ignored fields, and the failures of webhooks that were ignored."""
+    for request in index.requests:
+        has_loss = request.dropped or request.dropped_in_storage or request.ignored or request.ignored_webhooks
+        if not has_loss or request.code >= 400:
+            continue
+        for text in _losses(request):
+            cause = request.resource, request.subresource, program_of(request), without_values(text, request.name)
+            yield Finding(request, index.name_of(request), "dropped", cause, partial(_describe_requests, text))
 
 
-def _losses(request: Request) -> Iterator[tuple[Request, str]]:
+def _losses(request: Request) -> Iterator[str]:
+    for message in request.ignored_webhooks:
+        yield f"a failed call of a webhook was ignored: {message}"
+    if request.is_by_server:  # Our controllers write whole objects to /status, as the real ones do.
+        return
     if request.dropped:
-        yield request, f"dropped {listed(request.dropped)}, which the schema lacks"
+        yield f"dropped {listed(request.dropped)}, which the schema lacks"
     if request.dropped_in_storage:
-        yield request, f"dropped {listed(request.dropped_in_storage)}, which the schema of the storage version lacks"
+        yield f"dropped {listed(request.dropped_in_storage)}, which the schema of the storage version lacks"
     if request.ignored and request.subresource:
-        yield request, f"ignored {listed(request.ignored)}, which /{request.subresource} does not write"
+        yield f"ignored {listed(request.ignored)}, which /{request.subresource} does not write"
     elif request.ignored:
-        yield request, f"ignored {listed(request.ignored)}, which only /status writes"
+        yield f"ignored {listed(request.ignored)}, which only /status writes"
 
 
-class _Loop(NamedTuple):
-    changes: Sequence[Change]
-    writers: Sequence[str]
-    effect: str
+def _describe_requests(text: str, findings: Sequence[Finding]) -> str:
+    return f"{describe_requests(findings)}: {text}"
 
 
-def loops(sections: Sequence[Section]) -> list[Fact]:
-    """Return a fact for each object that clients did not stop writing. Those with the same fields share one."""
-    found = [loop for section in sections for history in facts.histories(section) for loop in _loops(history, section)]
-    found.sort(key=lambda loop: -_count(loop.changes))
-    result = []
-    for group in grouped(found, lambda loop: (loop.changes[0].kind, loop.effect)).values():
-        changes, writers, effect = group[0]
-        subject = facts.with_others(described(changes[0]), (loop.changes[0].key for loop in group))
-        period = f"{_count(changes):,} changes in {changes[-1].time - changes[0].time:.1f}s"
-        result.append(Fact(f"{subject}: {period} by {listed(writers)}; {effect}", changes[0]))
-    return result + [fact for section in sections for fact in _idle_loops(section)]
+def repeated(index: Index) -> Iterator[Finding]:
+    """Yield the objects that clients have often updated, created, or written without changing them."""
+    histories = [history for key, history in index.histories.items() if key.resource not in PERIODIC]
+    for same_kind in grouped(histories, lambda history: history[0].kind).values():
+        yield from _updated(index, [updates for history in same_kind for updates in _updates(history)])
+        yield from _created(index, same_kind)
+    futile = (request for request in index.requests if changes_nothing(request) and not request.is_by_server)
+    for requests in grouped(futile, lambda request: request.object_id).values():
+        if sum(request.count for request in requests) >= _MIN_REPEATED_WRITES:
+            describe = partial(_describe_requests, "changed nothing")
+            subject = index.name_of(requests[0])
+            for request in requests:
+                cause = subject.kind, request.verb, request.subresource, request.manager
+                yield Finding(request, subject, "changed nothing", cause, describe, is_routine=True)
+
+
+def _created(index: Index, histories: Sequence[Sequence[Change]]) -> Iterator[Finding]:
+    """Yield the names of one kind that clients have created many times."""
+    series = [
+        [change for change in history if change.operation == "create" and not change.is_by_server]
+        for history in histories
+    ]
+    frequent = [creations for creations in series if len(creations) >= _MIN_REPEATED_WRITES]
+    changes = sorted((change for creations in frequent for change in creations), key=TIME)
+    describe = partial(_describe_changes, index, changes, "creations", "")
+    for creations in frequent:
+        yield Finding(
+            creations[0], index.name_of(creations[0]), "created", describe, describe, until=creations[-1].time
+        )
+
+
+def _updates(history: Sequence[Change]) -> Iterator[list[Change]]:
+    """Yield the updates by clients of each object that has had one name."""
+    updates: list[Change] = []
+    for change in history:
+        if change.operation != "update":
+            yield updates
+            updates = []
+        elif not change.is_by_server:
+            updates.append(change)
+    yield updates
 
 
 def _count(changes: Sequence[Change]) -> int:
     return sum(change.count for change in changes)
 
 
-def _loops(history: Sequence[Change], section: Section) -> Iterator[_Loop]:
-    """Yield the loops in the history of a name. The tests of a suite often use one name for several objects."""
-    if _count(history) < _MIN_WRITES or history[0].resource in _PERIODIC:
+def _updated(index: Index, series: Sequence[Sequence[Change]]) -> Iterator[Finding]:
+    """Yield the objects of one kind with many updates, if the same fields keep changing."""
+    frequent = sorted((updates for updates in series if _count(updates) >= _MIN_REPETITIONS), key=_count, reverse=True)
+    changes = sorted((change for updates in frequent for change in updates), key=TIME)
+    if _count(changes) < _MIN_UPDATES:
         return
-    creations = [change for change in history if change.operation == "create" and not change.is_by_server]
-    if len(creations) >= _MANY_WRITES:
-        yield _Loop(history, [writer_of(change) for change in history[-_SAMPLE:]], "it is deleted and created again")
-    for life in grouped(
-        history, lambda change: string_at(change.object or change.previous, "metadata", "uid")
-    ).values():
-        updates = [change for change in life if change.operation == "update" and not change.is_by_server]
-        if _is_endless(updates, section.end if life[-1].object_json else life[-1].time):
-            yield from _field_loops(updates)
+    paths: Counter[str] = Counter()
+    for updates in frequent[:_SAMPLED_OBJECTS]:
+        counts = Counter(path for change in updates[-_SAMPLED_UPDATES:] for path in _changed_paths(change))
+        paths.update({path: count for path, count in counts.items() if count >= min(_MIN_REPETITIONS, len(updates))})
+    if not paths:
+        return
+    remark = f"; repeatedly {listed(path for path, _ in paths.most_common())}"
+    describe = partial(_describe_changes, index, changes, "changes", remark)
+    for updates in frequent:
+        yield Finding(updates[0], index.name_of(updates[0]), "updated", describe, describe, until=updates[-1].time)
 
 
-def _is_endless(updates: Sequence[Change], end: float) -> bool:
-    count = _count(updates)
-    if count < _MIN_WRITES:
-        return False
-    interval = (updates[-1].time - updates[0].time) / count
-    return count >= _MANY_WRITES or end - updates[-1].time <= max(_MIN_PAUSE_SECONDS, _PAUSE_INTERVALS * interval)
+def _changed_paths(change: Change) -> list[str]:
+    return [field.path for field in fields.changed_fields(change)] or ["metadata.managedFields"]
 
 
-def _field_loops(updates: Sequence[Change]) -> Iterator[_Loop]:
-    """Yield a loop if the last updates of an object change the same fields again and again."""
-    sample = [(change, _changed_fields(change)) for change in updates[-_SAMPLE:]]
-    counts = Counter(field for _, fields in sample for field in fields)
-    if repeated := {field for field, count in counts.items() if count >= min(_MIN_WRITES, len(sample))}:
-        writers = [writer_of(change) for change, fields in sample if fields & repeated]
-        yield _Loop(updates, writers, f"they change {listed(sorted(repeated))}")
-
-
-def _changed_fields(change: Change) -> set[str]:
-    differences = compare(_without_counters(change.previous), _without_counters(change.object))
-    fields = {paths.format_path(paths.any_items(difference.path)) for difference in differences}
-    return fields or {"only metadata.managedFields"}
-
-
-def _without_counters(obj: JsonObject) -> JsonObject:
-    metadata = {name: value for name, value in mapping_at(obj, "metadata").items() if name not in _COUNTERS}
-    return obj | {"metadata": metadata}
-
-
-def _idle_loops(section: Section) -> Iterator[Fact]:
-    """Yield a fact for each object that got very many writes which changed nothing."""
-    writes = (
-        request for request in section.of_type(Request) if request.verb in ("update", "patch") and not request.dry_run
-    )
-    idle = (write for write in writes if write.code < 400 and not write.revisions and not write.is_by_server)
-    for group in grouped(idle, lambda write: (endpoint_of(write), write.namespace, write.name)).values():
-        if sum(write.count for write in group) >= _MANY_WRITES:
-            text = f"{targets(group)} by {listed(map(writer_of, group))}{times(group)}: they change nothing"
-            yield Fact(text, group[0], is_minor=True)
+def _describe_changes(
+    index: Index, changes: Sequence[Change], noun: str, remark: str, findings: Sequence[Finding]
+) -> str:
+    period = f"{_count(changes):,} {noun} in {changes[-1].time - changes[0].time:.1f}s"
+    pause = f"the last {index.section.end - changes[-1].time:.1f}s before the end"
+    return f"{subjects(findings)}: {period} by {listed(map(program_of, changes))}, {pause}{remark}"

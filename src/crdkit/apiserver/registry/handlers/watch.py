@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import random
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Final, TypeVar
@@ -30,6 +30,8 @@ from crdkit.apiserver.registry.responses.watch_events import EventEncoder, event
 from crdkit.apiserver.registry.store import Store
 from crdkit.apiserver.storage.subscription import Subscription
 from crdkit.apiserver.storage.types import Compacted, Entry, Event, EventKind, Page, Revision, WatchOverflow
+from crdkit.apiserver.trace.entries import Subject, Watcher
+from crdkit.apiserver.trace.trace import WatchRecorder
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -47,6 +49,7 @@ _RETRY_DELAYS: Final = (0.5, 1.0, 2.0, 4.0, 8.0)
 _CHUNK_EVENTS: Final = 100
 """Maximum number of initial events per chunk."""
 _CHUNK_BYTES: Final = 512 * 1024
+_MAX_AGENT_LENGTH: Final = 256
 
 
 async def watch(store: Store, resource: Resource, request: Request) -> WatchResponse:
@@ -71,10 +74,19 @@ async def watch(store: Store, resource: Resource, request: Request) -> WatchResp
         if health.is_unavailable:
             raise health.unavailable_error()
     bookmarks = _BookmarkTimer(timeout) if options.bookmarks else None
-    return WatchResponse(
-        _Watch(store, resource, prefix, options, Selection(resource, options), encoder, bookmarks).events(start),
-        timeout,
-    )
+    recorder = _recorder(store, resource, request, options)
+    stream = _Watch(store, resource, prefix, options, Selection(resource, options), encoder, bookmarks, recorder)
+    return WatchResponse(stream.events(start), timeout)
+
+
+def _recorder(store: Store, resource: Resource, request: Request, options: ListOptions) -> WatchRecorder | None:
+    """Return what adds the events of a watch to the trace, or None if they are not kept."""
+    if store.trace is None or not store.trace.keeps_entries or request.effects is None:
+        return None
+    info = resource.info
+    name = (options.fields.exact("metadata.name") if options.fields else None) or ""
+    subject = Subject(info.kind, request.namespace, name, info.group, info.plural)
+    return WatchRecorder(store.trace, Watcher(request.user.name, request.user_agent[:_MAX_AGENT_LENGTH], subject))
 
 
 async def _no_events() -> AsyncIterator[bytes]:
@@ -128,6 +140,7 @@ class _Watch:
     selection: Selection
     encoder: EventEncoder
     bookmarks: _BookmarkTimer | None
+    recorder: WatchRecorder | None
 
     async def events(self, start: Revision) -> AsyncIterator[bytes]:
         """Yield the body of the watch response, one or more JSON lines at a time, until the watch ends.
@@ -163,6 +176,8 @@ class _Watch:
         finally:
             resource.watches.discard(subscription)
             subscription.close()
+            if self.recorder:
+                self.recorder.end()
 
     async def _wait_for_start(self, start: Revision) -> None:
         """Wait until storage has reached ``start``, the resourceVersion that the client asked to watch from.
@@ -201,6 +216,7 @@ class _Watch:
             entries = await self.selection.filter(entries)
         await self.resource.prefetch(entries)
         lines = [await self.encoder.encode(ADDED, entry, entry.revision) async for entry in time_sliced(entries)]
+        self._record(entries)
         return b"".join(lines)
 
     async def _live_events(self, subscription: Subscription) -> AsyncIterator[bytes]:
@@ -252,6 +268,7 @@ class _Watch:
     async def _encode_batch(self, batch: list[Event]) -> bytes:
         shared = len(self.resource.watches) > 1 and not self.selection
         if shared and (cached := self.encoder.cached_batch(batch)) is not None:
+            self._record(batch)
             return cached
         # Events are retried one by one, because an unreliable webhook might never convert a whole batch in a row.
         if len(batch) == 1:
@@ -275,8 +292,18 @@ class _Watch:
             new = new if new is not None and await self.selection.matches(new) else None
         encode = self.encoder.encode_shared if len(self.resource.watches) > 1 else self.encoder.encode
         if new is not None:
-            return await encode(ADDED if old is None else MODIFIED, new, event.revision)
-        return b"" if old is None else await encode(DELETED, old, event.revision)
+            line = await encode(ADDED if old is None else MODIFIED, new, event.revision)
+        elif old is not None:
+            line = await encode(DELETED, old, event.revision)
+        else:
+            return b""
+        self._record([event])
+        return line
+
+    def _record(self, sent: Sequence[Entry | Event]) -> None:
+        if self.recorder:
+            for item in sent:
+                self.recorder.deliver(item.revision)
 
     async def _with_retries(self, step: Callable[[T], Awaitable[R]], argument: T) -> R:
         """Call ``step(argument)`` for some watch events, retrying with backoff while version conversion fails.

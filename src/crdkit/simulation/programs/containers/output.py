@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from collections import deque
 from collections.abc import Callable, Iterator
 from itertools import islice
@@ -33,6 +34,8 @@ class Output:
 
     def __init__(self) -> None:
         self._entries: deque[LogEntry] = deque()
+        self._real_times: deque[float] = deque()
+        """When each entry was written. Its own time is that of the simulated clock, which a test can advance."""
         self._count = 0
         self.size = 0
         self.hide_secrets: Callable[[str], str] = str
@@ -41,10 +44,16 @@ class Output:
     def append(self, text: bytes, now: float) -> None:
         """Add text that the program has written at a time in Unix seconds."""
         self._entries.append(LogEntry(text, now, previous=False))
+        self._real_times.append(time.time())
         self._count += 1
         self.size += len(text) + _ENTRY_BYTES
         while self.size > MAX_LOG_BYTES:
             self.size -= len(self._entries.popleft().text) + _ENTRY_BYTES
+            self._real_times.popleft()
+
+    def pieces(self) -> Iterator[tuple[float, bytes]]:
+        """Yield each piece of text that is kept, after the real time at which it was written."""
+        return zip(self._real_times, (entry.text for entry in self._entries), strict=True)
 
     def follow(self) -> Iterator[list[LogEntry]]:
         """Yield the entries that are kept, and from then on whichever have been added."""
@@ -73,6 +82,7 @@ class Output:
         """Discard all but the last `TAIL_BYTES`."""
         if self._entries:
             self._entries = deque([self._entries[-1]._replace(text=self.tail())])
+            self._real_times = deque([self._real_times[-1]])
             self.size = len(self._entries[0].text) + _ENTRY_BYTES
 
 
@@ -86,12 +96,12 @@ class Logs:
         """Add the output of a run of a program, under the name of a file that all its runs share."""
         self._runs.append((name, output))
 
-    def texts(self) -> dict[str, str]:
-        """Return the output so far, by the name of its file."""
-        texts: dict[str, str] = {}
+    def pieces(self) -> dict[str, list[tuple[float, bytes]]]:
+        """Return the output so far, by the name of its file. Each piece follows its time in Unix seconds."""
+        pieces: dict[str, list[tuple[float, bytes]]] = {}
         for name, output in self._runs:
-            texts[name] = texts.get(name, "") + plain_text(output.tail(MAX_LOG_BYTES))
-        return texts
+            pieces.setdefault(name, []).extend(output.pieces())
+        return pieces
 
 
 class FinishedOutputs:

@@ -1,0 +1,100 @@
+"""Says what a trace shows about an object that a client did not find: its deletion, or the objects that resemble it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from difflib import SequenceMatcher
+from typing import Final
+
+from crdkit.apimachinery.meta.selectors import field_selectors, label_selectors
+from crdkit.apimachinery.meta.selectors.label_selectors import SelectorError
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import mapping_at, value_at
+from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.testing.traces.facts import clock, listed, program_of
+from crdkit.testing.traces.index import Index
+from crdkit.testing.traces.reading import Change, Line, ObjectId, Request
+
+_MAX_CANDIDATES: Final = 500
+"""How many of the latest objects of a resource are compared with a name."""
+_MIN_SIMILARITY: Final = 0.6
+_MAX_NAME_LENGTH: Final = 253
+
+
+def describe_deletion(deletion: Change) -> str:
+    """Return who has removed an object, and why if that was one of our controllers."""
+    verb = "deleted" if deletion.verb in ("", "delete", "deletecollection") else "finalized"
+    reason = f", because {deletion.reason}" if deletion.reason else ""
+    return f"{verb} by {program_of(deletion)}{reason}"
+
+
+def explain_missing(line: Line, time: float, index: Index) -> str:
+    """Return what had become of the object in a line, which was missing at a time, and who created it later."""
+    object_id = line.object_id
+    earlier = index.last_change(object_id, time)
+    later = index.next_change(object_id, time)
+    is_complete = index.has_all_changes(object_id)
+    if earlier and earlier.operation == "create":  # The response was already on its way.
+        earlier, later = None, earlier
+    clauses = []
+    if earlier and earlier.operation == "delete":
+        clauses.append(f"it was {describe_deletion(earlier)} at {clock(earlier.time)}")
+    elif is_complete and object_id not in index.histories and object_id not in index.unchanged:
+        clauses.append(f"nobody has created it {index.beginning}")
+    if later and later.operation == "create":
+        clauses.append(f"{program_of(later)} created it later, at {clock(later.time)}")
+    return "; ".join(clauses) or "the trace does not show what became of it"
+
+
+def similar_objects(line: Line, time: float, index: Index) -> str:
+    """Return the objects that existed at a time, and differ from that in a line only in their namespace or name."""
+    scores = {}
+    for other in reversed(index.objects_of(line)[-_MAX_CANDIDATES:]):
+        if (other.namespace == line.namespace) == (other.name == line.name):
+            continue
+        similarity = SequenceMatcher(None, other.name[:_MAX_NAME_LENGTH], line.name[:_MAX_NAME_LENGTH]).ratio()
+        history = index.histories.get(other, [])
+        # Every namespace has objects such as kube-root-ca.crt, which would always be listed.
+        is_by_client = bool(history) and not history[0].is_by_server
+        if (similarity >= _MIN_SIMILARITY or is_by_client) and index.state(other, time):
+            scores[other] = similarity
+    return listed(map(path_of, sorted(scores, key=scores.__getitem__, reverse=True)))
+
+
+def path_of(object_id: ObjectId) -> str:
+    """Return the namespace and the name of an object, such as ``default/web``."""
+    return f"{object_id.namespace}/{object_id.name}" if object_id.namespace else object_id.name
+
+
+class Selection:
+    """The namespace and the selectors of a list. If a selector cannot be parsed, the selection ``is_known`` no more."""
+
+    def __init__(self, line: Line) -> None:
+        self._namespace = line.namespace
+        self._name = line.name
+        self._labels = label_selectors.LabelSelector()
+        self._fields = field_selectors.FieldSelector()
+        self.is_known = True
+        if isinstance(line, Request):
+            try:
+                self._labels = label_selectors.parse(line.label_selector, DEFAULT)
+                self._fields = field_selectors.parse(line.field_selector)
+            except SelectorError:  # The server has rejected it too, or a part of it is hidden.
+                self.is_known = False
+
+    def mismatches(self, object_id: ObjectId, obj: JsonObject) -> Iterator[str]:
+        """Yield each thing about an object that keeps it out of the list, such as ``has the label app=db``."""
+        if self._namespace not in ("", object_id.namespace):
+            yield "is in another namespace"
+        if self._name not in ("", object_id.name):
+            yield "has another name"
+        labels: Mapping[str, str] = {key: str(value) for key, value in mapping_at(obj, "metadata", "labels").items()}
+        for requirement in self._labels.requirements:
+            key = requirement.key
+            if not requirement.matches(labels):
+                yield f"has the label {key}={labels[key]}" if key in labels else f"lacks the label {key}"
+        for term in self._fields.terms:
+            value = value_at(obj, *term.field.split("."))
+            # A field that the object lacks may be one that only selectors have, such as the source of an Event.
+            if isinstance(value, str) and (value == term.value) is not term.equal:
+                yield f"has {term.field}={value}"

@@ -1,0 +1,93 @@
+"""Puts the fields that a write has changed into few words, as in ``spec.replicas: 1 -> 3``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from itertools import islice
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta import paths
+from crdkit.apimachinery.meta.paths import ITEM_NAMES, METADATA, ROOT, Key
+from crdkit.apimachinery.meta.types import ABSENT, Json
+from crdkit.apiserver.observability.trace_format import shortened
+from crdkit.apiserver.trace.differences import Difference, differences
+from crdkit.testing.traces.reading import Change, Request
+
+_MAX_FIELDS: Final = 200
+_MAX_VALUE_LENGTH: Final = 60
+_CONTEXT_LENGTH: Final = 15
+_IDENTITY: Final = (ROOT / "apiVersion", ROOT / "kind", METADATA / "name", METADATA / "namespace")
+_BOOKKEEPING: Final = ("Time", "observedGeneration", "GracePeriodSeconds", "last-applied-configuration]", ".uid")
+"""The endings of the paths that are listed last, since they change together with others and say less."""
+
+
+class Field(NamedTuple):
+    """The ``old`` and the ``new`` value at a ``path``. Either may be `ABSENT`."""
+
+    path: str
+    old: Json
+    new: Json
+
+
+def changed_fields(change: Change) -> list[Field]:
+    """Return the fields that an update has changed, or those of a new object, with its metadata last."""
+    found = list(islice(filter(_is_informative, differences(change.previous, change.object)), _MAX_FIELDS))
+    if change.operation == "create":
+        found.sort(key=lambda difference: difference.path.is_within(METADATA))
+    return [Field(paths.format_path(path), old, new) for path, old, new in found]
+
+
+def _is_informative(difference: Difference) -> bool:
+    """Return whether a difference says more than the name of its object, or that of its item in a list."""
+    path = difference.path
+    names_item = len(path) > 1 and path[-1] in ITEM_NAMES and isinstance(path[-2], Key)
+    if names_item and path[-1] == "name":
+        return True  # An item may have nothing but its name.
+    return path not in _IDENTITY and not (names_item and path[-2] in (difference.old, difference.new))
+
+
+def attempted_fields(request: Request) -> list[Field]:
+    """Return the fields that a rejected write would have changed. Those of a Secret have no values."""
+    return [
+        Field(str(item.get("path")), item.get("old", ABSENT), item.get("new", ABSENT)) for item in request.attempted
+    ]
+
+
+def describe_fields(fields: Iterable[Field], length: int) -> str:
+    """Return as many fields as fit into ``length`` characters, and the number of the others.
+
+    A field with the same parent as the one before it is abbreviated, as in ``spec.a = 1, .b = 2``.
+    """
+    ordered = sorted(fields, key=lambda field: field.path.endswith(_BOOKKEEPING))
+    texts: list[str] = []
+    previous_parent = ""
+    for field in ordered:
+        parent, _, name = field.path.rpartition(".")
+        path = f".{name}" if parent and parent == previous_parent and "]" not in name else field.path
+        text = _describe_field(path, field.old, field.new)
+        if texts and len(_joined([*texts, text], len(ordered))) > length:
+            break
+        texts.append(text)
+        previous_parent = parent
+    return _joined(texts, len(ordered))
+
+
+def _joined(texts: Sequence[str], total: int) -> str:
+    text = ", ".join(texts)
+    return f"{text} and {total - len(texts)} more" if total > len(texts) else text
+
+
+def _describe_field(path: str, old: Json, new: Json) -> str:
+    old_text = "(none)" if old is ABSENT else json.encode(old).decode()
+    new_text = "(none)" if new is ABSENT else json.encode(new).decode()
+    if old is ABSENT:
+        return path if new is ABSENT else f"{path} = {shortened(new_text, _MAX_VALUE_LENGTH)}"
+    if max(len(old_text), len(new_text)) > _MAX_VALUE_LENGTH:
+        # Long values, such as configuration files, often differ in one place.
+        pairs = enumerate(zip(old_text, new_text, strict=False))
+        start = next((position for position, (left, right) in pairs if left != right), 0) - _CONTEXT_LENGTH
+        if start > 0:
+            old_text = f"...{old_text[start:]}"
+            new_text = f"...{new_text[start:]}"
+    return f"{path}: {shortened(old_text, _MAX_VALUE_LENGTH)} -> {shortened(new_text, _MAX_VALUE_LENGTH)}"

@@ -1,0 +1,139 @@
+"""Finds the periods in which a client waited for an object or a list.
+
+The server is not told what a test expects, but a test that times out has usually been reading one object for a long
+time. Only the wait methods of the test server record a wait themselves.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.meta.grouping import grouped
+from crdkit.apiserver.trace.entries import Origin
+from crdkit.testing.traces.facts import SERVICE_ACCOUNT
+from crdkit.testing.traces.index import PERIODIC, TIME, Index
+from crdkit.testing.traces.reading import Change, Delivery, Request, Section, Wait
+
+_MIN_READS: Final = 3
+_MIN_SECONDS: Final = 0.8
+"""Gomega's Eventually gives up after one second by default."""
+_MIN_SECONDS_UNTIL_CHANGE: Final = 3.0
+"""A client that waits for a deletion while it cleans up sees a change within about two seconds."""
+_MAX_PAUSE_SECONDS: Final = 2.0
+"""A longer pause between two reads ends a wait, unless the client always reads at that interval."""
+_INTERVAL_TOLERANCE: Final = 0.2
+_MIN_UNCHANGED_SHARE: Final = 0.2
+"""If an object is never left alone for this share of the time in which it is read, all of that time is one wait."""
+
+
+class Period(NamedTuple):
+    """A wait, in Unix seconds. ``target`` is its last line, which names an object or else a list."""
+
+    source: Index
+    target: Request | Delivery | Wait
+    start: float
+    end: float
+    reads: int = 0
+    next_change: Change | None = None
+    """The change that has ended the period, if the client went on reading."""
+
+    @property
+    def seconds(self) -> float:
+        """The duration."""
+        return self.end - self.start
+
+    @property
+    def has_timed_out(self) -> bool:
+        """Whether this is a call of a wait method that has failed."""
+        return isinstance(self.target, Wait) and self.target.timed_out
+
+    @property
+    def is_by_service_account(self) -> bool:
+        """Whether the client is a ServiceAccount, which is usually an operator and not a test."""
+        return self.target.user.startswith(SERVICE_ACCOUNT)
+
+
+def find(section: Section) -> list[Period]:
+    """Return the waits in a section, the longest first."""
+    return sorted(periods(Index(section)), key=lambda period: -period.seconds)
+
+
+def periods(index: Index) -> Iterator[Period]:
+    """Yield the calls of wait methods, the watches of one object, and the repeated reads that took some time."""
+    section = index.section
+    watches = [line for line in section.deliveries if line.ended and line.name and line.resource not in PERIODIC]
+    lines: list[Wait | Delivery] = [*section.waits, *watches]
+    for line in lines:
+        period = Period(index, line, line.time - line.seconds, line.time)
+        if period.has_timed_out or period.seconds >= _MIN_SECONDS:
+            yield period
+    reads = filter(_is_read, index.requests)
+    for series in grouped(reads, _reader_and_target).values():
+        for run in _runs(series):
+            if _is_long(run):
+                yield from _periods_in(run, index)
+
+
+def _is_read(request: Request) -> bool:
+    is_other = request.resource == "leases" or request.origin == Origin.STRANGER  # Leader election polls its Lease.
+    return request.verb in ("get", "list") and bool(request.resource) and not is_other
+
+
+def _reader_and_target(request: Request) -> tuple[str, ...]:
+    target = request.group, request.resource, request.namespace, request.name
+    return request.user, request.client, *target, request.label_selector, request.field_selector
+
+
+def _is_long(reads: Sequence[Request]) -> bool:
+    return reads[-1].time - reads[0].time >= _MIN_SECONDS and _count(reads) >= _MIN_READS
+
+
+def _count(reads: Sequence[Request]) -> int:
+    return 1 + sum(read.count for read in reads[1:])
+
+
+def _runs(reads: Sequence[Request]) -> Iterator[Sequence[Request]]:
+    """Split the reads of one target by one client at each pause."""
+    intervals = [(later.time - earlier.time) / max(later.count, 1) for earlier, later in pairwise(reads)]
+    start = 0
+    for position, interval in enumerate(intervals):
+        if interval <= _MAX_PAUSE_SECONDS:
+            continue
+        neighbors = intervals[max(position - 1, 0) : position] + intervals[position + 1 : position + 2]
+        if not any(abs(other - interval) <= interval * _INTERVAL_TOLERANCE for other in neighbors):
+            yield reads[start : position + 1]
+            start = position + 1
+    yield reads[start:]
+
+
+def _periods_in(run: Sequence[Request], index: Index) -> Iterator[Period]:
+    """Yield the longest part of a run of reads in which its target did not change, or all of it if that keeps changing.
+
+    The run can go on after a timeout, when the test cleans up or the next one begins. Their writes explain nothing.
+    """
+    changes = _changes_of(run[0], index)
+    parts = grouped(run, lambda read: bisect_right(changes, read.time, key=TIME))
+    position, part = max(parts.items(), key=lambda item: item[1][-1].time - item[1][0].time)
+    seconds = part[-1].time - part[0].time
+    if seconds < (run[-1].time - run[0].time) * _MIN_UNCHANGED_SHARE or not _is_long(part):
+        # Many tests that each create and delete an object of one name are not one wait.
+        deletions = [change for change in changes if change.operation == "delete" and run[0].name]
+        lives = grouped(run, lambda read: bisect_right(deletions, read.time, key=TIME)).values()
+        for reads in lives:
+            if _is_long(reads) and reads[-1].time - reads[0].time >= _MIN_SECONDS_UNTIL_CHANGE:
+                yield Period(index, reads[-1], reads[0].time, reads[-1].time, _count(reads))
+    elif part[-1] is run[-1]:
+        yield Period(index, part[-1], part[0].time, part[-1].time, _count(part))
+    elif seconds >= _MIN_SECONDS_UNTIL_CHANGE:
+        yield Period(index, part[-1], part[0].time, part[-1].time, _count(part), changes[position])
+
+
+def _changes_of(read: Request, index: Index) -> Sequence[Change]:
+    """Return the changes of the object in a read, or those in the namespace of a list."""
+    if read.name:
+        return index.histories.get(read.object_id, ())
+    object_ids = [key for key in index.objects_of(read) if read.namespace in ("", key.namespace)]
+    return sorted((change for key in object_ids for change in index.histories.get(key, ())), key=TIME)
