@@ -58,12 +58,13 @@ def similar_objects(line: Line, time: float, index: Index) -> str:
         is_by_client = bool(history) and not history[0].is_by_server
         if (similarity >= _MIN_SIMILARITY or is_by_client) and index.state(other, time):
             scores[other] = similarity
-    return listed(map(path_of, sorted(scores, key=scores.__getitem__, reverse=True)))
+    ordered = sorted(scores, key=scores.__getitem__, reverse=True)
+    return listed(path_of(other, line.namespace) for other in ordered)
 
 
-def path_of(object_id: ObjectId) -> str:
-    """Return the namespace and the name of an object, such as ``default/web``."""
-    return f"{object_id.namespace}/{object_id.name}" if object_id.namespace else object_id.name
+def path_of(object_id: ObjectId, namespace: str) -> str:
+    """Return the name of an object, after its namespace if that differs from a given one."""
+    return object_id.name if object_id.namespace in ("", namespace) else f"{object_id.namespace}/{object_id.name}"
 
 
 class Selection:
@@ -91,8 +92,14 @@ class Selection:
         labels: Mapping[str, str] = {key: str(value) for key, value in mapping_at(obj, "metadata", "labels").items()}
         for requirement in self._labels.requirements:
             key = requirement.key
-            if not requirement.matches(labels):
-                yield f"has the label {key}={labels[key]}" if key in labels else f"lacks the label {key}"
+            if requirement.matches(labels):
+                continue
+            if key in labels:
+                yield f"has the label {key}={labels[key]}"
+            elif others := [f"{other}={value}" for other, value in labels.items() if value in requirement.values]:
+                yield f"lacks the label {key}, but has {others[0]}"
+            else:
+                yield f"lacks the label {key}"
         for term in self._fields.terms:
             value = value_at(obj, *term.field.split("."))
             # A field that the object lacks may be one that only selectors have, such as the source of an Event.

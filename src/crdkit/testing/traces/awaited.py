@@ -6,20 +6,33 @@ object when, which writes were rejected or changed nothing, and whether a watch 
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.testing.traces import absence, fields
 from crdkit.testing.traces.absence import Selection, path_of
-from crdkit.testing.traces.facts import Fact, Name, action_of, clock, listed, object_name, program_of, times
+from crdkit.testing.traces.facts import (
+    TEXT_LENGTH,
+    Fact,
+    Name,
+    action_of,
+    clock,
+    listed,
+    object_name,
+    program_of,
+    times,
+)
 from crdkit.testing.traces.index import TIME, WRITE_VERBS, Index, changes_nothing
 from crdkit.testing.traces.reading import Change, Delivery, Line, ObjectId, Request, Wait
 from crdkit.testing.traces.waits import Period
 
-_LINE_LENGTH: Final = 190
+_WRITES_OF_FIRST: Final = 5
+_WRITES_OF_OTHERS: Final = 2
 _MAX_COMPARED: Final = 100
 """How many of the last changes are searched for ones that differ from the very last."""
 _MAX_ALIKE: Final = 2
@@ -27,7 +40,7 @@ _MAX_ALIKE: Final = 2
 
 
 class Awaited(NamedTuple):
-    """The ``fact`` about a wait, and the ``names`` of its objects and of their owners."""
+    """The ``fact`` about a wait, and the ``names`` of the objects in it and of their owners."""
 
     fact: Fact
     names: set[Name]
@@ -40,31 +53,42 @@ class _Write(NamedTuple):
     lines: Sequence[Line]
 
 
-def describe(period: Period, max_writes: int) -> Awaited:
-    """Return what a trace shows about the target of a wait, with at most ``max_writes`` of its writes."""
+def describe(period: Period, *, is_first: bool) -> Awaited:
+    """Return what a trace shows about the target of a wait. There is more about the wait that ``is_first``."""
     index = period.source
     target = period.target
     if not target.resource:
         return Awaited(Fact(_headline(period), target), set())
     selection = Selection(target)
     object_ids = _objects(period, selection)
-    writes = _last_writes(period, object_ids, max_writes)
-    details = [_describe_write(write, shows_name=object_ids != [target.object_id]) for write in writes]
+    is_single = object_ids == [target.object_id]
     states = [state for object_id in object_ids if (state := index.state(object_id, period.end))]
-    if _was_missing(period):
-        details += _about_missing_object(period)
-    elif states:
+    was_found = bool(states) or (isinstance(target, Request) and target.verb == "get" and target.code < 400)
+    if isinstance(target, Request) and target.is_for_missing_object:
+        was_found = False
+    writes = _last_writes(period, object_ids, _WRITES_OF_FIRST if is_first else _WRITES_OF_OTHERS)
+    details = [_describe_write(write, "" if is_single else object_name(write.line)) for write in writes]
+    if was_found:
         details += _about_silence(period, object_ids)
-    if not target.name and not states and selection.is_known:
+    elif target.name:
+        details += _about_missing_object(period)
+    elif selection.is_known:
         details += _about_near_matches(period, selection)
-    names = {index.name_of(target)}
-    for state in states:
-        namespace = string_at(state, "metadata", "namespace")
-        names.add(Name(index.name_of(target).kind, namespace, string_at(state, "metadata", "name")))
-        for owner in items_at(state, "metadata", "ownerReferences"):
-            names.update(Name(string_at(owner, "kind"), scope, string_at(owner, "name")) for scope in (namespace, ""))
-    example = writes[-1].line if writes and object_ids != [target.object_id] else target
-    return Awaited(Fact(_headline(period), example, details), names)
+    kind = index.name_of(target).kind
+    names = {index.name_of(target), *(Name(kind, key.namespace, key.name) for key in object_ids)}
+    owners = {owner for state in states for owner in _owners(state)}
+    if is_first and (trigger := _trigger(period, names, owners)):
+        details += _about_trigger(trigger, period)
+        owners.add(index.name_of(trigger))
+    example = writes[-1].line if writes and not is_single else target
+    return Awaited(Fact(_headline(period), example, details), names | owners)
+
+
+def _owners(obj: JsonObject) -> Iterator[Name]:
+    """Yield the names that the owners of an object can have. A reference does not say if it is cluster-scoped."""
+    for reference in items_at(obj, "metadata", "ownerReferences"):
+        for namespace in (string_at(obj, "metadata", "namespace"), ""):
+            yield Name(string_at(reference, "kind"), namespace, string_at(reference, "name"))
 
 
 def _headline(period: Period) -> str:
@@ -112,7 +136,8 @@ def _requests(period: Period, object_ids: Sequence[ObjectId]) -> list[Request]:
     """Return the writes to some objects up to the end of a wait that were rejected or changed nothing."""
     target = period.target
     wanted = set(object_ids)
-    if not target.name or _was_missing(period):  # The authorizer rejects a create before its name is read.
+    if not target.name or not period.source.state(target.object_id, period.start):
+        # The authorizer rejects a create before its name is read.
         wanted.add(target.object_id._replace(name=""))
     writes = (line for line in period.source.requests if line.verb in WRITE_VERBS and line.time <= period.end)
     futile = (line for line in writes if line.code >= 400 or changes_nothing(line))
@@ -128,14 +153,14 @@ def _last_writes(period: Period, object_ids: Sequence[ObjectId], count: int) -> 
     writes = [_Write(group[-1], group) for group in grouped(requests, _outcome).values()]
     seen: Counter[Hashable] = Counter()
     for change in reversed(changes[-_MAX_COMPARED:]):
-        likeness = _likeness(change)
+        likeness = _likeness(change, period.source)
         seen[likeness] += 1
         if seen[likeness] <= (1 if change.is_by_server else _MAX_ALIKE):
             writes.append(_Write(change, [change]))
     writes.sort(key=lambda write: (write.line.time, getattr(write.line, "revision", float("inf"))))
     shown = writes[-count:]
     # A series of status updates does not show what they are a reaction to.
-    causes = [change for change in changes if not change.is_by_server and change.subresource != "status"]
+    causes = [change for change in changes if _is_edit(change)]
     if causes and shown and all(write.line is not causes[-1] for write in shown):
         shown = [_Write(causes[-1], causes[-1:]), *shown[-(count - 1) :]]
     return sorted(shown, key=lambda write: write.line.time)
@@ -145,61 +170,83 @@ def _outcome(request: Request) -> Hashable:
     return program_of(request), action_of(request), request.code, request.dry_run, request.fault
 
 
-def _likeness(change: Change) -> Hashable:
+def _likeness(change: Change, index: Index) -> Hashable:
     if change.is_by_server or change.operation != "update":
         return change.is_by_server, change.operation
-    return program_of(change), action_of(change), tuple(field.path for field in fields.changed_fields(change))
+    return program_of(change), action_of(change), tuple(index.changed_paths(change))
 
 
-def _describe_write(write: _Write, *, shows_name: bool) -> str:
-    """Return a line with the time, the fields and the writer of a write."""
+def _describe_write(write: _Write, subject: str) -> str:
+    """Return a line with the time, the fields and the writer of a write, and with a ``subject`` if that is given."""
     line = write.line
-    head = f"{clock(line.time)} {object_name(line)}: " if shows_name and line.name else f"{clock(line.time)} "
+    head = f"{subject}: " if subject else ""
+    if isinstance(line, Change) and line.operation == "delete":
+        return f"{clock(line.time)} {head}{absence.describe_deletion(line)}"
     action = action_of(line) or "write"
-    if isinstance(line, Request) and not line.name:
-        action += " with an unknown name"
-    repeats = times(write.lines) if isinstance(line, Request) else ""
-    return describe_effect(line, head, f" ({action} by {program_of(line)}{repeats})")
+    repeats = ""
+    if isinstance(line, Request):
+        action += "" if line.name else " with an unknown name"
+        repeats = times(write.lines)
+    tail = f" ({action} by {program_of(line)}{repeats})"
+    return f"{clock(line.time)} {head}{_effect(line, TEXT_LENGTH - len(head) - len(tail))}{tail}"
 
 
-def describe_effect(line: Change | Request, head: str, tail: str) -> str:
-    """Return what a write has done between a ``head`` and a ``tail``, with as many fields as fit on a line."""
-    room = _LINE_LENGTH - len(head) - len(tail)
+def _effect(line: Change | Request, room: int) -> str:
+    """Return what a write has done, with as many fields as fit into some ``room``."""
     if isinstance(line, Change):
-        if line.operation == "delete":
-            return head + absence.describe_deletion(line)
-        if line.operation == "create":
-            values = fields.describe_fields(fields.changed_fields(line), room - len("created with "))
-            return f"{head}created with {values}{tail}" if values else f"{head}created{tail}"
-        values = fields.describe_fields(fields.changed_fields(line), room)
-        return f"{head}{values or 'changed only managedFields'}{tail}"
+        if line.operation != "create":
+            return fields.describe_fields(fields.changed_fields(line), room) or "changed only managedFields"
+        values = fields.describe_fields(fields.changed_fields(line), room - len("created with "))
+        return f"created with {values}" if values else "created"
     if line.code < 400:
-        return f"{head}changed nothing{', since the patch was empty' if line.empty_patch else ''}{tail}"
-    outcome = f"rejected with {line.code}{' in a dry run' if line.dry_run else ''}{' (injected)' if line.fault else ''}"
-    values = fields.describe_fields(fields.attempted_fields(line), room - len(outcome) - 2)
-    return f"{head}{outcome}: {values}{tail}" if values else f"{head}{outcome}{tail}"
-
-
-def _was_missing(period: Period) -> bool:
-    """Return whether the one object of a wait is known not to have existed at its end."""
-    index = period.source
-    target = period.target
-    if isinstance(target, Request) and target.verb == "get":
-        return target.is_for_missing_object
-    if not target.name or any(
-        key.name == target.name and not target.namespace and key.namespace for key in index.objects_of(target)
-    ):
-        return False
-    if last := index.last_change(target.object_id, period.end):
-        return last.operation == "delete"
-    reads = (line for line in index.requests if line.is_for_missing_object and line.time <= period.end)
-    return any(line.object_id == target.object_id for line in reads)
+        return "changed nothing, since the patch was empty" if line.empty_patch else "changed nothing"
+    outcome = f"rejected with {line.code}"
+    if line.dry_run:
+        outcome += " in a dry run"
+    if line.fault:
+        outcome += " by an injected fault"
+    values = fields.describe_fields(fields.attempted_fields(line), room - len(outcome) - len(": "))
+    return f"{outcome}: {values}" if values else outcome
 
 
 def _about_missing_object(period: Period) -> Iterator[str]:
-    yield f"It did not exist: {absence.explain_missing(period.target, period.end, period.source)}."
-    if similar := absence.similar_objects(period.target, period.end, period.source):
+    """Yield who deleted the object of a wait, or else that nobody created it and which objects resemble it."""
+    index = period.source
+    target = period.target
+    yield f"It was not there: {absence.explain_missing(target, period.end, index)}."
+    was_deleted = index.last_change(target.object_id, period.end) is not None
+    if not was_deleted and (similar := absence.similar_objects(target, period.end, index)):
         yield f"These differ only in name or namespace: {similar}."
+
+
+def _trigger(period: Period, names: set[Name], owners: set[Name]) -> Change | None:
+    """Return the last edit before a wait of an owner, or else of any custom resource, unless that is waited for itself.
+
+    A test edits a custom resource, and then waits for what the operator makes of it.
+    """
+    index = period.source
+    earlier = index.changes[: bisect_right(index.changes, period.start, key=TIME)]
+    edits = [change for change in earlier if _is_edit(change)]
+    found = [change for change in edits if index.name_of(change) in owners]
+    found = found or [change for change in edits if change.group not in index.builtin_groups]
+    return found[-1] if found and index.name_of(found[-1]) not in names else None
+
+
+def _is_edit(change: Change) -> bool:
+    return not change.is_by_server and change.subresource != "status"
+
+
+def _about_trigger(trigger: Change, period: Period) -> Iterator[str]:
+    """Yield a change before a wait, and the last one of the same object, or else which watches received it."""
+    index = period.source
+    name = index.name_of(trigger)
+    subject = f"{name.kind} {path_of(trigger.object_id, period.target.namespace)}"
+    yield _describe_write(_Write(trigger, [trigger]), f"before the wait, {subject}")
+    last = index.last_change(trigger.object_id, period.end)
+    if last and last is not trigger:
+        yield _describe_write(_Write(last, [last]), f"last change of {subject}")
+    else:
+        yield _describe_delivery(trigger, index, "that change")
 
 
 def _about_near_matches(period: Period, selection: Selection) -> Iterator[str]:
@@ -210,7 +257,9 @@ def _about_near_matches(period: Period, selection: Selection) -> Iterator[str]:
         state = index.state(object_id, period.end)
         mismatches = list(selection.mismatches(object_id, state))
         if state and len(mismatches) == 1:
-            near.append((mismatches[0].startswith("is in"), f"{path_of(object_id)} {mismatches[0]}"))
+            near.append(
+                (mismatches[0].startswith("is in"), f"{path_of(object_id, period.target.namespace)} {mismatches[0]}")
+            )
     near.sort(key=lambda pair: pair[0])
     others = f": {listed(text for _, text in near)}" if near else ""
     yield f"No object in the trace was in the list at the end{others}."
@@ -228,19 +277,19 @@ def _about_silence(period: Period, object_ids: Sequence[ObjectId]) -> Iterator[s
         return
     has_writes = any(request.time > period.start for request in _requests(period, object_ids))
     silence = "Nothing changed during the wait." if has_writes else "Nothing was written during the wait."
-    yield f"{silence} {describe_delivery(last, index)}" if last else silence
+    yield f"{silence} {_describe_delivery(last, index, 'the last change')}" if last else silence
 
 
-def describe_delivery(change: Change, index: Index) -> str:
+def _describe_delivery(change: Change, index: Index, noun: str) -> str:
     """Return which watches have received a change, or else which ones there were for its resource."""
     deliveries = [line for line in index.section.deliveries if line.object_id[:2] == change.object_id[:2]]
     if receivers := [program_of(line) for line in deliveries if change.revision in line.revisions]:
-        return f"The last change was received by a watch of {listed(receivers)}."
+        return f"A watch of {listed(receivers)} received {noun}."
     if index.section.omitted or not index.section.is_complete or any(line.repeats for line in deliveries):
-        return "The trace does not show whether a watch has received the last change."
+        return f"The trace does not show whether a watch received {noun}."
     watches = [line for line in index.requests if line.verb == "watch" and line.object_id[:2] == change.object_id[:2]]
     others = listed(_describe_watch(watch, change) for watch in watches)
-    return f"No watch received the last change{f'; {others}' if others else ''}."
+    return f"No watch received {noun}{f'; {others}' if others else ''}."
 
 
 def _describe_watch(watch: Request, change: Change) -> str:

@@ -11,6 +11,10 @@ from typing import Final, NamedTuple
 from crdkit.testing.traces.reading import Line, Request
 
 SERVICE_ACCOUNT: Final = "system:serviceaccount:"
+LINE_LENGTH: Final = 200
+"""The limit on a line of a summary, which is two lines of a terminal."""
+TEXT_LENGTH: Final = LINE_LENGTH - len("    12:00:00.000 ")
+"""The room in a line after its indentation and its time."""
 _MAX_NAMES: Final = 3
 _VALUE: Final = re.compile(r"""\\?"[^"]*+"|(?<!\w)'[^']*+'|(?<![\w.:+-])[a-zA-Z_.:+-]*+\d[\w.:+-]*+""")
 """Matches a quoted text, and a word with a digit, such as a time, an address or a generated name."""
@@ -41,7 +45,8 @@ class Finding(NamedTuple):
     """What it has in common with the findings that differ from it only in a name, a time or a value."""
     describe: Callable[[Sequence[Finding]], str]
     """Returns the text for the findings with one cause, which describes the first of them and counts the others."""
-    has_later_success: bool = False
+    is_superseded: bool = False
+    """Whether a later success has done what failed here."""
     is_routine: bool = False
     """Whether correct clients cause this all the time, as when they look for an object before they create it."""
     until: float = 0.0

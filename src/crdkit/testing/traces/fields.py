@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta import paths
-from crdkit.apimachinery.meta.paths import ITEM_NAMES, METADATA, ROOT, Key
+from crdkit.apimachinery.meta.paths import METADATA, ROOT, Key
 from crdkit.apimachinery.meta.types import ABSENT, Json
 from crdkit.apiserver.observability.trace_format import shortened
 from crdkit.apiserver.trace.differences import Difference, differences
@@ -16,7 +16,8 @@ from crdkit.testing.traces.reading import Change, Request
 
 _MAX_FIELDS: Final = 200
 _MAX_VALUE_LENGTH: Final = 60
-_CONTEXT_LENGTH: Final = 15
+_MAX_OLD_LENGTH: Final = 44
+_CONTEXT_LENGTH: Final = 12
 _IDENTITY: Final = (ROOT / "apiVersion", ROOT / "kind", METADATA / "name", METADATA / "namespace")
 _BOOKKEEPING: Final = ("Time", "observedGeneration", "GracePeriodSeconds", "last-applied-configuration]", ".uid")
 """The endings of the paths that are listed last, since they change together with others and say less."""
@@ -39,12 +40,10 @@ def changed_fields(change: Change) -> list[Field]:
 
 
 def _is_informative(difference: Difference) -> bool:
-    """Return whether a difference says more than the name of its object, or that of its item in a list."""
+    """Return whether a difference says more than the name of its object, or the type of its condition."""
     path = difference.path
-    names_item = len(path) > 1 and path[-1] in ITEM_NAMES and isinstance(path[-2], Key)
-    if names_item and path[-1] == "name":
-        return True  # An item may have nothing but its name.
-    return path not in _IDENTITY and not (names_item and path[-2] in (difference.old, difference.new))
+    is_item_type = len(path) > 1 and path[-1] == "type" and isinstance(path[-2], Key)
+    return path not in _IDENTITY and not (is_item_type and path[-2] in (difference.old, difference.new))
 
 
 def attempted_fields(request: Request) -> list[Field]:
@@ -59,13 +58,15 @@ def describe_fields(fields: Iterable[Field], length: int) -> str:
 
     A field with the same parent as the one before it is abbreviated, as in ``spec.a = 1, .b = 2``.
     """
-    ordered = sorted(fields, key=lambda field: field.path.endswith(_BOOKKEEPING))
+    ordered = sorted(fields, key=_place)
     texts: list[str] = []
     previous_parent = ""
     for field in ordered:
         parent, _, name = field.path.rpartition(".")
         path = f".{name}" if parent and parent == previous_parent and "]" not in name else field.path
-        text = _describe_field(path, field.old, field.new)
+        # The first value can be the error message in a condition, so it may take more of the line.
+        limit = _MAX_VALUE_LENGTH if texts else max(_MAX_VALUE_LENGTH, length - len(path) - _MAX_VALUE_LENGTH)
+        text = _describe_field(path, field.old, field.new, limit)
         if texts and len(_joined([*texts, text], len(ordered))) > length:
             break
         texts.append(text)
@@ -73,21 +74,32 @@ def describe_fields(fields: Iterable[Field], length: int) -> str:
     return _joined(texts, len(ordered))
 
 
+def _place(field: Field) -> tuple[bool, bool]:
+    """Return the key by which fields are sorted. Operators report their errors in conditions."""
+    return field.path.endswith(_BOOKKEEPING), not field.path.startswith("status.conditions[")
+
+
+def describe_paths(changed: Iterable[str], length: int) -> str:
+    """Return as many paths as fit into ``length`` characters, and the number of the others."""
+    return describe_fields((Field(path, ABSENT, ABSENT) for path in changed), length)
+
+
 def _joined(texts: Sequence[str], total: int) -> str:
     text = ", ".join(texts)
     return f"{text} and {total - len(texts)} more" if total > len(texts) else text
 
 
-def _describe_field(path: str, old: Json, new: Json) -> str:
+def _describe_field(path: str, old: Json, new: Json, limit: int) -> str:
+    """Return a field with its values. The new one is shortened to about ``limit`` characters."""
     old_text = "(none)" if old is ABSENT else json.encode(old).decode()
     new_text = "(none)" if new is ABSENT else json.encode(new).decode()
     if old is ABSENT:
-        return path if new is ABSENT else f"{path} = {shortened(new_text, _MAX_VALUE_LENGTH)}"
-    if max(len(old_text), len(new_text)) > _MAX_VALUE_LENGTH:
+        return path if new is ABSENT else f"{path} = {shortened(new_text, limit)}"
+    if len(old_text) > _MAX_OLD_LENGTH or len(new_text) > limit:
         # Long values, such as configuration files, often differ in one place.
         pairs = enumerate(zip(old_text, new_text, strict=False))
         start = next((position for position, (left, right) in pairs if left != right), 0) - _CONTEXT_LENGTH
         if start > 0:
             old_text = f"...{old_text[start:]}"
             new_text = f"...{new_text[start:]}"
-    return f"{path}: {shortened(old_text, _MAX_VALUE_LENGTH)} -> {shortened(new_text, _MAX_VALUE_LENGTH)}"
+    return f"{path}: {shortened(old_text, _MAX_OLD_LENGTH)} -> {shortened(new_text, limit)}"

@@ -14,6 +14,7 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.apiserver.trace.entries import Category
+from crdkit.testing.traces import fields
 from crdkit.testing.traces.facts import Name
 from crdkit.testing.traces.reading import Change, Line, Note, ObjectId, Request, Section
 
@@ -34,11 +35,13 @@ class Index:
         named: list[Line] = [
             Line(kind=kind.kind, group=kind.group, resource=kind.plural) for kind in all_kinds(DEFAULT)
         ]
+        self.builtin_groups = {line.group for line in named}
         named += (*section.deliveries, *section.waits, *section.unchanged, *self.changes)
         self._kinds = {(line.group, line.resource): line.kind for line in named if line.kind and line.resource}
         self.histories = grouped(self.changes, self._id_of)
         """The changes of each object, oldest first."""
         self.unchanged = {line.object_id: line for line in section.unchanged}
+        self._paths: dict[Change, Sequence[str]] = {}
 
     def _id_of(self, change: Change) -> ObjectId:
         if change.resource:
@@ -102,6 +105,12 @@ class Index:
         if change := self.next_change(object_id, time):
             return change.previous
         return self.unchanged[object_id].object if object_id in self.unchanged else {}
+
+    def changed_paths(self, change: Change) -> Sequence[str]:
+        """Return the paths of the fields that a change has set or removed."""
+        if change not in self._paths:
+            self._paths[change] = [field.path for field in fields.changed_fields(change)]
+        return self._paths[change]
 
     def last_states(self) -> Iterator[Change]:
         """Yield a line with the last state of each object, which is empty for one that was deleted."""

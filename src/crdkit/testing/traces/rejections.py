@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Hashable, Iterator, Sequence
+from bisect import bisect_right
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from functools import partial
 from typing import Final
 
@@ -11,6 +12,7 @@ from crdkit.apimachinery.meta import storage_errors
 from crdkit.testing.traces import absence, fields
 from crdkit.testing.traces.facts import (
     SERVICE_ACCOUNT,
+    TEXT_LENGTH,
     Finding,
     action_of,
     clock,
@@ -18,12 +20,14 @@ from crdkit.testing.traces.facts import (
     program_of,
     without_values,
 )
-from crdkit.testing.traces.index import Index
+from crdkit.testing.traces.index import TIME, Index
 from crdkit.testing.traces.reading import Request
 
 _INVALID: Final = re.compile(r'\S+ "[^"]*" is invalid: ')
 """Matches the beginning of a message that only repeats the name of the object."""
-_FIELDS_LENGTH: Final = 60
+_MAX_EXAMINED: Final = 500
+"""For how many of the last rejected updates it is checked whether their fields were written later."""
+_NEXT_CHANGES: Final = 10
 
 
 def with_later_success(requests: Sequence[Request]) -> Iterator[tuple[Request, bool]]:
@@ -54,26 +58,47 @@ def with_later_success(requests: Sequence[Request]) -> Iterator[tuple[Request, b
 
 def find(index: Index) -> Iterator[Finding]:
     """Yield a finding for each rejected request."""
-    describe = partial(_describe, index)
-    for request, has_later_success in with_later_success(index.requests):
-        # Our controllers react to a concurrent change by themselves, and tests delete namespaces while they work.
-        is_routine = (request.is_by_server and request.code in (404, 409)) or "NamespaceTerminating" in request.causes
-        if request.is_for_missing_object:
-            # A client looks for an object before it creates it, and reads it until it is gone.
-            is_routine |= request.object_id in index.histories
-            cause: Hashable = is_routine
-        elif request.code == 404 and not request.resource:  # Clients look for optional APIs.
-            is_routine = True
-            cause = None
-        else:
+    rejected = dict(with_later_success(index.requests))
+    describe = partial(_describe, index, {request for request, has_success in rejected.items() if has_success})
+    updates = [request for request in rejected if request.attempted and not request.is_by_server]
+    lost = {request for request in updates[:_MAX_EXAMINED] if _is_lost(request, index)}
+    for request, has_later_success in rejected.items():
+        is_routine = _is_routine(request, index)
+        cause: Hashable = is_routine
+        if not request.is_for_missing_object and not is_routine:
             cause = request.denied_verb or without_values(request.message, request.name, request.namespace)
         client = request.user, request.manager or request.client
         endpoint = request.verb, request.group, request.resource, request.subresource
-        key = client, endpoint, request.code, request.dry_run, request.fault, cause
-        yield Finding(request, index.name_of(request), str(request.code), key, describe, has_later_success, is_routine)
+        key = client, endpoint, request.dry_run, request.fault, request.reason, cause
+        is_superseded = has_later_success and request not in lost
+        yield Finding(request, index.name_of(request), str(request.code), key, describe, is_superseded, is_routine)
 
 
-def _describe(index: Index, findings: Sequence[Finding]) -> str:
+def _is_routine(request: Request, index: Index) -> bool:
+    """Return whether a rejection is a usual part of reconciling, of looking for an optional API, or of cleaning up."""
+    if request.is_by_server and request.code in (404, 409):  # Our controllers react to a concurrent change.
+        return True
+    if request.is_for_missing_object:  # A client looks for an object before it creates it, and until it is gone.
+        return request.object_id in index.histories
+    return (request.code == 404 and not request.resource) or "NamespaceTerminating" in request.causes
+
+
+def _is_lost(request: Request, index: Index) -> bool:
+    """Return whether none of the next changes of an object has a field that a rejected update was meant to change.
+
+    Under envtest, the test and the operator are one client. The operator's next update is no retry of the test's.
+    """
+    meant = {field.path for field in fields.attempted_fields(request)}
+    if winner := index.by_revision.get(request.lost_against):
+        meant.difference_update(index.changed_paths(winner))  # An outdated object would have undone those.
+    history = index.histories.get(request.object_id, [])
+    start = bisect_right(history, request.time, key=TIME)
+    updates = (change for change in history[start : start + _NEXT_CHANGES] if change.operation == "update")
+    return bool(meant) and all(meant.isdisjoint(index.changed_paths(change)) for change in updates)
+
+
+def _describe(index: Index, followed: Collection[Request], findings: Sequence[Finding]) -> str:
+    """Return the text for similar rejections. Those that are ``followed`` have a later success."""
     request = findings[0].line
     assert isinstance(request, Request)
     remarks = []
@@ -81,18 +106,19 @@ def _describe(index: Index, findings: Sequence[Finding]) -> str:
         remarks.append("injected")
     if request.dry_run:
         remarks.append("dry run")
-    if followed := sum(finding.line.count for finding in findings if finding.has_later_success):
+    successes = [finding.line for finding in findings if finding.line in followed]
+    if successes:
         success = "was authorized" if request.denied_verb == request.verb else "succeeded"
-        share = "" if all(finding.has_later_success for finding in findings) else f" for {followed:,}"
+        share = "" if len(successes) == len(findings) else f" for {sum(line.count for line in successes):,}"
         remarks.append(f"a later {request.verb} {success}{share}")
     text = f"{request.code} {describe_requests(findings)}"
     if remarks:
         text += f" ({'; '.join(remarks)})"
-    explanation = _explanation(request, index)
+    explanation = _explanation(request, index, TEXT_LENGTH - len(text))
     return f"{text}: {explanation}" if explanation else text
 
 
-def _explanation(request: Request, index: Index) -> str:
+def _explanation(request: Request, index: Index, room: int) -> str:
     if request.denied_verb:
         user = request.user.removeprefix(SERVICE_ACCOUNT)
         reason = f" ({request.denial_reason})" if request.denial_reason else ""
@@ -103,12 +129,13 @@ def _explanation(request: Request, index: Index) -> str:
             return f"a CRD serves /{request.subresource} only with subresources.{request.subresource}"
         return f"nothing was served at {request.path}"
     if request.is_for_missing_object:
-        similar = absence.similar_objects(request, request.time, index)
+        similar = "" if request.object_id in index.histories else absence.similar_objects(request, request.time, index)
         return absence.explain_missing(request, request.time, index) + (f"; there was {similar}" if similar else "")
     winner = index.by_revision.get(request.lost_against)
     if request.lost_against and winner:
-        values = fields.describe_fields(fields.changed_fields(winner), _FIELDS_LENGTH)
-        return f"lost against {action_of(winner)} by {program_of(winner)} at {clock(winner.time)} ({values})"
+        text = f"lost against {action_of(winner)} by {program_of(winner)} at {clock(winner.time)}"
+        paths = fields.describe_paths(index.changed_paths(winner), room - len(f": {text} ()"))
+        return f"{text} ({paths})" if paths and len(f": {text} ({paths})") <= room else text
     if request.reason == "AlreadyExists" and not request.fault:
         history = index.histories.get(request.object_id, ())
         creations = [change for change in history if change.operation == "create" and change.time <= request.time]

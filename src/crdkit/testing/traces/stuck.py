@@ -9,14 +9,14 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, mapping_at, string_at, value_at
-from crdkit.testing.traces.facts import Finding, Name, describe_subjects, program_of, without_values
+from crdkit.testing.traces.facts import Finding, Name, action_of, describe_subjects, program_of, without_values
 from crdkit.testing.traces.index import Index
 from crdkit.testing.traces.reading import Change
 
 _STARTING_SECONDS: Final = 3.0
 """How long a pod may be starting without any fault, before it is listed."""
 _CLEANUP_SECONDS: Final = 0.5
-"""Pods that are deleted within this time of each other have gone with their workload."""
+"""How long the deletions take with which a test cleans up, such as those of the pods of one workload."""
 _STARTING: Final = ("ContainerCreating", "PodInitializing")
 _CONTAINERS: Final = ("initContainerStatuses", "containerStatuses")
 
@@ -44,20 +44,21 @@ def terminating(index: Index) -> Iterator[Finding]:
     for last in index.last_states():
         if b'"deletionTimestamp"' not in last.object_json or not _is_terminating(last.object):
             continue
-        history = index.histories.get(last.object_id, ())
-        deletion = next((change for change in reversed(history) if not _is_terminating(change.previous)), None)
-        duration = f" for {end - deletion.time:.1f}s" if deletion else ""
+        latest_first = index.histories.get(last.object_id, [])[::-1]
+        deletion = next((change for change in latest_first if not _is_terminating(change.previous)), None)
+        line = deletion or last
+        duration = f" {end - deletion.time:.1f}s" if deletion else ""
         for finalizer in _finalizers(last.object):
             text = f"at the end, its deletion had waited{duration} for the finalizer {finalizer}"
-            addition = next(
-                (change for change in reversed(history) if finalizer not in _finalizers(change.previous)), None
-            )
-            if author := program_of(addition) if addition else _manager_of(finalizer, last.object):
-                text += f", added by {author}"
+            additions = (change for change in latest_first if finalizer not in _finalizers(change.previous))
+            if addition := next(additions, None):
+                text += f", added by {program_of(addition)} ({action_of(addition) or 'write'})"
+            elif manager := _manager_of(finalizer, last.object):
+                text += f", whose field manager is {manager}"
             describe = partial(describe_subjects, text)
-            yield Finding(
-                deletion or last, index.name_of(last), "finalizer", (last.kind, finalizer), describe, until=end
-            )
+            is_recent = end - line.time < _CLEANUP_SECONDS
+            cause = last.kind, finalizer
+            yield Finding(line, index.name_of(last), "finalizer", cause, describe, is_routine=is_recent, until=end)
 
 
 def _manager_of(finalizer: str, obj: JsonObject) -> str:
@@ -130,7 +131,7 @@ class _Pods:
             success = " (another was ready later)" if is_replaced else ""
             describe = partial(describe_subjects, f"a pod was not ready {moment}{success}: {cause}")
             key = workload.kind, moment, is_replaced, without_values(cause, workload.name)
-            yield Finding(change, workload, "pod", key, describe, has_later_success=is_replaced, until=until)
+            yield Finding(change, workload, "pod", key, describe, is_superseded=is_replaced, until=until)
 
     def _workload(self, change: Change, pod: JsonObject) -> Name:
         owner = _controller(pod)

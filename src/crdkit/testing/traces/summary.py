@@ -15,22 +15,30 @@ from crdkit.apiserver.trace.entries import Category
 from crdkit.checkers.report import escaping
 from crdkit.testing.traces import awaited, controllers, events, rejections, stuck, waits, writes
 from crdkit.testing.traces.controllers import NOT_SIMULATED
-from crdkit.testing.traces.facts import SERVICE_ACCOUNT, Fact, Finding, Name, clock, endpoint_of, listed, program_of
+from crdkit.testing.traces.facts import (
+    LINE_LENGTH,
+    SERVICE_ACCOUNT,
+    Fact,
+    Finding,
+    Name,
+    clock,
+    endpoint_of,
+    listed,
+    program_of,
+)
 from crdkit.testing.traces.index import Index
 from crdkit.testing.traces.reading import Note, Request, Section, paused_garbage_collection
 from crdkit.testing.traces.waits import Period
 
 TITLE: Final = "what the API server saw"
 MAX_LINES: Final = 30
-MAX_LINE_LENGTH: Final = 200
-_WRITES_OF_WAITS: Final = (5, 2, 2)
-"""How many writes are shown for the first, the second and the third wait."""
+_MAX_WAITS: Final = 3
 _MIN_SHARE_OF_LONGEST: Final = 0.25
 _LEAD_SECONDS: Final = 0.5
 """An operator reacts to a test's write before the test has begun to wait."""
 _MAX_FACTS: Final = 12
-_MAX_FACTS_BESIDE_WAITS: Final = 5
-"""Up to this number, a summary with waits is filled with facts that have no relation to them."""
+_MAX_UNRELATED_FACTS: Final = 3
+"""How many facts that have no relation to the waits are shown beside those."""
 _MAX_ROUTINE_FACTS: Final = 2
 _MAX_DETAILS: Final = 8
 """How many lines of a program's last output are shown."""
@@ -81,7 +89,7 @@ class _Rank(NamedTuple):
     is_routine: bool
     distance: int
     """0 for the objects of the waits and their owners, 1 for the time of the first wait, and otherwise 2."""
-    has_later_success: bool
+    is_superseded: bool
 
 
 def summarize(sections: Sequence[Section]) -> Summary:
@@ -89,7 +97,7 @@ def summarize(sections: Sequence[Section]) -> Summary:
     with paused_garbage_collection():
         indexes = list(map(Index, sections))
         periods = _longest([period for index in indexes for period in waits.periods(index)])
-        described = list(map(awaited.describe, periods, _WRITES_OF_WAITS))
+        described = [awaited.describe(period, is_first=period is periods[0]) for period in periods]
         names = {name for wait in described for name in wait.names}
         findings = [finding for index in indexes for find in _FINDERS for finding in find(index)]
         findings = [finding for finding in findings if not any(_is_read_of(period, finding) for period in periods)]
@@ -104,18 +112,19 @@ def summarize(sections: Sequence[Section]) -> Summary:
 
 def _longest(periods: Sequence[Period]) -> list[Period]:
     """Return the longest waits for different targets. Those that timed out are preferred, and then those of tests."""
-    candidates = (
-        [period for period in periods if period.has_timed_out]
-        or [period for period in periods if not period.is_by_service_account]
-        or list(periods)
-    )
-    candidates.sort(key=lambda period: -period.seconds)
-    distinct = [same[0] for same in grouped(candidates, lambda period: period.target.object_id).values()]
-    return [
-        period
-        for period in distinct[: len(_WRITES_OF_WAITS)]
-        if period.has_timed_out or period.seconds >= distinct[0].seconds * _MIN_SHARE_OF_LONGEST
-    ]
+    timeouts = [period for period in periods if period.has_timed_out]
+    candidates = timeouts or [period for period in periods if not period.is_by_service_account] or periods
+    ordered = sorted(candidates, key=lambda period: -period.seconds)
+    distinct = [same[0] for same in grouped(ordered, lambda period: period.target.object_id).values()]
+    if timeouts or not distinct:
+        return distinct[:_MAX_WAITS]
+    longest, *others = distinct
+    # A shorter wait whose client saw a change has probably succeeded.
+    minimum = longest.seconds * _MIN_SHARE_OF_LONGEST
+    others = [period for period in others if period.seconds >= minimum and not period.next_change]
+    # KUTTL reads all objects of an assertion for the same time, although one of them is missing.
+    others.sort(key=lambda period: not period.has_failed_read)
+    return [longest, *sorted(others[: _MAX_WAITS - 1], key=lambda period: -period.seconds)]
 
 
 def _is_read_of(period: Period, finding: Finding) -> bool:
@@ -133,7 +142,7 @@ def _rank(finding: Finding, periods: Sequence[Period], names: set[Name]) -> _Ran
         distance = 0
     elif periods and start <= periods[0].end and max(start, finding.until) >= periods[0].start - _LEAD_SECONDS:
         distance = 1
-    return _Rank(finding.is_routine, distance, finding.has_later_success)
+    return _Rank(finding.is_routine, distance, finding.is_superseded)
 
 
 def _ranked(findings: Sequence[Finding], periods: Sequence[Period], names: set[Name]) -> Iterator[Topic]:
@@ -168,7 +177,7 @@ def _room(ranks: Sequence[_Rank], *, has_waits: bool) -> int:
     if not has_waits:
         return min(unusual + _MAX_ROUTINE_FACTS, _MAX_FACTS)
     related = sum(not rank.is_routine and rank.distance < 2 for rank in ranks)
-    return min(max(related, _MAX_FACTS_BESIDE_WAITS), unusual, _MAX_FACTS)
+    return min(related + _MAX_UNRELATED_FACTS, unusual, _MAX_FACTS)
 
 
 def _fact(findings: Sequence[Finding]) -> Fact:
@@ -216,10 +225,10 @@ def _render_facts(topic: Topic, room: int) -> tuple[list[str], int]:
 def _fitted(line: str) -> str:
     """Escape a line, and shorten it near its end. An error message ends with its cause."""
     text = escaping.terminal(line, whole=True)
-    if len(text) <= MAX_LINE_LENGTH:
+    if len(text) <= LINE_LENGTH:
         return text
-    tail = MAX_LINE_LENGTH // 3
-    return f"{text[: MAX_LINE_LENGTH - tail - 5]} ... {text[-tail:]}"
+    tail = LINE_LENGTH * 2 // 5
+    return f"{text[: LINE_LENGTH - tail - 5]} ... {text[-tail:]}"
 
 
 class Doubt(NamedTuple):

@@ -12,6 +12,7 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.grouping import grouped
+from crdkit.apimachinery.meta.values import string_at
 from crdkit.apiserver.trace.entries import Origin
 from crdkit.testing.traces.facts import SERVICE_ACCOUNT
 from crdkit.testing.traces.index import PERIODIC, TIME, Index
@@ -49,6 +50,11 @@ class Period(NamedTuple):
     def has_timed_out(self) -> bool:
         """Whether this is a call of a wait method that has failed."""
         return isinstance(self.target, Wait) and self.target.timed_out
+
+    @property
+    def has_failed_read(self) -> bool:
+        """Whether the last read was rejected, as it is for an object that does not exist."""
+        return isinstance(self.target, Request) and self.target.code >= 400
 
     @property
     def is_by_service_account(self) -> bool:
@@ -127,8 +133,13 @@ def _periods_in(run: Sequence[Request], index: Index) -> Iterator[Period]:
                 yield Period(index, reads[-1], reads[0].time, reads[-1].time, _count(reads))
     elif part[-1] is run[-1]:
         yield Period(index, part[-1], part[0].time, part[-1].time, _count(part))
-    elif seconds >= _MIN_SECONDS_UNTIL_CHANGE:
+    elif seconds >= _MIN_SECONDS_UNTIL_CHANGE and not _continues_deletion(changes[position]):
         yield Period(index, part[-1], part[0].time, part[-1].time, _count(part), changes[position])
+
+
+def _continues_deletion(change: Change) -> bool:
+    """Return whether our controllers went on with a deletion. KUTTL waits five seconds for each test's Namespace."""
+    return change.is_by_server and bool(string_at(change.previous, "metadata", "deletionTimestamp"))
 
 
 def _changes_of(read: Request, index: Index) -> Sequence[Change]:

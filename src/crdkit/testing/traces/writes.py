@@ -9,7 +9,15 @@ from typing import Final
 
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.testing.traces import fields
-from crdkit.testing.traces.facts import Finding, describe_requests, listed, program_of, subjects, without_values
+from crdkit.testing.traces.facts import (
+    TEXT_LENGTH,
+    Finding,
+    describe_requests,
+    listed,
+    program_of,
+    subjects,
+    without_values,
+)
 from crdkit.testing.traces.index import PERIODIC, TIME, Index, changes_nothing
 from crdkit.testing.traces.reading import Change, Request
 
@@ -17,10 +25,13 @@ _MIN_UPDATES: Final = 10
 """How many updates the objects of one kind must have together."""
 _MIN_REPETITIONS: Final = 3
 """How often one field of one object must change among those updates."""
+_USUAL_REPETITIONS: Final = 10
+"""A correct operator changes a condition of a few objects a few times. From this many objects or times, it is rare."""
 _MIN_REPEATED_WRITES: Final = 20
 """How often one name must be created, or written without a change. Suites reuse names, and operators resync."""
 _SAMPLED_OBJECTS: Final = 10
 _SAMPLED_UPDATES: Final = 20
+_MANAGED_FIELDS: Final = "metadata.managedFields"
 
 
 def without_effect(index: Index) -> Iterator[Finding]:
@@ -77,7 +88,7 @@ def _created(index: Index, histories: Sequence[Sequence[Change]]) -> Iterator[Fi
     ]
     frequent = [creations for creations in series if len(creations) >= _MIN_REPEATED_WRITES]
     changes = sorted((change for creations in frequent for change in creations), key=TIME)
-    describe = partial(_describe_changes, index, changes, "creations", "")
+    describe = partial(_describe_changes, index, changes, "creations", ())
     for creations in frequent:
         yield Finding(
             creations[0], index.name_of(creations[0]), "created", describe, describe, until=creations[-1].time
@@ -106,25 +117,29 @@ def _updated(index: Index, series: Sequence[Sequence[Change]]) -> Iterator[Findi
     changes = sorted((change for updates in frequent for change in updates), key=TIME)
     if _count(changes) < _MIN_UPDATES:
         return
-    paths: Counter[str] = Counter()
+    repetitions: Counter[str] = Counter()
     for updates in frequent[:_SAMPLED_OBJECTS]:
-        counts = Counter(path for change in updates[-_SAMPLED_UPDATES:] for path in _changed_paths(change))
-        paths.update({path: count for path, count in counts.items() if count >= min(_MIN_REPETITIONS, len(updates))})
-    if not paths:
+        sample = updates[-_SAMPLED_UPDATES:]
+        counts = Counter(path for change in sample for path in index.changed_paths(change) or [_MANAGED_FIELDS])
+        minimum = min(_MIN_REPETITIONS, len(sample))
+        repetitions |= Counter({path: count for path, count in counts.items() if count >= minimum})
+    if not repetitions:
         return
-    remark = f"; repeatedly {listed(path for path, _ in paths.most_common())}"
-    describe = partial(_describe_changes, index, changes, "changes", remark)
+    is_routine = max(len(frequent), _count(frequent[0])) < _USUAL_REPETITIONS
+    describe = partial(_describe_changes, index, changes, "changes", [path for path, _ in repetitions.most_common()])
     for updates in frequent:
-        yield Finding(updates[0], index.name_of(updates[0]), "updated", describe, describe, until=updates[-1].time)
-
-
-def _changed_paths(change: Change) -> list[str]:
-    return [field.path for field in fields.changed_fields(change)] or ["metadata.managedFields"]
+        subject = index.name_of(updates[0])
+        yield Finding(updates[0], subject, "updated", describe, describe, is_routine=is_routine, until=updates[-1].time)
 
 
 def _describe_changes(
-    index: Index, changes: Sequence[Change], noun: str, remark: str, findings: Sequence[Finding]
+    index: Index, changes: Sequence[Change], noun: str, paths: Sequence[str], findings: Sequence[Finding]
 ) -> str:
     period = f"{_count(changes):,} {noun} in {changes[-1].time - changes[0].time:.1f}s"
     pause = f"the last {index.section.end - changes[-1].time:.1f}s before the end"
-    return f"{subjects(findings)}: {period} by {listed(map(program_of, changes))}, {pause}{remark}"
+    writers = Counter(map(program_of, changes)).most_common()
+    text = f"{subjects(findings)}: {period}, {pause}, by {listed(writer for writer, _ in writers)}"
+    if paths:
+        text += "; repeatedly "
+        text += fields.describe_paths(paths, TEXT_LENGTH - len(text))
+    return text
