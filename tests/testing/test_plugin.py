@@ -95,7 +95,7 @@ def test_failure_report_shows_the_test_and_the_requests(tmp_path: Path) -> None:
     output = run_pytest(tmp_path).stdout
     assert "test_rejected.py:2: Rejected" in output
     assert ".py:" not in output.replace("test_rejected.py:", "")
-    assert "  404 delete nodes a by crdkit-testing (admin): nobody created it" in output
+    assert " 404 delete Node a by crdkit-testing: nobody has created it" in output
 
 
 def test_what_is_not_simulated_appears_in_the_report(tmp_path: Path) -> None:

@@ -61,6 +61,39 @@ def test_webhook(apiserver):
 def test_next_is_not_affected(apiserver):
     apiserver.apply(POD)
 """
+FIXTURE: Final = """
+import pytest
+from crdkit.testing import Rejected
+
+@pytest.fixture(scope="module")
+def held(apiserver_session):
+    apiserver_session.reset()
+    metadata = {"name": "held", "finalizers": ["example.com/keep"]}
+    apiserver_session.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata})
+    apiserver_session.delete("ConfigMap", "held")
+    with pytest.raises(Rejected):
+        apiserver_session.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "UPPER"}})
+    apiserver_session.checkpoint()
+
+@pytest.mark.parametrize("attempt", [1, 2])
+def test_deletion(held, apiserver, attempt):
+    apiserver.wait_for_deletion("ConfigMap", "held", timeout=0.6)
+"""
+ASSERTIONS: Final = """
+import logging
+
+def test_plain(apiserver):
+    logging.getLogger("operator").error("cannot fly", exc_info=KeyError("wind"))
+    lines = 2
+    assert lines == 3
+
+def test_secret(apiserver):
+    value = "first-line\\n" + "xyzzy" * 20
+    apiserver.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "stringData": {"key": value}})
+    logging.getLogger("operator").error("read %s", value)
+    logging.getLogger("operator").error("done")
+    assert value == "another"
+"""
 
 
 def run(directory: Path, source: str, *options: str) -> str:
@@ -73,8 +106,9 @@ def run(directory: Path, source: str, *options: str) -> str:
 def test_failed_tests_get_a_summary_and_share_a_trace(tmp_path: Path, workers: str) -> None:
     output = run(tmp_path, TESTS, "-n", workers)
     for name in ("first", "second"):
-        assert output.count(f"create configmaps default/{name} by crdkit-testing (admin): dropped date") == 1, output
-    (path,) = set(re.findall(r"Trace: crdkit ui (.+)", output))
+        assert output.count(f"create ConfigMap default/{name} by crdkit-testing: dropped date") == 1, output
+        assert f" --test 'test_operator.py::test_fails[{name}]'\n" in output
+    (path,) = set(re.findall(r"Trace: crdkit ui (.+) --test", output))
     titles = sorted(section.title for section in reading.read(Path(path)))
     assert titles == ["test_operator.py::test_fails[first]", "test_operator.py::test_fails[second]"]
     assert output.count("crdkit: requests of a ServiceAccount stayed forbidden") == 1
@@ -113,3 +147,20 @@ def test_assertion_in_another_thread_fails_its_test(tmp_path: Path) -> None:
     assert "FAILED test_operator.py::test_exec - AssertionError" in output
     assert "FAILED test_operator.py::test_webhook - Failed: not this pod" in output
     assert "2 failed, 1 passed" in output
+
+
+def test_summary_has_what_a_fixture_of_the_module_has_left(tmp_path: Path) -> None:
+    _, first, second = run(tmp_path, FIXTURE).split("what the API server saw")
+    assert "422 create ConfigMap default/UPPER" in first
+    assert "for the finalizer example.com/keep, added by crdkit-testing (create)" in first
+    assert "for the finalizer example.com/keep, whose field manager is crdkit-testing" in second
+
+
+def test_trace_has_the_failed_assertion_and_the_log_without_secrets(tmp_path: Path) -> None:
+    run(tmp_path, ASSERTIONS, "--crdkit-trace-file=trace.jsonl")
+    plain, secret = reading.read(tmp_path / "trace.jsonl")
+    assert plain.failure == "test_operator.py:7\nassert lines == 3\nAssertionError: assert 2 == 3"
+    assert plain.logs[0].lines == ["ERROR operator: cannot fly", "KeyError: 'wind'"]
+    assert secret.failure == 'test_operator.py:14\nassert value == "another"\nAssertionError'
+    assert secret.logs[0].lines[1:] == ["", "ERROR operator: done"]
+    assert "xyzzy" not in (tmp_path / "trace.jsonl").read_text()

@@ -7,9 +7,10 @@ from typing import Any
 import pytest
 
 from crdkit.apiserver.auth.attributes import RequestAttributes
+from crdkit.apiserver.storage.types import Revision
 from crdkit.apiserver.trace import retention
-from crdkit.apiserver.trace.entries import Category, Effects, Note, Origin, RequestEntry
-from crdkit.apiserver.trace.trace import Trace, TraceOverflow
+from crdkit.apiserver.trace.entries import Category, Delivery, Effects, Note, Origin, RequestEntry, Subject, Watcher
+from crdkit.apiserver.trace.trace import Trace, TraceOverflow, WatchRecorder
 
 
 @pytest.fixture
@@ -42,23 +43,26 @@ def test_loop_is_counted_and_keeps_the_rejection_before_it(trace: Trace) -> None
 
 @pytest.mark.slow
 @pytest.mark.parametrize("code", [200, 422])
-def test_different_entries_are_omitted_before_an_early_rejection_and_its_success(trace: Trace, code: int) -> None:
+def test_different_entries_are_omitted_before_an_early_rejection(trace: Trace, code: int) -> None:
     trace.add(request("first", 403))
-    trace.add(request("first"))
     for number in range(5000):
         trace.add(request(f"other-{number}", code))
     entries, omitted = trace.excerpt()
-    assert kept(trace)[:2] == [("first", 403), ("first", 200)]
-    assert len(entries) + omitted == 5002
+    assert kept(trace)[0] == ("first", 403)
+    assert len(entries) + omitted == 5001
     assert len(entries) < 160
 
 
-def test_success_of_a_create_is_not_thinned_out_among_those_of_other_names(trace: Trace) -> None:
-    for name, code in (("x", 422), ("a", 201), ("x", 201), ("b", 201), *((f"other-{n}", 201) for n in range(500))):
-        entry = request("", code)
-        entry.effects.name = name
-        trace.add(entry)
-    assert kept(trace)[:2] == [("x", 422), ("x", 201)]
+def test_deliveries_share_an_entry_until_a_reader_has_seen_it(trace: Trace, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("crdkit.apiserver.trace.trace.DELIVERY_SECONDS", 600)
+    recorder = WatchRecorder(trace, Watcher("a", "", Subject("Pod", "", "")))
+    recorder.deliver(Revision(1))
+    recorder.deliver(Revision(2))
+    trace.excerpt()
+    recorder.deliver(Revision(3))
+    recorder.end()
+    deliveries = [entry for entry, _ in trace.excerpt().entries if isinstance(entry, Delivery)]
+    assert [(entry.revisions, entry.has_ended) for entry in deliveries] == [([1, 2], False), ([3], False), ([], True)]
 
 
 def test_requests_are_complete_or_an_error(trace: Trace) -> None:

@@ -22,7 +22,7 @@ pytestmark = [
 ]
 RUN = (sys.executable, "-m", "crdkit", "run")
 CONFIG_MAP = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {color: red}}"
-NO_FACTS = "crdkit run: what the API server saw\nThe server saw no .*\nTrace: .*\n"
+NO_FACTS = "crdkit run: what the API server saw\nThe trace has no .*\nTrace: .*\n"
 CLIENT = """
 import json, os, ssl, base64, urllib.request
 config = json.load(open(os.environ["KUBECONFIG"]))

@@ -89,7 +89,7 @@ def test_summary_shows_crashes_and_unused_programs() -> None:
         "crdkit run: pod default/app container main exited with 1",
     ]
     result = run(SHELL, file, script="kubectl wait pod app --for jsonpath={.status.phase}=Failed; false")
-    assert "Programs that failed:\n  pod default/app container main exited with 1\n    | broken\n" in result.stderr
+    assert " pod default/app container main exited with 1\n    | broken\n" in result.stderr
 
 
 def test_run_fails_if_no_container_has_matched_any_program() -> None:
@@ -130,8 +130,9 @@ def test_commands_and_the_proxy_fail_clearly_without_user_namespaces() -> None:
     result = run(SHELL, write("in.yaml", pod(shell(FOREVER, **fields))), script=script, prefix=WITHOUT_NAMESPACES)
     assert not Path("ran").exists()
     assert result.stderr.count("only with Linux user namespaces") >= 2
-    assert "An exec probe or hook without namespaces is not simulated" in result.stderr
-    assert "A read-only root without namespaces is not simulated" in result.stderr
+    trace = Path(result.stderr.rpartition("Trace: crdkit ui ")[2].strip()).read_text()
+    assert "An exec probe or hook without namespaces is not simulated" in trace
+    assert "A read-only root without namespaces is not simulated" in trace
 
 
 def test_another_process_cannot_pass_a_probe_without_user_namespaces() -> None:

@@ -60,12 +60,15 @@ def test_failure_shows_an_early_rejection_and_saves_the_log_without_secrets() ->
     result = run_operator(3)
     title, heading, rejection, *_, log, trace = result.stderr.splitlines()
     assert (result.returncode, title) == (3, "crdkit run: what the API server saw")
-    assert heading == "Rejected, and never succeeded later:"
-    assert "{apiGroups: [events.k8s.io], resources: [events], verbs: [create]} in the namespace default" in rejection
+    assert heading == "Facts:"
+    assert "{apiGroups: [events.k8s.io], resources: [events], verbs: [create]}" in rejection
     assert "reconciled" not in result.stderr
     text = Path(log.removeprefix("Log: ")).read_text()
     assert re.match(r"HTTP Error 403: Forbidden\n\(hidden \w+\)\n\{'Authorization': 'Bearer \(hidden \w+\)'\}", text)
-    assert reading.read(Path(trace.removeprefix("Trace: crdkit ui ")))[0].is_complete
+    (section,) = reading.read(Path(trace.removeprefix("Trace: crdkit ui ")))
+    assert section.is_complete
+    assert section.logs[0].lines == text.splitlines()
+    assert all(section.time <= time <= section.end for time in section.logs[0].times)
 
 
 def test_last_lines_of_a_crash_have_no_part_of_a_secret() -> None:

@@ -18,6 +18,7 @@ from crdkit.apiserver.trace.trace import Trace
 from crdkit.testing.envtest import parts
 from crdkit.testing.traces import reading
 from scripts.support import ROOT
+from tests.support.testing.sections import without_clock
 
 SUITE: Final = """
 import os, pathlib, sys, time
@@ -62,7 +63,7 @@ def private_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_failed_suite_gets_one_summary_and_one_trace(tmp_path: Path) -> None:
     title, _, rejection, omissions, location = run_suite(tmp_path, 3)
     assert title == "crdkit envtest: what the API server saw"
-    assert rejection.startswith("  403 list pods by python-httpx2 (system:serviceaccount:a:b), 2 times: it lacks")
+    assert " 403 list Pod by python-httpx2, 2 times: ServiceAccount a/b lacked " in rejection
     assert omissions == "Left out: the last moments of a server that did not stop normally."
     path = Path(location.removeprefix("Trace: crdkit ui "))
     assert '"kind":"ConfigMap"' in path.read_text()
@@ -108,7 +109,7 @@ def test_secret_of_one_server_is_hidden_on_the_others(tmp_path: Path) -> None:
     write_draft(tmp_path / "hub", "stored", b"hunter2")
     lines = parts.conclude([tmp_path / "spoke", tmp_path / "hub"], tmp_path / "trace", has_failed=True)
     redactor = spoke.secrets.redactor()
-    assert f"  copied {redactor.placeholder('hunter2')}" in lines
+    assert f"copied {redactor.placeholder('hunter2')}" in without_clock("\n".join(lines))
     assert "hunter2" not in (tmp_path / "trace").read_text()
     assert redactor.key.hex() not in (tmp_path / "trace").read_text()
 
@@ -129,4 +130,7 @@ def test_summary_says_which_servers_it_has_no_room_for(tmp_path: Path, monkeypat
     for name in ("first", "second"):
         write_draft(tmp_path / name, name)
     lines = parts.conclude([tmp_path / "first", tmp_path / "second"], None, has_failed=True)
-    assert lines[-3:-1] == ["  first", "Left out: all servers after the first 1, since the trace is full."]
+    assert without_clock("\n".join(lines[-3:-1])) == [
+        "first",
+        "Left out: all servers after the first 1, since the trace is full.",
+    ]

@@ -13,7 +13,7 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from crdkit.testing import Denied, Rejected, Server
+from crdkit.testing import Denied, Rejected, Server, WaitTimeout
 from crdkit.testing.reports import TestTrace
 from crdkit.testing.server import backend_of
 from crdkit.testing.traces import reading
@@ -118,3 +118,18 @@ def test_tokens_and_keys(server: Server, output: Callable[[], str]) -> None:
 def test_name_that_a_secret_repeats_stays_readable(server: Server, output: Callable[[], str]) -> None:
     server.apply([secret("postgres", metadata={"name": "postgres-credentials"}), kite("postgres")])
     assert '"name":"postgres"' in output()
+
+
+def test_values_of_rejected_updates_and_selectors(
+    server: Server, http: httpx2.Client, output: Callable[[], str]
+) -> None:
+    server.apply([secret(immutable=True), kite()])
+    assert http.patch(f"{SECRETS}/a", json={"stringData": {"password": "x7q"}}, headers=MERGE).is_error
+    for color in (PASSWORD, "x" * 990 + PASSWORD):
+        assert http.patch(f"{KITES}/a", json={"spec": {"color": color, "lines": "two"}}, headers=MERGE).is_error
+    http.get(KITES, params={"labelSelector": f"password={PASSWORD}"})
+    with pytest.raises(WaitTimeout):
+        server.wait_for("Secret", "a", "Ready", timeout=0)
+    assert "rejected with 422: data.password (patch by " in output()
+    for value in (PASSWORD, "hunter2", "x7q"):
+        assert_hidden(value, output())

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.paths import ITEM_NAMES, METADATA, ROOT, FieldPath, Key, PathStep
 from crdkit.apimachinery.meta.types import ABSENT, Json, JsonObject
-from crdkit.apimachinery.meta.values import is_empty, same_fingerprint, string_at
+from crdkit.apimachinery.meta.values import deep_equal, is_empty, string_at
 
 _MAX_DEPTH: Final = 12
 _MAX_COMPARISONS: Final = 2000
@@ -39,19 +39,13 @@ def differences(old: JsonObject, new: JsonObject) -> Iterator[Difference]:
     remaining = _MAX_COMPARISONS
     while pending:
         pair = pending.popleft()
-        if pair.path in _SET_BY_SERVER or _is_same(pair.old, pair.new):
+        if pair.path in _SET_BY_SERVER or deep_equal(pair.old, pair.new):
             continue
         children = _children(pair, remaining) if len(pair.path) < _MAX_DEPTH else []
         remaining -= len(children)
         pending.extendleft(reversed(children))
         if not children:
             yield pair
-
-
-def _is_same(old: Json, new: Json) -> bool:
-    if old is ABSENT or new is ABSENT:
-        return old is new
-    return same_fingerprint(old, new)
 
 
 def _children(pair: Difference, limit: int) -> list[Difference]:

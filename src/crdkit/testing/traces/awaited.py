@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.meta.grouping import grouped
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
+from crdkit.apiserver.trace.entries import Origin
 from crdkit.testing.traces import absence, fields
 from crdkit.testing.traces.absence import Selection, path_of
 from crdkit.testing.traces.facts import (
@@ -67,10 +68,13 @@ def describe(period: Period, *, is_first: bool) -> Awaited:
     if isinstance(target, Request) and target.is_for_missing_object:
         was_found = False
     writes = _last_writes(period, object_ids, _WRITES_OF_FIRST if is_first else _WRITES_OF_OTHERS)
+    is_missing = bool(target.name) and not was_found
+    if is_missing and writes and writes[-1].line is index.last_change(target.object_id, period.end):
+        writes.pop()  # The sentence about the missing object has its deletion.
     details = [_describe_write(write, "" if is_single else object_name(write.line)) for write in writes]
     if was_found:
         details += _about_silence(period, object_ids)
-    elif target.name:
+    elif is_missing:
         details += _about_missing_object(period)
     elif selection.is_known:
         details += _about_near_matches(period, selection)
@@ -220,15 +224,20 @@ def _about_missing_object(period: Period) -> Iterator[str]:
 
 
 def _trigger(period: Period, names: set[Name], owners: set[Name]) -> Change | None:
-    """Return the last edit before a wait of an owner, or else of any custom resource, unless that is waited for itself.
+    """Return the waiting client's last edit of a custom resource, or else that of an owner, if it is another object.
 
     A test edits a custom resource, and then waits for what the operator makes of it.
     """
     index = period.source
+    target = period.target
     earlier = index.changes[: bisect_right(index.changes, period.start, key=TIME)]
     edits = [change for change in earlier if _is_edit(change)]
-    found = [change for change in edits if index.name_of(change) in owners]
-    found = found or [change for change in edits if change.group not in index.builtin_groups]
+    custom = [change for change in edits if change.group not in index.builtin_groups]
+    if isinstance(target, Wait):
+        found = [change for change in custom if change.origin == Origin.TEST]
+    else:
+        found = [change for change in custom if (change.user, change.manager) == (target.user, target.client)]
+    found = found or [change for change in edits if index.name_of(change) in owners]
     return found[-1] if found and index.name_of(found[-1]) not in names else None
 
 
@@ -284,7 +293,7 @@ def _describe_delivery(change: Change, index: Index, noun: str) -> str:
     """Return which watches have received a change, or else which ones there were for its resource."""
     deliveries = [line for line in index.section.deliveries if line.object_id[:2] == change.object_id[:2]]
     if receivers := [program_of(line) for line in deliveries if change.revision in line.revisions]:
-        return f"A watch of {listed(receivers)} received {noun}."
+        return f"{noun.capitalize()} reached a watch of {listed(receivers)}."
     if index.section.omitted or not index.section.is_complete or any(line.repeats for line in deliveries):
         return f"The trace does not show whether a watch received {noun}."
     watches = [line for line in index.requests if line.verb == "watch" and line.object_id[:2] == change.object_id[:2]]

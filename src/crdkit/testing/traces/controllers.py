@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Final
@@ -15,6 +16,7 @@ from crdkit.testing.traces.reading import Change, Note
 NOT_SIMULATED: Final = "not simulated"
 """The sort of the findings about what did not run or was assumed, although nothing is known to wait for it."""
 _ASSUMED: Final = (Category.UNUSED_RULE, Category.ASSUMED_SUCCESS, Category.ASSUMPTION, Category.LIMITATION)
+_SENTENCE_END: Final = re.compile(r"(?<=\.) (?=[A-Z])")
 _WORKLOADS: Final = ("pods", "deployments", "replicasets", "statefulsets", "daemonsets", "jobs", "cronjobs")
 _NO_SIMULATION: Final = "no controller or kubelet writes its status without --simulate (in pytest, crdkit_simulate)"
 _NO_COLLECTOR: Final = "the owner was deleted, but no garbage collector runs without --controllers"
@@ -33,10 +35,14 @@ def from_notes(index: Index) -> Iterator[Finding]:
             )
         elif note.category != Category.RESET:
             sort = NOT_SIMULATED if note.category in _ASSUMED else note.category
-            describe = partial(describe_subjects, note.message)
+            message = note.message
+            details = note.details
+            if note.category == Category.NO_SERVER:  # The remedies follow the first sentence, and must not be cut.
+                message, *details = _SENTENCE_END.split(message)
+            describe = partial(describe_subjects, message)
             cause = without_values(note.message, note.name, note.namespace)
             is_routine = note.category == Category.ASSUMPTION
-            yield Finding(note, subject, sort, cause, describe, is_routine=is_routine, details=note.details)
+            yield Finding(note, subject, sort, cause, describe, is_routine=is_routine, details=details)
 
 
 def _describe_collection(findings: Sequence[Finding]) -> str:

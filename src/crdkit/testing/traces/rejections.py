@@ -52,6 +52,8 @@ def with_later_success(requests: Sequence[Request]) -> Iterator[tuple[Request, b
         authorized.add(permission)
         if request.code < 400:
             succeeded.add(key)
+            if request.verb == "create":  # It also follows a create that was rejected before its name was read.
+                succeeded.add((endpoint, request.namespace, "", request.dry_run))
         else:
             yield request, key in succeeded
 
@@ -120,9 +122,11 @@ def _describe(index: Index, followed: Collection[Request], findings: Sequence[Fi
 
 def _explanation(request: Request, index: Index, room: int) -> str:
     if request.denied_verb:
-        user = request.user.removeprefix(SERVICE_ACCOUNT)
+        user = request.user
+        if user.startswith(SERVICE_ACCOUNT):
+            user = "ServiceAccount " + user.removeprefix(SERVICE_ACCOUNT).replace(":", "/")
         reason = f" ({request.denial_reason})" if request.denial_reason else ""
-        return f"{user} lacks {_missing_rule(request)}{reason}"
+        return f"{user} lacked {_missing_rule(request)}{reason}"
     if request.unserved:
         is_optional = request.subresource in ("status", "scale") and request.not_found  # Only if the CRD exists.
         if is_optional:

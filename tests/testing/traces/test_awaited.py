@@ -1,0 +1,185 @@
+"""What a summary says about the object or the list of a wait."""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+import pytest
+
+from tests.support.testing.sections import SectionBuilder
+
+CONFIG_MAP: Final[dict[str, Any]] = {"group": "", "resource": "configmaps", "name": "a-config"}
+LIST: Final[dict[str, Any]] = {"verb": "list", "name": "", "labelSelector": "app=web"}
+
+
+@pytest.fixture
+def trace() -> SectionBuilder:
+    return SectionBuilder()
+
+
+def details(trace: SectionBuilder) -> list[str]:
+    """Return the lines below the first wait."""
+    heading, _, *lines = trace.summary()
+    assert heading == "Waited for:"
+    return lines[: lines.index("Facts:")] if "Facts:" in lines else lines
+
+
+def labels(**values: str) -> dict[str, Any]:
+    return {"metadata": {"labels": values}}
+
+
+def test_deployment_that_is_read_for_minutes_comes_before_the_errors_of_the_cleanup(trace: SectionBuilder) -> None:
+    deployment: dict[str, Any] = {"group": "apps", "resource": "deployments", "name": "web"}
+    trace.write(0, {"spec": {"replicas": 1}}, kind="Deployment", **deployment)
+    trace.poll(1, 149, 2, **deployment)
+    trace.request(150, "get", 501, group="", resource="nodes", subresource="proxy", namespace="", message="no")
+    assert trace.summary() == [
+        "Waited for:",
+        "Deployment default/web: read 75 times in 148.0s by suite",
+        "created with spec.replicas = 1 (create by operator)",
+        "Nothing was written during the wait. No watch received the last change.",
+        "Facts:",
+        "501 get /proxy Node a by suite: no",
+    ]
+
+
+def test_value_that_is_put_back_by_the_same_client(trace: SectionBuilder) -> None:
+    for time, tier in enumerate(("a", "b", "a")):
+        trace.write(time / 100, labels(tier=tier), "suite")
+    trace.poll(1, 5)
+    assert details(trace)[1:3] == [
+        'metadata.labels.tier: "a" -> "b" (update by suite)',
+        'metadata.labels.tier: "b" -> "a" (update by suite)',
+    ]
+
+
+def test_loop_does_not_push_out_the_edit_and_the_rejection_before_it(trace: SectionBuilder) -> None:
+    trace.write(0, {"spec": {"lines": 1}}, "suite")
+    trace.request(0.01, "patch", 422, "operator", attempted=[{"path": "spec.lines", "old": 1, "new": -1}])
+    for number in range(1, 300):
+        trace.write(number / 10, {"spec": {"lines": 1}, "status": {"seen": number}}, subresource="status")
+    trace.poll(1, 30)
+    assert details(trace) == [
+        "created with spec.lines = 1 (create by suite)",
+        "rejected with 422: spec.lines: 1 -> -1 (patch by operator)",
+        "status.seen: 297 -> 298 (update /status by operator)",
+        "status.seen: 298 -> 299 (update /status by operator)",
+    ]
+
+
+def test_writes_that_change_nothing_are_counted_and_are_writes(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    for time in (2, 3):
+        trace.request(time, "patch", client="operator", emptyPatch=True)
+    trace.poll(1, 5)
+    assert details(trace)[1:] == [
+        "changed nothing, since the patch was empty (patch by operator, 2 times)",
+        "Nothing changed during the wait. No watch received the last change.",
+    ]
+
+
+def test_watch_that_received_the_last_change(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.add("delivery", 0, client="operator", name="", revisions=[trace.revision])
+    trace.poll(1, 5)
+    assert details(trace)[-1] == "Nothing was written during the wait. The last change reached a watch of operator."
+
+
+def test_watches_that_missed_the_last_change_are_described(trace: SectionBuilder) -> None:
+    trace.request(0, "watch", client="operator", name="", namespace="other", labelSelector="app=db")
+    trace.write(0.5, {})
+    trace.poll(1, 5)
+    assert details(trace)[-1].endswith("No watch received the last change; operator watched in other with app=db.")
+
+
+def test_nothing_is_denied_if_the_trace_lacks_entries() -> None:
+    trace = SectionBuilder(omitted=3)
+    trace.write(0, {})
+    trace.poll(1, 5)
+    trace.poll(1, 5, code=404, name="b")
+    text = "\n".join(trace.summary())
+    assert "The trace is incomplete, and has no change during the wait." in text
+    assert "the trace does not show what became of it" in text
+    assert "Nothing" not in text
+    assert "nobody" not in text
+
+
+def test_delivery_is_not_denied_if_some_were_only_counted(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.add("delivery", 0.5, name="", revisions=[99], repeats=4)
+    trace.poll(1, 5)
+    assert details(trace)[-1].endswith("The trace does not show whether a watch received the last change.")
+
+
+def test_write_to_an_extension_server_is_not_said_to_change_nothing(trace: SectionBuilder) -> None:
+    trace.request(2, "update", manager="")
+    trace.poll(1, 5)
+    assert details(trace) == ["The trace is incomplete, and has no change during the wait."]
+
+
+def test_missing_object_is_shown_with_similar_ones_and_with_the_edit_before_it(trace: SectionBuilder) -> None:
+    trace.write(0, {"spec": {"lines": 1}}, "suite")
+    for namespace, name in (("default", "a-cfg"), ("other", "a-config"), ("other", "b")):
+        trace.write(0.1, {}, kind="ConfigMap", **(CONFIG_MAP | {"namespace": namespace, "name": name}))
+    trace.poll(1, 5, code=404, **CONFIG_MAP)
+    assert trace.summary()[1:] == [
+        "ConfigMap default/a-config: read 9 times in 4.0s by suite; the last read got 404",
+        "It was not there: nobody has created it since the trace began.",
+        "These differ only in name or namespace: other/a-config, a-cfg.",
+        "before the wait, Kite a: created with spec.lines = 1 (create by suite)",
+        "No watch received that change.",
+    ]
+
+
+def test_object_that_a_later_test_creates_was_still_missing(trace: SectionBuilder) -> None:
+    trace.poll(0, 20, 0.1, 404)
+    trace.write(25, {})
+    assert trace.summary()[1:] == [
+        "Kite default/a: read 201 times in 20.0s by suite; the last read got 404",
+        "It was not there: operator created it later, at T.",
+    ]
+
+
+def test_missing_object_names_who_deleted_it(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.write(0.5, None, "cleaner")
+    trace.poll(1, 5, code=404)
+    assert details(trace)[-1] == "It was not there: it was deleted by cleaner at T."
+
+
+def test_denied_create_is_among_the_writes_of_a_missing_object(trace: SectionBuilder) -> None:
+    trace.request(0.5, "create", 403, "operator", name="", deniedVerb="create")
+    trace.poll(1, 5, code=404)
+    assert details(trace)[0] == "rejected with 403 (create with an unknown name by operator)"
+
+
+def test_empty_list_names_the_label_that_differs(trace: SectionBuilder) -> None:
+    trace.write(0, labels(app="db"), name="db")
+    trace.write(0, labels(name="web"), name="renamed")
+    trace.write(0, labels(app="web"), name="far", namespace="other")
+    trace.write(0, labels(app="db"), name="unrelated", namespace="other")
+    trace.poll(2, 5, **LIST)
+    assert trace.summary()[1:3] == [
+        "the list of Kite in default with app=web: read 7 times in 3.0s by suite",
+        (
+            "No object in the trace was in the list at the end: renamed lacks the label app, but has name=web, "
+            "db has the label app=db, other/far is in another namespace."
+        ),
+    ]
+
+
+def test_list_shows_the_writes_of_its_objects_alone(trace: SectionBuilder) -> None:
+    trace.write(0, labels(app="web"), name="web")
+    trace.write(0, labels(app="db"), name="db")
+    trace.poll(2, 5, **LIST)
+    assert details(trace) == [
+        'default/web: created with metadata.labels.app = "web" (create by operator)',
+        "Nothing was written during the wait. No watch received the last change.",
+    ]
+
+
+def test_object_that_has_left_a_list_shows_how(trace: SectionBuilder) -> None:
+    trace.write(0, labels(app="web"))
+    trace.write(1.9, labels(app="db"))
+    trace.poll(2, 5, **LIST)
+    assert 'default/a: metadata.labels.app: "web" -> "db" (update by operator)' in details(trace)

@@ -1,0 +1,103 @@
+"""The periods that count as waits."""
+
+from __future__ import annotations
+
+import pytest
+
+from crdkit.testing.traces import waits
+from tests.support.testing.sections import START, SectionBuilder
+
+
+@pytest.fixture
+def trace() -> SectionBuilder:
+    return SectionBuilder()
+
+
+def found(trace: SectionBuilder) -> list[tuple[float, float]]:
+    return [(round(period.start - START, 3), round(period.end - START, 3)) for period in waits.find(trace.build())]
+
+
+@pytest.mark.parametrize("interval", [0.01, 1, 2.01, 10])
+def test_regular_reads_are_one_wait(trace: SectionBuilder, interval: float) -> None:
+    trace.poll(1, 1 + 100 * interval, interval)
+    assert found(trace) == [(1, round(1 + 100 * interval, 3))]
+
+
+@pytest.mark.parametrize("times", [(0, 1.5), (0, 0.1, 0.2, 0.3), (0, 3, 11, 40)])
+def test_few_short_or_scattered_reads_are_no_wait(trace: SectionBuilder, times: tuple[float, ...]) -> None:
+    for time in times:
+        trace.request(time, "get")
+    assert found(trace) == []
+
+
+def test_pause_ends_a_wait(trace: SectionBuilder) -> None:
+    trace.poll(0, 2)
+    trace.poll(10, 15)
+    assert found(trace) == [(10, 15), (0, 2)]
+
+
+def test_reads_of_other_clients_and_selectors_are_other_waits(trace: SectionBuilder) -> None:
+    trace.poll(0, 3, verb="list", name="", labelSelector="a=b")
+    trace.poll(3, 5, verb="list", name="", labelSelector="a=c")
+    trace.poll(5, 6, verb="list", name="", labelSelector="a=c", client="other")
+    assert found(trace) == [(0, 3), (3, 5), (5, 6)]
+
+
+def test_wait_ends_before_the_cleanup_that_follows_it(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.poll(0.5, 12)
+    trace.write(10.2, None)
+    assert found(trace) == [(0.5, 10)]
+
+
+def test_object_that_keeps_changing_has_one_wait(trace: SectionBuilder) -> None:
+    for number in range(20):
+        trace.write(number * 1.1, {"status": {"time": number}})
+    trace.poll(1, 21)
+    assert found(trace) == [(1, 21)]
+
+
+def test_short_wait_that_sees_a_change_is_left_out(trace: SectionBuilder) -> None:
+    trace.write(0, {})
+    trace.poll(0.5, 2.5)
+    trace.write(2.4, None)
+    assert found(trace) == []
+
+
+def test_wait_for_our_namespace_controller_is_left_out(trace: SectionBuilder) -> None:
+    trace.write(0, {"metadata": {"deletionTimestamp": "2027-01-01T00:00:00Z"}})
+    trace.poll(0.5, 5.5)
+    trace.write(5.4, None, origin="server")
+    assert found(trace) == []
+
+
+def test_tests_that_reuse_a_name_are_not_one_wait(trace: SectionBuilder) -> None:
+    for second in range(20):
+        trace.write(second, {})
+        trace.poll(second + 0.1, second + 0.4, 0.1)
+        trace.write(second + 0.5, None)
+    assert found(trace) == []
+
+
+def test_reads_that_the_trace_has_only_counted_continue_a_wait(trace: SectionBuilder) -> None:
+    trace.request(0, "get")
+    trace.request(60, "get", repeats=598)
+    (period,) = waits.find(trace.build())
+    assert (period.seconds, period.reads) == (60, 600)
+
+
+def test_watch_of_one_object_is_a_wait_but_that_of_an_informer_is_not(trace: SectionBuilder) -> None:
+    trace.add("delivery", 5, ended=True, seconds=4)
+    trace.add("delivery", 30, ended=True, seconds=30, name="")
+    assert found(trace) == [(1, 5)]
+
+
+def test_leader_election_is_no_wait(trace: SectionBuilder) -> None:
+    trace.poll(0, 20, 2, group="coordination.k8s.io", resource="leases")
+    assert found(trace) == []
+
+
+def test_wait_method_counts_however_short_if_it_timed_out(trace: SectionBuilder) -> None:
+    trace.add("wait", 1, seconds=0.1)
+    trace.add("wait", 2, seconds=0.1, timedOut=True)
+    assert found(trace) == [(1.9, 2)]
