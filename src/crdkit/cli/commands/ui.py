@@ -114,7 +114,9 @@ Press Ctrl-C to stop.""")
 
 def _read_trace(path: Path) -> list[traces.Section]:
     try:
-        sections = traces.read(path)
+        with reporting.progress() as progress:
+            progress.begin("Reading the trace", path.stat().st_size)
+            sections = traces.read(path, progress.advance)
     except traces.InvalidTrace as error:
         reporting.fail(str(error))
     except OSError as error:
